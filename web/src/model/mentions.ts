@@ -41,7 +41,9 @@ export function findMentions(text: string, people: readonly Named[]): { from: nu
 
 /** Whom a text means: who was chosen, and of the names that were typed by hand everybody who bears one. */
 export function meantBy(text: string, people: readonly Named[], chosen: readonly Chosen[]): Set<string> {
-  const typed = findMentions(text, people).filter(({ from }) => !chosen.some(one => one.from === from));
+  // A quote repeats what somebody else said, and must not call everybody whom that mentioned once more.
+  const own = text.replace(/^> \[.*\):(?:\n>.*)*/gm, quote => ' '.repeat(quote.length));
+  const typed = findMentions(own, people).filter(({ from }) => !chosen.some(one => one.from === from));
   const names = new Set(typed.map(({ named }) => named.name.toLowerCase()));
   const bearers = people.filter(({ name }) => names.has(name.toLowerCase())).map(({ id }) => id);
   return new Set([...chosen.map(({ id }) => id), ...bearers]);

@@ -10,11 +10,11 @@ const WEIGHT = /font-weight:\s*(\w+)/i;
 const CODE = /<pre\b|monospace/i;
 const ENTITIES: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' };
 /** Whole documents bring megabytes of styles along. */
-const LONGEST_HTML = 200_000;
+export const LONGEST_HTML = 200_000;
 const MOST_MARKS = 50;
 
 const decoded = (html: string): string => html.replace(/&(#?\w+);/g, (all, name: string) => ENTITIES[name] ?? all);
-const wordsOf = (html: string): string => decoded(html.replace(/<[^>]*>/g, '')).replace(/\s+/g, ' ');
+export const wordsOf = (html: string): string => decoded(html.replace(/<[^>]*>/g, '')).replace(/\s+/g, ' ');
 
 /** The text with the marks for its links and its bold words. A mark by which it would read otherwise is left out. */
 export function withMarks(text: string, html: string): string {

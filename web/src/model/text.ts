@@ -5,7 +5,7 @@ import { type Inline, inlinesOf } from './inline.ts';
 export type Block =
   | { kind: 'paragraph'; inside: Inline[] }
   | { kind: 'heading'; inside: Inline[] }
-  | { kind: 'code'; text: string }
+  | { kind: 'code'; text: string; language: string }
   | { kind: 'quote'; blocks: Block[] }
   | { kind: 'list'; start?: number | undefined; items: Item[] }
   | { kind: 'table'; head?: Cell[] | undefined; rows: Cell[][] }
@@ -24,6 +24,10 @@ export interface Cell {
 
 /** What was found from a line on, and the line that follows it. */
 type Taken = [block: Block, next: number] | undefined;
+
+/** Of a message's text in UTF-8, as the routers take them. */
+export const MOST_BYTES = 16_384;
+export const bytesOf = (text: string): number => new TextEncoder().encode(text).length;
 
 /** Quotes within quotes and lists within lists are read so deep. */
 const DEEPEST = 6;
@@ -67,10 +71,13 @@ function code(lines: string[], at: number): Taken {
   const to = lines.findIndex((line, place) => place > at && line.trimEnd().endsWith('```'));
   const last = to < 0 ? '' : (lines[to] as string).trimEnd().slice(0, -3);
   const inside = lines.slice(at + 1, to < 0 ? undefined : to);
-  // The name of a language says nothing to people; anything else is part of it.
+  // One word behind the backticks names the language; anything else is part of the code.
   const isLanguage = !last.trim() && /^[\w+#.-]*\s*$/.test(first);
   const text = [...(isLanguage ? [] : [first]), ...inside, ...(last.trim() ? [last] : [])].join('\n');
-  return [{ kind: 'code', text }, to < 0 ? lines.length : to + 1];
+  return [
+    { kind: 'code', text, language: isLanguage ? first.trim().toLowerCase() : '' },
+    to < 0 ? lines.length : to + 1,
+  ];
 }
 
 /** `# of boxes` and `# 5` speak of numbers. Comments of scripts follow one another, and headings don't. */
@@ -129,7 +136,7 @@ const cellsOf = (line: string): string[] =>
     .trim()
     .replace(/^\||\|$/g, '')
     .split(/(?<!\\)\|/)
-    .map(cell => cell.trim().replaceAll('\\|', '|'));
+    .map(cell => cell.trim().replaceAll('\\|', '|').replaceAll('<br>', '\n'));
 
 /** A head, a line of dashes below it, and what follows with a `|` in it; or three dashes alone. */
 function table(lines: string[], at: number): Taken {

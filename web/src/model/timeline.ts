@@ -40,6 +40,8 @@ export interface Entry {
 const CHANGES = new Set(['edit', 'redaction', 'reaction', 'reaction_ended', 'file_judged', 'file_released']);
 /** This one is a row besides: who opens a file that no scanner could look into does it before everybody's eyes. */
 const RELEASED = 'file_released';
+/** They show in the card at their message. */
+const ACKNOWLEDGEMENTS = new Set(['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded']);
 /** A single seq that is withheld, such as the edit of a message that one may not see, is no news to anybody. */
 const QUIET_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
 
@@ -115,7 +117,23 @@ export class Timeline {
   }
 
   private isRow({ kind = '' }: EventJson): boolean {
-    return !CHANGES.has(kind) || (kind === RELEASED && !this.root);
+    return !(CHANGES.has(kind) || ACKNOWLEDGEMENTS.has(kind)) || (kind === RELEASED && !this.root);
+  }
+
+  /** The rows to draw. A reply stays in its thread, unless it mentions the reader or there is no first message to lead there. */
+  visibleRows(): Entry[] {
+    return this.rows.filter(({ event: { threadSeq, mentions, mentionAll } }) => {
+      const root = seqOf(threadSeq);
+      if (this.root || !root || mentionAll || mentions?.includes(this.me)) return true;
+      return root >= this.from && this.find(root)?.event.kind !== 'message';
+    });
+  }
+
+  /** Other people's messages above a seq, but for the replies that were seen: `seenInThreads` has the newest of these by thread. */
+  unseen(after: number, seenInThreads: ReadonlyMap<number, number>): Entry[] {
+    return this.rows.slice(this.indexOf(after + 1)).filter(({ seq, redacted, event: { kind, sender, threadSeq } }) => {
+      return kind === 'message' && sender !== this.me && !redacted && seq > (seenInThreads.get(seqOf(threadSeq)) ?? 0);
+    });
   }
 
   /** An event, which may stand far below, tells that contents are gone for good. */
@@ -147,7 +165,8 @@ export class Timeline {
     const root = seqOf(event.threadSeq);
     const at = this.indexOf(root);
     const entry = this.rows[at];
-    if (entry?.seq !== root) return;
+    // A page that was read after the reply has counted it.
+    if (entry?.seq !== root || seqOf(event.seq) <= (entry.thread?.lastSeq ?? 0)) return;
     const { replies = 0, people = [] } = entry.thread ?? {};
     const sender = event.sender ?? '';
     this.rows[at] = {
@@ -169,7 +188,9 @@ export class Timeline {
 
   /** The newest rows as a page, to be read again when there is no network. */
   newest(count: number): ListHistoryResponseJson {
-    const rows = this.rows.slice(-count).filter(({ gap }) => !gap);
+    const rows = this.visibleRows()
+      .slice(-count)
+      .filter(({ gap }) => !gap);
     return {
       events: rows.map(({ event, text, edited }) => ({
         ...event,
@@ -191,15 +212,8 @@ export class Timeline {
     return this.rows[at]?.seq === seq ? this.rows[at] : undefined;
   }
 
-  /** The place of the first row at or after a seq. */
   indexOf(seq: number): number {
-    let [low, high] = [0, this.rows.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.rows[middle] as Entry).seq < seq) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return indexIn(this.rows, seq);
   }
 
   /** Edits whose messages are here, but whose texts are not: they stand further down in the record. */
@@ -288,6 +302,17 @@ export class Timeline {
     const changed = { reaction, people: known.people + step, own: isOwn ? step > 0 : known.own };
     return reactions.map(other => (other === known ? changed : other)).filter(({ people }) => people > 0);
   }
+}
+
+/** The place of the first row at or after a seq. */
+export function indexIn(rows: readonly Entry[], seq: number): number {
+  let [low, high] = [0, rows.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((rows[middle] as Entry).seq < seq) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 /** Whom a message mentions after an edit: those alone whom the edit does. */

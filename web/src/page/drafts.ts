@@ -1,16 +1,9 @@
 // What is being written, by place: kept in the browser's store with every keystroke, one write at a time, and the same in all tabs.
 import { effect, signal } from '@preact/signals';
-import type { Chosen } from '../model/mentions.ts';
-import { keepDraft, readDrafts } from '../shared/store.ts';
+import { type Draft, keepDraft, readDrafts } from '../shared/store.ts';
 import { me } from './session.ts';
 
-export interface Writing {
-  text: string;
-  /** Whom it mentions, of those who were chosen from a list. */
-  chosen?: readonly Chosen[] | undefined;
-  /** The message whose text is being changed. */
-  edits?: number | undefined;
-}
+export type Writing = Omit<Draft, 'person' | 'place'>;
 
 interface Told {
   person: string;
@@ -84,7 +77,7 @@ export function endDraft(place: string): void {
 export function setDraft(place: string, writing: Writing): void {
   const before = writings.get(place);
   // Whoever changes a message may take out all of it first.
-  const isAny = writing.text.trim().length > 0 || writing.edits !== undefined;
+  const isAny = writing.text.trim().length > 0 || Boolean(writing.edits || writing.acknowledgeBy);
   if (isAny) writings.set(place, writing);
   else writings.delete(place);
   if (!before !== !isAny || before?.edits !== writing.edits) show();
@@ -97,6 +90,22 @@ export function setDraft(place: string, writing: Writing): void {
 export function putDraft(place: string, writing: Writing): void {
   setDraft(place, writing);
   refilled.value++;
+}
+
+/** Puts a text into the field of a place, before what stands there. */
+export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: Writing): void {
+  const draft = draftOf(place);
+  const start = draft.text ? `${text.trimEnd()}\n\n` : text;
+  const moved = (draft.chosen ?? []).map(({ id, from, to }) => ({
+    id,
+    from: from + start.length,
+    to: to + start.length,
+  }));
+  putDraft(place, {
+    text: start + draft.text,
+    chosen: [...chosen, ...moved],
+    acknowledgeBy: acknowledgeBy ?? draft.acknowledgeBy,
+  });
 }
 
 /** Gives up what was written. */

@@ -1,6 +1,7 @@
 // What was written and is not on the record yet: sent in the order of writing, one at a time in each room, until its outcome is known.
+import { drawId } from '../shared/id.ts';
 import type { EventJson, Unsent } from '../shared/news.ts';
-import { dropUnsent, markRefused, readUnsent } from '../shared/store.ts';
+import { dropUnsent, readUnsent, replaceUnsent } from '../shared/store.ts';
 import type { Calls } from './calls.ts';
 import { HELD, Refused, UNAUTHENTICATED } from './fault.ts';
 
@@ -68,7 +69,7 @@ export class Outbox {
       const isIt = held.refused?.reason === HELD && held.room === room && event.sender === me;
       if (!isIt || event.kind !== 'message' || event.text !== held.body.text) continue;
       this.forget(held.id);
-      void dropUnsent(held.id).catch(() => undefined);
+      void this.finish(held, event.seq ?? '');
       break;
     }
     this.settle(room, Number(event.seq));
@@ -87,25 +88,38 @@ export class Outbox {
     if (!waiting) return;
     this.underWay.set(room, waiting.id);
     try {
-      const body = { ...waiting.body, requestId: waiting.id, room };
+      // These two fields are the outbox's own: they ask for a call after this one, and for one before it.
+      const { acknowledgeBy: _, cancels, ...fields } = waiting.body;
+      // If the scheduled message has gone out meanwhile, this is refused, and nothing is said twice.
+      if (cancels) await this.calls.call('MessageService/CancelScheduled', { ...cancels, room });
+      const body = { ...fields, requestId: waiting.id, room };
       const { commit } = await this.calls.call<{ commit: { seq: string } }>(waiting.method, body);
-      // If the store does not let go of it, it is sent again one day, and its id keeps it from arriving twice.
-      await dropUnsent(waiting.id).catch(() => undefined);
+      await this.finish(waiting, commit.seq);
       const seq = Number(commit.seq);
-      if (this.told(room) >= seq) this.forget(waiting.id);
+      if (!KINDS[waiting.method] || this.told(room) >= seq) this.forget(waiting.id);
       else this.replace({ ...waiting, seq });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       // Whoever has to sign in again finds everything as it was.
       if (error.fault.code === UNAUTHENTICATED) return;
       const refused = { ...waiting, refused: error.fault };
-      await markRefused(refused).catch(() => undefined);
+      await replaceUnsent(refused).catch(() => undefined);
       this.entries.set(refused.id, refused);
       this.changed();
     } finally {
       if (this.underWay.get(room) === waiting.id) this.underWay.delete(room);
     }
     void this.next(room);
+  }
+
+  /** It is on the record. If the store does not let go of it, it is sent again one day, and its id keeps it from arriving twice. */
+  private async finish({ refused: _, ...sent }: Unsent, seq: string): Promise<void> {
+    const due = sent.body.acknowledgeBy;
+    if (!due) return dropUnsent(sent.id).catch(() => undefined);
+    // The request takes the message's place in one write, so a reload finds the one or the other.
+    const ask = { ...sent, id: drawId(), method: 'MessageService/AskAcknowledgement', body: { seq, due }, files: [] };
+    await replaceUnsent(ask).catch(() => undefined);
+    this.add(ask);
   }
 
   private replace(unsent: Unsent): void {

@@ -14,6 +14,8 @@ export interface Draft {
   chosen?: readonly Chosen[] | undefined;
   /** The message whose text is being changed. */
   edits?: number | undefined;
+  /** Until when its readers will be asked to confirm it. */
+  acknowledgeBy?: string | undefined;
 }
 
 /** What was there last time. */
@@ -71,7 +73,8 @@ export async function dropUnsent(id: string): Promise<void> {
   await tx.done;
 }
 
-export async function markRefused(unsent: Unsent): Promise<void> {
+/** Takes the place of the entry with the same `order`. */
+export async function replaceUnsent(unsent: Unsent): Promise<void> {
   await (await open()).put('unsent', unsent);
 }
 
@@ -85,7 +88,9 @@ export async function readDrafts(person: string): Promise<Draft[]> {
 
 export async function keepDraft(draft: Draft): Promise<void> {
   const tx = (await open()).transaction('drafts', 'readwrite');
-  void (draft.text || draft.edits ? tx.store.put(draft) : tx.store.delete([draft.person, draft.place]));
+  void (draft.text || draft.edits || draft.acknowledgeBy
+    ? tx.store.put(draft)
+    : tx.store.delete([draft.person, draft.place]));
   // At once, as the page may be about to close.
   tx.commit();
   await tx.done;

@@ -113,26 +113,10 @@ typing = { $people ->
 closed-note = Dieser Raum ist geschlossen. Er lässt sich lesen, nimmt aber nichts mehr auf.
 
 ## Nachrichten
-reacted = { $others ->
-        [0] { $names }
-       *[other] { $known ->
-            [0] { $others ->
-                [one] Eine Person
-               *[other] { $others } Personen
-            }
-           *[other] { $names } und { $others ->
-                [one] eine weitere Person
-               *[other] { $others } weitere
-            }
-        }
-    }
 automatic = automatische Antwort
-format = Formatieren
 bold = Fett
 italic = Kursiv
 code = Code
-list = Liste
-quote = Zitat
 keys = Tastatur
 ctrl = Strg
 write-to = Nachricht an { $room }

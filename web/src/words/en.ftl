@@ -113,26 +113,10 @@ typing = { $people ->
 closed-note = This room is closed. It can be read, and takes nothing more.
 
 ## Messages
-reacted = { $others ->
-        [0] { $names }
-       *[other] { $known ->
-            [0] { $others ->
-                [one] One person
-               *[other] { $others } people
-            }
-           *[other] { $names } and { $others ->
-                [one] one other person
-               *[other] { $others } others
-            }
-        }
-    }
 automatic = automatic answer
-format = Format
 bold = Bold
 italic = Italic
 code = Code
-list = List
-quote = Quote
 keys = Keyboard
 ctrl = Ctrl
 write-to = Write to { $room }

@@ -10,7 +10,7 @@ import { hears, lateFrames, type People } from './people.ts';
 
 declare const axe: { run(): Promise<AxeResults> };
 
-async function faultsOf(page: Page): Promise<string[]> {
+export async function faultsOf(page: Page): Promise<string[]> {
   // Names of people come a moment after their ids.
   await page.waitForFunction(() =>
     [...document.querySelectorAll('.room-link')].every(link => link.textContent?.trim()),

@@ -66,6 +66,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     const { cluster, people } = world();
     const room = await cluster.room('clipboard', ['alice', 'bob']);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
+    await alice.getByRole('button', { name: 'Formatting' }).waitFor();
     await field(alice).evaluate(field => {
       const clipboardData = new DataTransfer();
       clipboardData.setData('text/plain', 'Boston\t\t800\r\nDenver\t\t\r\n');

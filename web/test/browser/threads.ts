@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import { provision } from './directory.ts';
-import { canMention, field, hears, type People, write } from './people.ts';
+import { canMention, field, hears, type People, PHONE, sees, write } from './people.ts';
 
 async function makeGroup(cluster: Cluster, name: string, members: string[]): Promise<void> {
   const people = await Promise.all(members.map(member => cluster.person(member)));
@@ -12,7 +12,8 @@ async function makeGroup(cluster: Cluster, name: string, members: string[]): Pro
 export function threads(world: () => { cluster: Cluster; people: People }): void {
   test('a thread goes on beside its room, and the room tells of it', async () => {
     const { cluster, people } = world();
-    const path = `/rooms/${await cluster.room('threads', ['alice', 'bob', 'carol'])}`;
+    const room = await cluster.room('threads', ['alice', 'bob', 'carol']);
+    const path = `/rooms/${room}`;
     const [alice, bob, carol] = await Promise.all([
       people.sit('alice', { path }),
       people.sit('bob', { path, router: 1 }),
@@ -25,24 +26,25 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await reply.fill('I do');
     await reply.press('Enter');
 
-    // The one who asked hears of it in the room as of a mention, also once it reads otherwise, and answers beside it.
-    await alice.locator('.message.to-me', { hasText: 'I do' }).waitFor();
+    // The one who asked is told of it above the field, and answers beside the room.
+    await alice.getByRole('button', { name: /^New reply .*Who has the key/ }).waitFor();
     await bob.locator('.thread .message[data-seq]', { hasText: 'I do' }).waitFor();
     await reply.press('ArrowUp');
     await reply.fill('I do, until noon');
     await reply.press('Enter');
-    await alice.locator('.message.to-me', { hasText: 'until noon' }).waitFor();
     await alice.getByRole('button', { name: 'One reply' }).click();
     const beside = alice.getByRole('complementary', { name: 'Thread' });
-    await beside.locator('.message', { hasText: 'I do' }).waitFor();
+    await beside.locator('.message', { hasText: 'until noon' }).waitFor();
     await write(alice, 'another matter');
     await beside.getByRole('textbox', { name: 'Reply' }).fill('Thanks');
     await beside.getByRole('textbox', { name: 'Reply' }).press('Enter');
     await bob.locator('.thread .message', { hasText: 'Thanks' }).waitFor();
     await hears(bob, 'another matter');
     await bob.getByRole('button', { name: '2 replies' }).waitFor();
-    // Whoever is not in it has a line of each reply, which leads to all of them.
-    await carol.locator('.message.reply', { hasText: 'until noon' }).getByText('until noon').click();
+    // Whoever is not in it sees only how many there are, and the room is read without them.
+    await cluster.readToEnd('carol', room);
+    assert.deepEqual(await carol.locator('.message .text').allInnerTexts(), ['Who has the key?', 'another matter']);
+    await carol.getByRole('button', { name: '2 replies 2 new' }).click();
     await carol.locator('.thread .message', { hasText: 'Thanks' }).waitFor();
     assert.deepEqual(await bob.locator('.thread .text > p').allInnerTexts(), [
       'Who has the key?',
@@ -56,6 +58,27 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await bob.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
     await alice.getByRole('button', { name: 'One reply' }).waitFor();
     await Promise.all([alice, bob, carol].map(page => page.context().close()));
+  });
+
+  test('on a phone a link to a reply opens its thread, where it is read', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('long thread', ['alice', 'bob']);
+    const root = await cluster.say('alice', room, 'Ideas?');
+    // More than the room reads at first.
+    const replies = 45;
+    await Promise.all(
+      Array.from({ length: replies }, (_, at) =>
+        cluster.call('bob', 'MessageService/SendMessage', { room, threadSeq: String(root), text: `idea ${at}` }),
+      ),
+    );
+    const alice = await people.sit('alice', { path: `/rooms/${room}/${root + replies}`, ...PHONE });
+    await sees(alice.locator('.thread .message.sought'));
+    await cluster.readToEnd('alice', room);
+    await alice.getByRole('button', { name: 'Close' }).tap();
+    await alice.getByRole('button', { name: `${replies} replies` }).waitFor();
+    assert.equal(await alice.locator('.message').count(), 1);
+    assert.equal(await alice.locator('.new-replies').count(), 0);
+    await alice.context().close();
   });
 
   test('@ offers people and groups, and whoever is in the group is told', async () => {

@@ -23,7 +23,7 @@ async function press(target: Locator, answer: Locator): Promise<void> {
   await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
 }
 
-async function choose(page: Page, row: Locator, item: string): Promise<void> {
+export async function choose(page: Page, row: Locator, item: string): Promise<void> {
   await row.locator('.text').tap();
   await page.getByRole('button', { name: 'More', exact: true }).tap();
   await page.getByRole('menuitem', { name: item }).tap();
@@ -40,7 +40,8 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
     for (let tap = 0; tap < 3; tap++) await row.locator('.text').tap();
     await alice.getByRole('button', { name: 'React with 👍' }).tap();
     await sees(alice.getByRole('button', { name: '👍 1' }));
-    await press(alice.getByRole('button', { name: '👍 1' }), alice.locator('.toast').getByText('alice'));
+    await press(alice.getByRole('button', { name: '👍 1' }), alice.getByRole('dialog').getByText('alice'));
+    await alice.getByRole('button', { name: 'Close' }).tap();
     const above = alice.locator('.message[data-seq="25"]');
     await press(above.locator('.text'), above.getByRole('toolbar'));
 

@@ -166,3 +166,32 @@ test('a file opens once its verdict is there, and an older verdict changes nothi
     [['FILE_STATE_CLEAN', 'FILE_STATE_INFECTED']],
   );
 });
+
+test('replies stay out of the room unless they mention the reader or nothing else leads to them', () => {
+  const timeline = new Timeline(ANN, 0);
+  timeline.addGap({ fromSeq: '1', toSeq: '1', reason: 'GAP_REASON_BEFORE_MEMBERSHIP' });
+  timeline.addEvent(say(2, 'root'));
+  timeline.addEvent({ ...say(3, 'reply'), threadSeq: '2' });
+  timeline.addEvent({ ...say(4, 'to Ann'), threadSeq: '2', mentions: [ANN] });
+  timeline.addEvent({ ...say(5, 'to what was before her'), threadSeq: '1' });
+  timeline.addEvent({ ...say(6, 'her own'), threadSeq: '2', sender: ANN });
+  assert.deepEqual(
+    timeline.visibleRows().map(({ seq }) => seq),
+    [1, 2, 4, 5],
+  );
+  assert.deepEqual(
+    timeline.unseen(2, new Map([[2, 3]])).map(({ seq }) => seq),
+    [4, 5],
+  );
+});
+
+test('changes of the room are rows, and confirmations are none', () => {
+  const rows = ['renamed', 'archived', 'unarchived', 'made_private', 'history_shared', 'history_unshared'];
+  const timeline = new Timeline(ANN, 0);
+  for (const [at, kind] of ['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded', ...rows].entries())
+    timeline.addEvent(event(at + 1, kind));
+  assert.deepEqual(
+    timeline.visibleRows().map(({ event }) => event.kind),
+    rows,
+  );
+});

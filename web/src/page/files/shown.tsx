@@ -23,9 +23,11 @@ interface FilesProps {
   event: EventJson;
   /** Why an auditor looks, who may open them by a scope. */
   look?: { case?: string; reason?: string };
+  /** Within a message the arrow keys lead to files; elsewhere Tab has to. */
+  tabIndex?: number;
 }
 
-export function Files({ event: { room, seq, files = [] }, look }: FilesProps): VNode {
+export function Files({ event: { room, seq, files = [] }, look, tabIndex = -1 }: FilesProps): VNode {
   const why = look ? `?${new URLSearchParams({ case: look.case ?? '', reason: look.reason ?? '' })}` : '';
   return (
     <ul class="files">
@@ -35,7 +37,11 @@ export function Files({ event: { room, seq, files = [] }, look }: FilesProps): V
         const isShown = file.state === CLEAN && isPicture(file);
         return (
           <li key={address}>
-            {isShown ? <Picture file={file} address={address} /> : <Card file={file} address={address} />}
+            {isShown ? (
+              <Picture file={file} address={address} tabIndex={tabIndex} />
+            ) : (
+              <Card file={file} address={address} tabIndex={tabIndex} />
+            )}
           </li>
         );
       })}
@@ -46,9 +52,10 @@ export function Files({ event: { room, seq, files = [] }, look }: FilesProps): V
 interface Props {
   file: FileJson;
   address: string;
+  tabIndex?: number | undefined;
 }
 
-function Card({ file: { name = '', bytes, state = 'FILE_STATE_WAITING' }, address }: Props): VNode {
+function Card({ file: { name = '', bytes, state = 'FILE_STATE_WAITING' }, address, tabIndex }: Props): VNode {
   const isOpen = state === CLEAN;
   return (
     <div class={`file ${state === 'FILE_STATE_INFECTED' ? 'bad' : ''}`}>
@@ -59,17 +66,17 @@ function Card({ file: { name = '', bytes, state = 'FILE_STATE_WAITING' }, addres
         </span>
         <small>{isOpen ? sizeOf(Number(bytes ?? 0)) : t('file-state', { state })}</small>
       </div>
-      {isOpen && <Save name={name} address={address} />}
+      {isOpen && <Save name={name} address={address} tabIndex={tabIndex} />}
     </div>
   );
 }
 
-function Save({ name, address }: { name: string; address: string }): VNode {
+function Save({ name, address, tabIndex }: Omit<Props, 'file'> & { name: string }): VNode {
   return (
     <button
       type="button"
       class="icon-button"
-      tabIndex={-1}
+      tabIndex={tabIndex}
       aria-label={t('file-save', { name })}
       title={t('file-save', { name })}
       onClick={() => void download(address, name).catch(tell)}
@@ -80,7 +87,7 @@ function Save({ name, address }: { name: string; address: string }): VNode {
 }
 
 /** Its place is as high before it is there, so that nothing jumps. */
-function Picture({ file, address }: Props): VNode {
+function Picture({ file, address, tabIndex }: Props): VNode {
   const [source, setSource] = useState('');
   const [isOpen, setOpen] = useState(false);
   const [isCard, setCard] = useState(false);
@@ -96,13 +103,13 @@ function Picture({ file, address }: Props): VNode {
       isWanted = false;
     };
   }, [address]);
-  if (isCard) return <Card file={file} address={address} />;
+  if (isCard) return <Card file={file} address={address} tabIndex={tabIndex} />;
   return (
     <>
       <button
         type="button"
         class="picture"
-        tabIndex={-1}
+        tabIndex={tabIndex}
         aria-label={t('picture-open', { name })}
         onClick={() => setOpen(true)}
       >

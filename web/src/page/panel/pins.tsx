@@ -6,7 +6,7 @@ import type { ListPinsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import { saidWith } from '../../model/files.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/news.ts';
-import { tell } from '../room/actions.ts';
+import { isWritable, tell } from '../room/actions.ts';
 import { mentionedIn } from '../room/members.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { call, erased, isErased, request, roomOf } from '../session.ts';
@@ -31,7 +31,7 @@ export function Pins({ open }: { open: OpenRoom }): VNode {
     if (erased.value.length) setPins(now => now?.filter(({ seq }) => !isErased(open.id, seq)));
   });
   const room = roomOf(open.id).value;
-  const mayPin = !room?.closed && room?.role !== 'ROLE_GUEST';
+  const mayPin = isWritable(open.id) && room?.role !== 'ROLE_GUEST';
   if (!pins) return <Loading />;
   if (!pins.length) return <Empty title={t('no-pins')} text={t('no-pins-text')} />;
   return (

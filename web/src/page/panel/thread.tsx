@@ -4,18 +4,24 @@ import { useEffect, useMemo } from 'preact/hooks';
 import { DropPlace } from '../files/attach.tsx';
 import { Composer } from '../room/composer.tsx';
 import { MessageList } from '../room/message-list.tsx';
-import { OpenRoom } from '../room/open-room.ts';
+import { OpenRoom, openedRoom } from '../room/open-room.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
 export function Thread({ room, seq }: { room: string; seq: number }): VNode {
   const open = useMemo(() => new OpenRoom(room, seq), [room, seq]);
   useEffect(() => () => open.close(), [open]);
+  const sought = openedRoom(room)?.soughtReply;
+  useEffect(() => {
+    if (!sought?.value) return;
+    void open.show(sought.value);
+    sought.value = 0;
+  }, [open, sought?.value]);
   const state = open.state.value;
   return (
     <DropPlace as="div" class="thread" place={open.writingPlace}>
       {state === 'ready' ? (
-        <MessageList open={open} />
+        <MessageList key={open.readings.value} open={open} />
       ) : typeof state === 'object' ? (
         <Empty title={t('cannot-show')} text={state.refused} />
       ) : (

@@ -13,7 +13,9 @@ import { t } from '../words.ts';
 const PAGE = 1000;
 
 export function Versions({ open, seq }: { open: OpenRoom; seq: number }): VNode {
-  const edited = open.rows.value[open.indexOf(seq)]?.edited ?? 0;
+  // A reply is none of the rows, but they are told anew when it changes.
+  open.rows.value;
+  const edited = open.find(seq)?.edited ?? 0;
   const [versions, setVersions] = useState<EventJson[]>();
   useEffect(() => {
     const stop = new AbortController();

@@ -4,10 +4,10 @@ import { saidWith } from '../../model/files.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { EventJson, Unsent } from '../../shared/news.ts';
 import { dropUnsent } from '../../shared/store.ts';
-import { editIn, putDraft } from '../drafts.ts';
+import { addToDraft, editIn, putDraft } from '../drafts.ts';
 import { attachAgain } from '../files/attached.ts';
 import { panel } from '../panel/open.ts';
-import { forget, request, send } from '../session.ts';
+import { forget, request, roomOf, send } from '../session.ts';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { chosenIn } from './members.ts';
@@ -15,6 +15,11 @@ import { messageOf } from './open-room.ts';
 
 /** A message that is about to be deleted, once somebody has said yes. */
 export const removing = signal<Entry | undefined>(undefined);
+
+/** Whether a room takes messages and changes of them. */
+export function isWritable(id = ''): boolean {
+  return roomOf(id).value?.closed === false;
+}
 
 export function edit(entry: Entry, place = entry.event.room ?? ''): void {
   const text = saidWith(entry.text, entry.event.files);
@@ -72,7 +77,7 @@ export function reuse(unsent: Unsent): void {
   const place = threadSeq ? `${unsent.room}/${threadSeq}` : unsent.room;
   const writing = { text, chosen: chosenIn(text, unsent.body as EventJson) };
   if (targetSeq) putDraft(editIn(place), { ...writing, edits: Number(targetSeq) });
-  else putDraft(place, writing);
+  else addToDraft(place, { ...writing, acknowledgeBy: unsent.body.acknowledgeBy as string | undefined });
   if (unsent.files?.length) attachAgain(place, unsent.files);
   discard(unsent);
 }

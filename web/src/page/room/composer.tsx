@@ -4,12 +4,12 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { saidWith } from '../../model/files.ts';
 import { type Chosen, moveChosen } from '../../model/mentions.ts';
-import { withMarks } from '../../model/pasted.ts';
+import { bytesOf, MOST_BYTES } from '../../model/text.ts';
 import { drafted, draftOf, draftsRead, dropDraft, editIn, refilled, setDraft } from '../drafts.ts';
 import { AttachButton, paste } from '../files/attach.tsx';
 import { attachedTo, attaching, going, letGo } from '../files/attached.ts';
 import { Tray } from '../files/lazy.ts';
-import { roomOf, tellTyping } from '../session.ts';
+import { tellTyping } from '../session.ts';
 import { EmojiPicker } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
@@ -17,21 +17,20 @@ import { hasCommand, isComposing, isTouch, letterOf } from '../ui/keys.ts';
 import { Popup } from '../ui/popup.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { edit } from './actions.ts';
+import { writingExtras } from '../writing/lazy.ts';
+import { edit, isWritable } from './actions.ts';
 import { useCompletion } from './completion.tsx';
-import { FormatMenu, mark } from './format.tsx';
 import { readMembers } from './members.ts';
 import type { OpenRoom } from './open-room.ts';
 import { changeIn, sayIn, trimmed } from './saying.ts';
 import { RoomTitle } from './title.tsx';
 
-/** UTF-8, as the routers take them. */
-const MOST_BYTES = 16_384;
-
 export function Composer({ open }: { open: OpenRoom }): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
   const chosen = useRef<readonly Chosen[]>([]);
   const [isEmpty, setEmpty] = useState(true);
+  const extras = writingExtras.value;
+  const mayWrite = isWritable(open.id);
   const { id: room, writingPlace: place } = open;
   // A change of a message is a draft of its own, which stands before the new text of the same place.
   const edits = drafted.value.has(editIn(place)) ? draftOf(editIn(place)).edits : undefined;
@@ -55,26 +54,26 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     setEmpty(!writing.text.trim());
   };
   // Before the next key, which may come before the page is drawn.
-  useLayoutEffect(fill, [here, edits, read, again, goes]);
+  useLayoutEffect(fill, [here, edits, read, again, goes, mayWrite]);
   useEffect(() => {
     if (edits || matchMedia('(hover: hover)').matches) field.current?.focus();
   }, [here, edits, goes]);
 
   const keep = (): void => {
-    setDraft(here, { text: field.current?.value ?? '', chosen: chosen.current, edits });
+    setDraft(here, { ...draftOf(here), text: field.current?.value ?? '', chosen: chosen.current, edits });
   };
 
-  const submit = async (): Promise<void> => {
+  const submit = async (sendAt?: string): Promise<void> => {
     const writing = draftOf(here);
     const { text } = trimmed(writing);
     await attaching;
     const files = edits ? [] : attachedTo(place);
     if (!text && !files.length) return edits ? dropDraft(here) : undefined;
-    const over = new TextEncoder().encode(text).length - MOST_BYTES;
+    const over = bytesOf(text) - MOST_BYTES;
     if (over > 0) return say(t('too-long', { over }));
     if (files.some(({ state }) => state === 'refused')) return say(t('files-in-the-way'));
     if (files.length) return letGo(place);
-    void (edits ? changeIn(place, writing, text === textOf(open, edits)) : sayIn(place, writing));
+    void (edits ? changeIn(place, writing, text === textOf(open, edits)) : sayIn(place, writing, [], sendAt));
     // At once: the next letter belongs to the next message.
     fill();
   };
@@ -92,10 +91,10 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
       dropDraft(here);
     } else if (event.key === 'ArrowUp' && !textarea.value) {
       const own = open.ownLast();
-      if (!own) return;
+      if (!own || extras?.requestAt(own)) return;
       event.preventDefault();
       edit(own, place);
-    } else if (hasCommand(event) && !event.shiftKey && mark(textarea, letterOf(event))) {
+    } else if (hasCommand(event) && !event.shiftKey && extras?.formatByKey(textarea, letterOf(event))) {
       event.preventDefault();
     }
   };
@@ -111,10 +110,10 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   };
 
   const pasted = (event: ClipboardEvent): void => {
-    if ((!edits && paste(place, event)) || linkChosen(event) || keepMarks(event)) event.preventDefault();
+    if ((!edits && paste(place, event)) || extras?.pasteFormatted(event)) event.preventDefault();
   };
 
-  if (roomOf(room).value?.closed) return <p class="closed-note">{t('closed-note')}</p>;
+  if (!mayWrite) return <p class="closed-note">{t('closed-note')}</p>;
   const label = open.root ? t('reply') : t('write-to', { room: RoomTitle.text(room) });
   return (
     <form
@@ -124,6 +123,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
         void submit();
       }}
     >
+      {extras && <extras.AboveField open={open} draft={here} field={field} />}
       {edits && (
         <div class="composer-note">
           {t('editing')}
@@ -147,7 +147,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           onInput={input}
           onPaste={pasted}
         />
-        <FormatMenu field={field} />
+        {extras && <extras.FormatButton field={field} />}
         {!edits && <AttachButton place={place} />}
         <Popup label={t('emoji')} button={<Icon of={Smile} size={20} />} role="dialog">
           {close => (
@@ -170,7 +170,9 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
         >
           <Icon of={ArrowUp} size={20} />
         </button>
+        {extras && !edits && <extras.SendOptions place={place} onSchedule={submit} />}
       </div>
+      {extras && !goes && <extras.FormatBar field={field} />}
     </form>
   );
 }
@@ -179,27 +181,6 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
 function textOf(open: OpenRoom, seq: number): string | undefined {
   const entry = open.find(seq);
   return entry && saidWith(entry.text, entry.event.files);
-}
-
-/** An address that is pasted over some words becomes their link. */
-function linkChosen(event: ClipboardEvent): boolean {
-  const field = event.currentTarget as HTMLTextAreaElement;
-  const words = field.value.slice(field.selectionStart, field.selectionEnd);
-  const address = event.clipboardData?.getData('text/plain').trim() ?? '';
-  if (!words.trim() || /[\n[\]]|:\/\//.test(words) || !/^https?:\/\/[^\s()]+$/.test(address)) return false;
-  insert(field, `[${words}](${address})`);
-  return true;
-}
-
-/** Links and bold words that were copied from a page or a mail stay such. */
-function keepMarks({ clipboardData, currentTarget }: ClipboardEvent): boolean {
-  const field = currentTarget as HTMLTextAreaElement;
-  const text = clipboardData?.getData('text/plain').replaceAll('\r\n', '\n') ?? '';
-  const isInCode = field.value.slice(0, field.selectionStart).split(/`+/).length % 2 === 0;
-  if (isInCode || text.length > MOST_BYTES) return false;
-  const marked = withMarks(text, clipboardData?.getData('text/html') ?? '');
-  if (marked !== text) insert(field, marked);
-  return marked !== text;
 }
 
 const growsByItself = CSS.supports('field-sizing', 'content');

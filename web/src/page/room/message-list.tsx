@@ -10,6 +10,7 @@ import { type AnchoredList, type Hold, useAnchoredList } from '../ui/anchored.ts
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { t } from '../words.ts';
+import { writingExtras } from '../writing/lazy.ts';
 import { Row } from './message.tsx';
 import type { OpenRoom } from './open-room.ts';
 import { comeNear, goAway } from './tools.tsx';
@@ -26,13 +27,15 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   const rows = open.rows.value;
   const last = rows.at(-1)?.seq ?? 0;
   const waiting = unsent.value.filter(({ room, method, body, seq, refused }) => {
-    const isHere = room === open.id && (!open.root || body.threadSeq === String(open.root));
+    // A reply that was refused shows in its room too, as its thread may be closed by then.
+    const isHere = room === open.id && (Number(body.threadSeq ?? 0) === open.root || (refused && !open.root));
     // An edit shows in its message; one that was refused needs a place of its own.
     return isHere && (method === 'MessageService/SendMessage' || refused) && !(seq && seq <= last);
   });
   const waitingIds = waiting.map(({ id }) => id).join();
+  const extras = writingExtras.value;
   const newAbove = open.newAbove.value;
-  const isCovered = coversRoom();
+  const isCovered = !open.root && coversRoom();
   const [active, setActive] = useState(open.sought);
 
   const keys = useMemo(() => [...rows.map(({ seq }) => seq), ...waiting.map(({ id }) => id)], [rows, waitingIds]);
@@ -166,6 +169,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
           })}
         </div>
       </div>
+      {extras && !open.root && <extras.FollowRequests room={open.id} />}
       {!isAtEnd && open.state.value === 'ready' && (
         <button type="button" class="to-end" onClick={toEnd}>
           <Icon of={ArrowDown} size={16} /> {t('to-newest')}

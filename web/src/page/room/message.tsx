@@ -1,5 +1,6 @@
 // One row of a room: a message, or a quiet line.
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { saidWith } from '../../model/files.ts';
 import type { Named } from '../../model/mentions.ts';
 import { dayAndTimeOf, dayNumber, dayOf, timeOf } from '../../model/time.ts';
@@ -11,13 +12,12 @@ import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { memo } from '../ui/memo.ts';
 import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
-import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { react, showVersions } from './actions.ts';
+import { writingExtras } from '../writing/lazy.ts';
+import { isWritable, react, showVersions } from './actions.ts';
 import { mentionedIn } from './members.ts';
-import { whoReacted } from './open-room.ts';
 import { SystemLine } from './system-line.tsx';
-import { Answers, Replies, ReplyLine } from './thread.tsx';
+import { Replies } from './thread.tsx';
 import { Tools } from './tools.tsx';
 
 /** Messages of one person stand together under one time for so long. */
@@ -62,16 +62,7 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
         </div>
       )}
       {isMessage ? (
-        <Message
-          entry={entry}
-          goesOn={goesOn}
-          goesOnThread={
-            !isNewDay && !!before && [before.event.threadSeq, String(before.seq)].includes(entry.event.threadSeq)
-          }
-          isActive={isActive}
-          isInThread={isInThread}
-          isSought={isSought}
-        />
+        <Message entry={entry} goesOn={goesOn} isActive={isActive} isInThread={isInThread} isSought={isSought} />
       ) : (
         <SystemLine entry={entry} isActive={isActive} goesOn={!isNewDay && before?.event.kind !== 'message'} />
       )}
@@ -82,21 +73,17 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
 interface MessageProps {
   entry: Entry;
   goesOn: boolean;
-  /** What stands above is of the same thread, or began it. */
-  goesOnThread: boolean;
   isActive: boolean;
   isInThread: boolean;
   isSought: boolean;
 }
 
-function Message({ entry, goesOn, goesOnThread, isActive, isInThread, isSought }: MessageProps): VNode {
+function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps): VNode {
   const { sender = '', threadSeq, written, automatic } = entry.event;
   const mentioned = mentionedIn(entry.event);
   const isToMe = mentioned.some(({ isOwn }) => isOwn);
   const time = new Date(entry.time).toISOString();
-  // A thread leaves the room to others: whom a reply is not said to, it takes a line of.
-  if (threadSeq && !isInThread && !isToMe && !isSought)
-    return <ReplyLine entry={entry} goesOn={goesOnThread} isActive={isActive} />;
+  const extras = writingExtras.value;
   return (
     <article
       class={`message ${goesOn ? 'goes-on' : ''} ${isToMe ? 'to-me' : ''} ${isSought ? 'sought' : ''}`}
@@ -104,7 +91,7 @@ function Message({ entry, goesOn, goesOnThread, isActive, isInThread, isSought }
       data-seq={entry.seq}
       aria-labelledby={`m${entry.seq}`}
     >
-      {threadSeq && !isInThread && !goesOn && <Answers entry={entry} />}
+      {threadSeq && !isInThread && !goesOn && extras && <extras.Answers entry={entry} />}
       {goesOn ? (
         <time class="aside" dateTime={time} aria-hidden="true">
           {timeOf(entry.time)}
@@ -138,6 +125,7 @@ function Message({ entry, goesOn, goesOnThread, isActive, isInThread, isSought }
         )}
         <Body entry={entry} mentioned={mentioned} />
       </div>
+      {!entry.redacted && extras && <extras.BelowMessage entry={entry} />}
       {entry.reactions.length > 0 && <Reactions entry={entry} />}
       {!isInThread && <Replies entry={entry} />}
       {!entry.redacted && <Tools entry={entry} isInThread={isInThread} />}
@@ -163,30 +151,34 @@ function Body({ entry, mentioned }: { entry: Entry; mentioned: Named[] }): VNode
 }
 
 function Reactions({ entry }: { entry: Entry }): VNode {
+  const [pointedAt, pointAt] = useState('');
+  const extras = writingExtras.value;
+  const tip = `reactors${entry.seq}`;
   return (
     <ul class="reactions" aria-label={t('reactions')}>
-      {entry.reactions.map(({ reaction, people, own }) => {
-        const names = whoReacted(entry, reaction).map(id => nameOf(personOf(id).value));
-        const who = t('reacted', { names: names.join(', '), others: people - names.length, known: names.length });
-        return (
-          <li key={reaction}>
-            <button
-              type="button"
-              tabIndex={-1}
-              aria-pressed={own}
-              title={who}
-              onClick={() => react(entry, reaction, own)}
-              onContextMenu={event => {
-                // A long press: a finger has nothing else to ask by.
-                event.preventDefault();
-                say(who);
-              }}
-            >
-              <span>{reaction}</span> {people}
-            </button>
-          </li>
-        );
-      })}
+      {entry.reactions.map(({ reaction, people, own }) => (
+        <li key={reaction}>
+          <button
+            type="button"
+            tabIndex={-1}
+            aria-pressed={own}
+            aria-describedby={pointedAt === reaction ? tip : undefined}
+            onClick={() => (isWritable(entry.event.room) ? react(entry, reaction, own) : extras?.showReactors(entry))}
+            onPointerEnter={({ pointerType }) => pointerType !== 'touch' && pointAt(reaction)}
+            onPointerLeave={() => pointAt('')}
+            onFocus={({ currentTarget }) => currentTarget.matches(':focus-visible') && pointAt(reaction)}
+            onBlur={() => pointAt('')}
+            onContextMenu={event => {
+              // A long press: a finger has nothing else to ask by.
+              event.preventDefault();
+              extras?.showReactors(entry);
+            }}
+          >
+            <span>{reaction}</span> {people}
+          </button>
+          {pointedAt === reaction && extras && <extras.ReactorsTip id={tip} entry={entry} reaction={reaction} />}
+        </li>
+      ))}
     </ul>
   );
 }

@@ -6,13 +6,17 @@ import type {
   ListThreadResponseJson,
 } from '../../gen/hansard/v1/message_pb.ts';
 import { sentence } from '../../model/text.ts';
-import { type Entry, Timeline } from '../../model/timeline.ts';
+import { type Entry, indexIn, Timeline } from '../../model/timeline.ts';
 import { type Fault, Refused } from '../../session/fault.ts';
 import type { EventJson, GapJson } from '../../shared/news.ts';
 import { keepHistory, readHistory } from '../../shared/store.ts';
+import { panel } from '../panel/open.ts';
 import { isMissingPart, lookForRelease } from '../release.ts';
+import { asked } from '../route.ts';
+import { hasLevel3 } from '../server.ts';
 import { call, erased, me, request, roomOf, unwatch, type Watcher, watch } from '../session.ts';
 import type { Hold } from '../ui/anchored.ts';
+import { markUnread } from '../unread.ts';
 import { ownWords, t } from '../words.ts';
 
 const PAGE = 100;
@@ -35,6 +39,15 @@ export class OpenRoom implements Watcher {
   private reading: Promise<void> | undefined;
   private generation = 0;
   private marked = 0;
+  /** The mark "unread from here" that the reader found on coming in. One that is set while they are here stays. */
+  private markOnEntry = 0;
+  /** A room has one read mark, which passes over replies. Those above this seq stay new until their thread is looked at. */
+  private repliesAbove = 0;
+  private readonly seenInThreads = new Map<number, number>();
+  /** The replies that the reader has not seen, by the seq of their thread. */
+  readonly newReplies = signal<ReadonlyMap<number, readonly Entry[]>>(new Map());
+  /** The reply that somebody came for, until its thread has led to it. */
+  readonly soughtReply = signal(0);
   private readonly heedErasures: () => void;
   private readonly heedReach: () => void;
   /** Messages above this seq are new to the reader, who has the room open; absent if none was. */
@@ -57,7 +70,7 @@ export class OpenRoom implements Watcher {
     this.heedErasures = effect(() => {
       const here = erased.value.filter(({ room }) => room === id);
       for (const event of here) this.timeline.forget(event);
-      if (here.length) this.shown.value = this.timeline.rows;
+      if (here.length) this.showRows();
     });
     let wasAway = false;
     this.heedReach = effect(() => {
@@ -102,30 +115,40 @@ export class OpenRoom implements Watcher {
 
   /** The reader's own newest message, if it is at hand. */
   ownLast(): Entry | undefined {
-    return this.timeline.rows.findLast(({ event, redacted }) => {
+    return this.shown.peek().findLast(({ event, redacted }) => {
       return event.kind === 'message' && event.sender === me.peek() && !redacted;
     });
   }
 
   indexOf(seq: number): number {
-    return this.timeline.indexOf(seq);
+    return indexIn(this.shown.peek(), seq);
   }
 
-  /** Leads to a message that somebody came for. */
-  show(seq: number): Promise<void> {
+  /** Leads to a message that somebody came for. A reply opens its thread, and so does `?thread` in the address. */
+  async show(seq: number): Promise<void> {
     this.sought = seq;
     this.isAside = true;
-    return this.open(seq);
+    await this.open(seq);
+    const root = asked().has('thread') ? seq : Number(this.find(seq)?.event.threadSeq);
+    if (this.root || !root || this.sought !== seq) return;
+    panel.value = { kind: 'thread', seq: root };
+    if (seq !== root) this.soughtReply.value = seq;
+  }
+
+  /** The seq above which the room is new to the reader, or marked as unread by them. */
+  private readUpTo(): number | undefined {
+    const room = roomOf(this.id).peek();
+    if (this.root || !room) return undefined;
+    if (room.marked) return Math.min(room.marked - 1, room.unread ? room.read : room.head);
+    return room.unread ? room.read : undefined;
   }
 
   /** Reads anew around a message, or where one stopped reading. */
   async open(at?: number): Promise<void> {
     const generation = ++this.generation;
-    const room = roomOf(this.id).peek();
-    const head = room?.head ?? 0;
-    const isNews = !this.root && room !== undefined && room.unread > 0;
-    const start = at ?? (isNews ? room.read : head);
-    this.newAbove.value = isNews ? room.read : undefined;
+    const head = roomOf(this.id).peek()?.head ?? 0;
+    const start = at ?? this.readUpTo() ?? head;
+    this.newAbove.value = this.readUpTo();
     unwatch(this.id, this);
     this.reached.value = false;
     this.place = at === undefined ? undefined : at >= head ? 'end' : { key: at, at: 'top' };
@@ -156,7 +179,7 @@ export class OpenRoom implements Watcher {
     if (!page || generation !== this.generation || this.loading.peek() !== 'loading') return;
     this.timeline = new Timeline(me.peek(), Number(page.toSeq));
     this.timeline.addPage(page);
-    this.shown.value = this.timeline.rows;
+    this.showRows();
     this.loading.value = 'kept';
   }
 
@@ -231,8 +254,18 @@ export class OpenRoom implements Watcher {
     void this.open();
   }
 
+  private showRows(): void {
+    this.shown.value = this.timeline.visibleRows();
+    this.countReplies();
+  }
+
+  private countReplies(): void {
+    const replies = this.timeline.unseen(this.repliesAbove, this.seenInThreads).filter(({ event }) => event.threadSeq);
+    this.newReplies.value = Map.groupBy(replies, ({ event }) => Number(event.threadSeq));
+  }
+
   private draw(): void {
-    this.shown.value = this.timeline.rows;
+    this.showRows();
     const first = this.find(this.root)?.event.sender;
     if (first) began.set(this.writingPlace, first);
     // A thread's messages come as they read now.
@@ -245,7 +278,7 @@ export class OpenRoom implements Watcher {
     this.edits.add(seq);
     const { events = [] } = await this.read({ afterSeq: String(seq - 1), pageSize: 1 });
     for (const event of events) this.timeline.learnEdit(event);
-    this.shown.value = this.timeline.rows;
+    this.showRows();
   }
 
   /** Leads to the newest: what is passed over by that counts as read. */
@@ -256,36 +289,65 @@ export class OpenRoom implements Watcher {
 
   /** Somebody has these rows before their eyes. All above them is read as well, unless a link has led past it. */
   saw(first: number, last: number): void {
-    const [from, to] = [this.timeline.rows[first], this.timeline.rows[Math.min(last, this.timeline.rows.length - 1)]];
-    // Replies stand in the room's one order: there they are read.
-    if (this.root || !from || !to) return;
+    const rows = this.shown.peek();
+    const [from, to] = [rows[first], rows[Math.min(last, rows.length - 1)]];
+    if (!from || !to) return;
+    if (this.root) return open.get(this.id)?.sawThread(this.root, to.seq);
     // What was kept of last time may begin far below what was read.
     if (this.loading.peek() !== 'ready') return;
-    const read = Math.max(this.marked, roomOf(this.id).peek()?.read ?? 0);
-    if (this.isAside && this.isUnreadBetween(read, from.seq)) return;
+    if (this.isAside && this.firstUnread() < from.seq) return;
     this.isAside = false;
-    const upTo = to === this.timeline.rows.at(-1) && this.reached.peek() ? this.timeline.to : to.seq;
-    if (upTo <= read) return;
+    if (this.markOnEntry && this.markOnEntry <= to.seq) {
+      this.markOnEntry = 0;
+      markUnread(this.id, 0);
+    }
+    this.markRead(to === rows.at(-1) && this.reached.peek() ? this.timeline.to : to.seq);
+  }
+
+  /** The reader has seen a thread up to a reply. The read mark follows as far as nothing else is unread. */
+  sawThread(root: number, seq: number): void {
+    if (seq <= (this.seenInThreads.get(root) ?? 0)) return;
+    this.seenInThreads.set(root, seq);
+    this.countReplies();
+    if (this.loading.peek() === 'ready') this.markRead(this.firstUnread() - 1);
+  }
+
+  markUnread(seq: number): void {
+    this.markOnEntry = 0;
+    markUnread(this.id, seq);
+    this.newAbove.value = seq - 1;
+  }
+
+  private get readMark(): number {
+    return Math.max(this.marked, roomOf(this.id).peek()?.read ?? 0);
+  }
+
+  private markRead(upTo: number): void {
+    if (upTo <= this.readMark) return;
     this.marked = upTo;
     // If it fails, the next one says it as well.
     request('MessageService/MarkRead', { room: this.id, seq: String(upTo) }).catch(() => undefined);
   }
 
-  private isUnreadBetween(read: number, seq: number): boolean {
-    if (seq <= read) return false;
-    if (this.timeline.from > read + 1) return true;
-    const between = this.timeline.rows.slice(this.indexOf(read + 1), this.indexOf(seq));
-    return between.some(({ event }) => event.kind === 'message' && event.sender !== me.peek());
+  /** The first seq that may be a message which the reader has not seen. */
+  private firstUnread(): number {
+    const { timeline, readMark } = this;
+    if (timeline.from > readMark + 1) return readMark + 1;
+    return timeline.unseen(readMark, this.seenInThreads)[0]?.seq ?? timeline.to + 1;
   }
 
   /** The reader comes back, to the place where they stopped reading if there is something new. */
   entered(): void {
-    const room = roomOf(this.id).peek();
-    if (!room?.unread) return;
-    this.newAbove.value = room.read;
+    this.markOnEntry = roomOf(this.id).peek()?.marked ?? 0;
+    // The read mark was moved elsewhere, such as on another device.
+    if (this.readMark > this.marked) this.repliesAbove = this.readMark;
+    this.countReplies();
+    const read = this.readUpTo();
+    if (read === undefined) return;
+    this.newAbove.value = read;
     this.place = undefined;
     // A link has led elsewhere last time: to go on from there would count all that lies between as read.
-    const isElsewhere = this.timeline.from > room.read + 1 || this.timeline.to < room.read;
+    const isElsewhere = this.timeline.from > read + 1 || this.timeline.to < read;
     if (this.loading.peek() !== 'ready' || !isElsewhere) return;
     this.loading.value = 'loading';
     void this.open();
@@ -325,16 +387,16 @@ export function messageOf(error: unknown): string {
 
 /** Whom a message of a place answers: who began its thread, as far as that was open or its room knows. `edits`: the message, if it is there. */
 export function whomAnswers(place: string, edits = 0): string {
+  // From feature level 3 on replies reach a thread's people by their inbox, without a mention.
+  if (hasLevel3.peek()) return '';
   const [room = '', thread] = place.split('/');
   const here = open.get(room);
   const root = thread ?? here?.find(edits)?.event.threadSeq ?? '';
   return began.get(`${room}/${root}`) ?? here?.find(Number(root))?.event.sender ?? '';
 }
 
-/** Who has reacted so, as far as the open room knows. */
-export function whoReacted({ event, seq }: Entry, reaction: string): string[] {
-  return open.get(event.room ?? '')?.who(seq, reaction) ?? [];
-}
+/** A room whose messages are at hand. */
+export const openedRoom = (id = ''): OpenRoom | undefined => open.get(id);
 
 /** By the places of the threads that were open. */
 const began = new Map<string, string>();

@@ -9,6 +9,9 @@ import { t } from '../words.ts';
 import { mentionsIn } from './members.ts';
 import { whomAnswers } from './open-room.ts';
 
+export const SEND = 'MessageService/SendMessage';
+export const SCHEDULE = 'MessageService/ScheduleMessage';
+
 /** Without the blanks around it. Of several lines the first keeps its own: it may be a row of a table, or code. The
  * last keeps its tabs, which are empty cells. */
 export function trimmed({ text, chosen = [] }: Writing): { text: string; chosen: Chosen[] } {
@@ -17,7 +20,13 @@ export function trimmed({ text, chosen = [] }: Writing): { text: string; chosen:
   return { text: left, chosen: moveChosen(chosen, text, left) };
 }
 
-export async function sayIn(place: string, writing: Writing, files: readonly SentFile[] = []): Promise<void> {
+/** With `sendAt` it is scheduled for then. */
+export async function sayIn(
+  place: string,
+  writing: Writing,
+  files: readonly SentFile[] = [],
+  sendAt?: string,
+): Promise<void> {
   const [room = '', threadSeq] = place.split('/');
   const { text, chosen } = trimmed(writing);
   endDraft(place);
@@ -26,8 +35,9 @@ export async function sayIn(place: string, writing: Writing, files: readonly Sen
     ...(threadSeq ? { threadSeq } : {}),
     ...mentionsIn(room, text, chosen, whomAnswers(place)),
     ...(files.length ? { files: files.map(({ upload }) => upload.split('/').at(-1)) } : {}),
+    ...(sendAt ? { sendAt } : { acknowledgeBy: writing.acknowledgeBy }),
   };
-  await keepOrSay(place, send(room, 'MessageService/SendMessage', body, { place, files }));
+  await keepOrSay(place, send(room, sendAt ? SCHEDULE : SEND, body, { place, files }));
 }
 
 /** Puts a new text in the place of a message's, unless it is the same. */

@@ -27,7 +27,8 @@ import { focusNext, isTouch } from '../ui/keys.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { copyLink, edit, pin, react, remove, showThread, showVersions, tell } from './actions.ts';
+import { writingExtras } from '../writing/lazy.ts';
+import { copyLink, edit, isWritable, pin, react, remove, showThread, showVersions, tell } from './actions.ts';
 
 const QUICK = ['👍', '✅', '👀'];
 
@@ -99,7 +100,9 @@ function SavedMark({ kept: { remindAt } }: { kept: Saved }): VNode {
 function Near({ entry, isInThread }: ToolsProps): VNode {
   const isOwn = entry.event.sender === me.value;
   const room = roomOf(entry.event.room ?? '').value;
-  const mayRemove = !room?.closed && (isOwn || room?.role === 'ROLE_OWNER');
+  const mayChange = isWritable(entry.event.room);
+  const extras = writingExtras.value;
+  const mayRemove = mayChange && (isOwn || room?.role === 'ROLE_OWNER');
   const toolbar = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     // There they stand above the message, which may be the first on the screen.
@@ -107,14 +110,9 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
   }, []);
   const own = (emoji: string): boolean => entry.reactions.some(({ reaction, own }) => own && reaction === emoji);
   const place = placeOf(entry);
-  const remind = (): void => {
-    // The dialog gives the focus back to where it was, and these buttons may be gone by then.
-    toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
-    reminding.value = place;
-  };
   return (
     <div ref={toolbar} class="tools" role="toolbar" aria-label={t('tools')} onKeyDown={walk}>
-      {!room?.closed && (
+      {mayChange && (
         <>
           {(isInThread ? QUICK.slice(0, 1) : QUICK).map(emoji => (
             <button
@@ -141,7 +139,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
           </Popup>
         </>
       )}
-      {!isInThread && canTalk.value && (
+      {!isInThread && mayChange && canTalk.value && (
         <button
           type="button"
           class="icon-button"
@@ -157,11 +155,13 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
         {close => {
           const then = (act: () => void) => () => {
             close();
+            // A dialog gives the focus back to where it was, and these buttons may be gone by then.
+            toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
             act();
           };
           return (
             <>
-              {isOwn && !room?.closed && (
+              {isOwn && mayChange && !extras?.requestAt(entry) && (
                 <MenuItem
                   icon={<Icon of={Pencil} />}
                   onClick={then(() => edit(entry, isInThread ? threadPlaceOf(entry) : undefined))}
@@ -174,7 +174,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
                   {t('versions')}
                 </MenuItem>
               )}
-              {!room?.closed && canTalk.value && (
+              {mayChange && canTalk.value && (
                 <MenuItem icon={<Icon of={Pin} />} onClick={then(() => pin(entry, false))}>
                   {t('pin')}
                 </MenuItem>
@@ -196,10 +196,17 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
                       {t('save-for-later')}
                     </MenuItem>
                   )}
-                  <MenuItem icon={<Icon of={AlarmClock} />} onClick={then(remind)}>
+                  <MenuItem icon={<Icon of={AlarmClock} />} onClick={then(() => (reminding.value = place))}>
                     {t('remind-me')}
                   </MenuItem>
                 </>
+              )}
+              {extras && (
+                <extras.MessageItems
+                  entry={entry}
+                  place={isInThread ? threadPlaceOf(entry) : place.room}
+                  closing={then}
+                />
               )}
               <MenuItem icon={<Icon of={Link} />} onClick={then(() => copyLink(entry))}>
                 {t('copy-link')}

@@ -20,11 +20,13 @@ import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { writingExtras } from '../writing/lazy.ts';
 import { discard, reuse, sendAllTheSame, tryAgain } from './actions.ts';
 import { textOf } from './open-room.ts';
 
 export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean }): VNode {
   const { body, files = [], refused } = unsent;
+  const extras = writingExtras.value;
   return (
     <div class={`message unsent ${goesOn ? 'goes-on' : ''} ${refused ? 'refused' : ''}`}>
       {goesOn ? <span class="aside" /> : <Avatar id={me.value} />}
@@ -37,6 +39,7 @@ export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean 
           </header>
         )}
         {body.targetSeq && <small>{t('editing')}</small>}
+        {extras && <extras.UnsentNote unsent={unsent} />}
         <div class="text">
           <Text text={body.text ?? ''} />
           {files.map(({ name, upload }) => (
@@ -85,13 +88,13 @@ function Why({ unsent }: { unsent: Unsent }): VNode {
       ) : (
         <Act of={RotateCcw} label={t('try-again')} onClick={() => tryAgain(unsent)} />
       )}
-      <Act of={Pencil} label={t('change')} onClick={() => reuse(unsent)} />
+      {'text' in unsent.body && <Act of={Pencil} label={t('change')} onClick={() => reuse(unsent)} />}
       <Act of={Trash2} label={t('discard')} onClick={() => discard(unsent)} />
     </p>
   );
 }
 
-function Act({ of, label, onClick }: { of: IconNode; label: string; onClick: () => void }): VNode {
+export function Act({ of, label, onClick }: { of: IconNode; label: string; onClick: () => void }): VNode {
   return (
     <button type="button" class="link" onClick={onClick}>
       <Icon of={of} size={14} /> {label}

@@ -5,6 +5,7 @@ import type { Inline } from '../../model/inline.ts';
 import { findMentions, type Named } from '../../model/mentions.ts';
 import { type Block, blocksOf, type Cell, isEmojiOnly } from '../../model/text.ts';
 import { isOwn, roomOf } from '../session.ts';
+import { writingExtras } from '../writing/lazy.ts';
 
 /** Whom the text mentions: their names are marked where they stand after an @. */
 type Names = readonly Named[];
@@ -25,12 +26,7 @@ function block(of: Block, names: Names): VNode {
         </h3>
       );
     case 'code':
-      return (
-        // It scrolls sideways, so the keyboard has to reach it.
-        <pre tabIndex={0}>
-          <code>{of.text}</code>
-        </pre>
-      );
+      return <Code text={of.text} language={of.language} />;
     case 'quote':
       return <blockquote dir="auto">{of.blocks.map(each => block(each, names))}</blockquote>;
     case 'list':
@@ -40,6 +36,19 @@ function block(of: Block, names: Names): VNode {
     case 'line':
       return <hr />;
   }
+}
+
+function Code({ text, language }: { text: string; language: string }): VNode {
+  const extras = writingExtras.value;
+  return (
+    <div class="code-block">
+      {/* It scrolls sideways, so the keyboard has to reach it. */}
+      <pre tabIndex={0}>
+        <code>{extras ? <extras.Coloured text={text} language={language} /> : text}</code>
+      </pre>
+      {extras && <extras.CopyCode text={text} />}
+    </div>
+  );
 }
 
 function list({ start, items }: Extract<Block, { kind: 'list' }>, names: Names): VNode {
@@ -118,11 +127,17 @@ function plain(text: string, names: Names): ComponentChildren {
   return [...parts, text.slice(at)];
 }
 
-function link(href: string, children: ComponentChildren): VNode {
-  const { origin, pathname } = new URL(href);
+/** The room that an address leads to, if it is one of this company's, and the message in it. */
+export function targetOf(href: string): { room: string; seq: string | undefined } | undefined {
+  const { origin, pathname } = new URL(href, location.origin);
   // Each office has an address of its own, and a room is the same at all of them.
-  const room = /^\/rooms\/([0-9a-f]{32})(?:\/\d+)?$/.exec(pathname)?.[1];
-  if (room && (roomOf(room).peek() || isOwn(origin))) return <a href={pathname}>{children}</a>;
+  const [, room, seq] = /^\/rooms\/([0-9a-f]{32})(?:\/(\d+))?$/.exec(pathname) ?? [];
+  return room && (roomOf(room).peek() || isOwn(origin)) ? { room, seq } : undefined;
+}
+
+function link(href: string, children: ComponentChildren): VNode {
+  const { origin, pathname } = new URL(href, location.origin);
+  if (targetOf(href)) return <a href={pathname}>{children}</a>;
   if (origin === location.origin) return <a href={href}>{children}</a>;
   return (
     <a href={href} title={href} target="_blank" rel="noopener noreferrer">

@@ -1,0 +1,29 @@
+// When the working day begins, here or in somebody else's time zone.
+
+const MORNING_HOUR = 9;
+const DAY_MS = 86_400_000;
+
+/** That hour on the reader's own clock, some days from now. */
+export function morningAfter(days: number, now: number): number {
+  const today = new Date(now);
+  return new Date(today.getFullYear(), today.getMonth(), today.getDate() + days, MORNING_HOUR).getTime();
+}
+
+/** The next time that the clocks of a zone show that hour from Monday to Friday; nothing for a zone that the browser does not know. */
+export function nextMorningIn(timeZone: string, now: number): number | undefined {
+  let format: Intl.DateTimeFormat;
+  try {
+    format = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+  } catch {
+    return undefined;
+  }
+  const offsetAt = (time: number): number => {
+    const [, sign, hours = 0, minutes = 0] = /GMT(.)(\d+):(\d+)/.exec(format.format(time)) ?? [];
+    return (sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  };
+  for (let clock = new Date(now + offsetAt(now)).setUTCHours(MORNING_HOUR, 0, 0, 0); ; clock += DAY_MS) {
+    // Summer time may begin or end until then.
+    const time = clock - offsetAt(clock - offsetAt(now));
+    if (time > now && ![0, 6].includes(new Date(clock).getUTCDay())) return time;
+  }
+}

@@ -1,0 +1,59 @@
+// Cells that were copied from a spreadsheet become a Markdown table. The clipboard has them as text with tabs, and as HTML.
+import { LONGEST_HTML, withMarks, wordsOf } from './pasted.ts';
+
+const QUOTED_CELL = /"((?:[^"]|"")*)"(?=[\t\n]|$)/y;
+const PLAIN_CELL = /[^\t\n]*/y;
+const NUMBER = /^[-+−(]?\p{Sc}?\s?\d[\d.,'\s]*[%\p{Sc})]?$/u;
+
+/** Nothing where the text is not a table of at least two rows and two columns. */
+export function tableOf(copied: string, html: string): string | undefined {
+  const text = copied.replace(/\r\n?/g, '\n').replace(/\n$/, '');
+  // Without a table in the HTML, tabs may be those of a program or a log.
+  if (!text.includes('\t') || !(/<table\b/i.test(html) || /(^|\t)"[^"\t]*\n/m.test(text))) return undefined;
+  const marked = html.length > LONGEST_HTML ? [] : cellsOfHtml(html);
+  let rows = cellsOfText(text);
+  if (!isGrid(rows) || rows.length !== marked.length) {
+    // LibreOffice may leave a cell of several lines without quotes. Then only the HTML says where a row ends.
+    const others = marked.map(row => row.map(linesOf));
+    if (others.flat().join('').replace(/\s/g, '') === text.replace(/\s/g, '')) rows = others;
+  }
+  if (!isGrid(rows)) return undefined;
+  const [head = [], ...body] = rows.map((row, y) =>
+    row.map((cell, x) => escaped(withMarks(cell, marked[y]?.[x] ?? ''))),
+  );
+  const rule = head.map((_, x) => (rows.slice(1).every(row => !row[x] || NUMBER.test(row[x].trim())) ? '--:' : '---'));
+  return [head, rule, ...body].map(row => `| ${row.join(' | ')} |`).join('\n');
+}
+
+const isGrid = (rows: string[][]): boolean =>
+  rows.length > 1 && rows.every(({ length }) => length > 1 && length === rows[0]?.length);
+
+const escaped = (cell: string): string =>
+  cell.trim().replaceAll('|', '\\|').replaceAll('\n', '<br>').replaceAll('\t', ' ');
+
+const linesOf = (cell: string): string =>
+  cell
+    .split(/<br\b[^>]*>/i)
+    .map(line => wordsOf(line).trim())
+    .join('\n');
+
+function cellsOfHtml(html: string): string[][] {
+  const [table = ''] = html.split(/<\/table>/i);
+  const [, ...rows] = table.split(/<tr\b[^>]*>/i);
+  return rows.map(row => row.split(/<t[dh]\b[^>]*>/i).slice(1));
+}
+
+function cellsOfText(text: string): string[][] {
+  const rows: string[][] = [[]];
+  for (let at = 0; at <= text.length; at++) {
+    QUOTED_CELL.lastIndex = PLAIN_CELL.lastIndex = at;
+    const [quoted = '', inside = ''] = QUOTED_CELL.exec(text) ?? [];
+    const [plain = ''] = PLAIN_CELL.exec(text) ?? [];
+    // Spreadsheets quote a cell for its line breaks and tabs. Other quotes are the writer's.
+    const isQuoted = /[\t\n]/.test(inside);
+    rows.at(-1)?.push(isQuoted ? inside.replaceAll('""', '"') : plain);
+    at += (isQuoted ? quoted : plain).length;
+    if (text[at] === '\n') rows.push([]);
+  }
+  return rows;
+}

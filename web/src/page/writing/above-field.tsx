@@ -1,0 +1,70 @@
+// What stands above the field: new replies, what is scheduled here, the preview, and that the message will ask to be confirmed.
+
+import { BadgeCheck, CalendarClock, TriangleAlert, X } from 'lucide';
+import type { VNode } from 'preact';
+import { drafted, draftOf, putDraft, refilled } from '../drafts.ts';
+import type { OpenRoom } from '../room/open-room.ts';
+import { Icon } from '../ui/icon.tsx';
+import { t } from '../words.ts';
+import { type FieldProps, isFormatting, Preview } from './format.tsx';
+import { isRefused, scheduled, scheduling } from './scheduled.ts';
+import { NewReplies } from './threads.tsx';
+import { whenOf } from './times.ts';
+
+export function AboveField({ open, draft, field }: FieldProps & { open: OpenRoom; draft: string }): VNode {
+  return (
+    <>
+      {!open.root && <NewReplies open={open} />}
+      <ScheduledHere open={open} />
+      {isFormatting.value && <Preview field={field} draft={draft} />}
+      <WillAsk draft={draft} />
+    </>
+  );
+}
+
+function ScheduledHere({ open: { id, root } }: { open: OpenRoom }): VNode | null {
+  const isHere = (room?: string, threadSeq?: string): boolean => room === id && (!root || Number(threadSeq) === root);
+  const here = (scheduled.value.items ?? []).filter(({ room, event }) => isHere(room, event?.threadSeq));
+  const isUnsent = scheduling.value.some(
+    ({ room, body, refused }) => body.sendAt && !refused && isHere(room, body.threadSeq),
+  );
+  if (!here.length && !isUnsent) return null;
+  const refused = here.filter(isRefused).length;
+  const waiting = here.filter(({ refusal }) => !refusal);
+  const text = (): string => {
+    if (refused) return t('later-refused-here', { messages: refused });
+    if (isUnsent) return t('later-unsent');
+    return waiting[0]
+      ? t('later-here', { messages: waiting.length, when: whenOf(waiting[0].sendAt) })
+      : t('later-held');
+  };
+  return (
+    <p class={refused ? 'field-note fault' : 'field-note'} role="status">
+      <Icon of={refused ? TriangleAlert : CalendarClock} size={16} />
+      <span>
+        {text()} <a href="/drafts">{t('later-show')}</a>
+      </span>
+    </p>
+  );
+}
+
+function WillAsk({ draft }: { draft: string }): VNode | null {
+  refilled.value;
+  const due = drafted.value.has(draft) && draftOf(draft).acknowledgeBy;
+  if (!due) return null;
+  return (
+    <p class="field-note" role="status">
+      <Icon of={BadgeCheck} size={16} />
+      <span>{t('ack-will-ask', { when: whenOf(due) })}</span>
+      <button
+        type="button"
+        class="icon-button"
+        aria-label={t('ack-drop')}
+        title={t('ack-drop')}
+        onClick={() => putDraft(draft, { ...draftOf(draft), acknowledgeBy: undefined })}
+      >
+        <Icon of={X} size={14} />
+      </button>
+    </p>
+  );
+}

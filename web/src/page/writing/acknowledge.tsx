@@ -1,0 +1,174 @@
+// "Read and confirmed": asking for it, the card at the message, who has confirmed, and what waits for the reader.
+
+import { BadgeCheck, Check } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { AcknowledgementJson, AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
+import { morningAfter } from '../../model/morning.ts';
+import type { Entry } from '../../model/timeline.ts';
+import { clusterNow } from '../../shared/clock.ts';
+import { draftOf, putDraft } from '../drafts.ts';
+import { Excerpt } from '../panel/pins.tsx';
+import { isWritable, tell } from '../room/actions.ts';
+import { me, request, roomOf } from '../session.ts';
+import { Icon } from '../ui/icon.tsx';
+import { t } from '../words.ts';
+import { DialogForm, ListState, PeopleList, showDialog } from './dialogs.tsx';
+import { roomNameOf } from './places.ts';
+import { readList, useAbout } from './reading.ts';
+import { readUnacknowledged, requestAt, unacknowledged } from './requests.ts';
+import { faultOfTime, fieldValueOf, whenOf } from './times.ts';
+
+const USUAL_DAYS = 7;
+
+export function askOfMessage(entry: Entry): void {
+  const { room, seq } = entry.event;
+  const ask = (due: string) => request('MessageService/AskAcknowledgement', { room, seq, due });
+  showDialog(t('ack-ask'), <DueForm due={requestAt(entry)?.due} action={t('ack-ask-now')} onDue={ask} />);
+}
+
+export function askOfDraft(place: string): void {
+  const ask = (acknowledgeBy: string): void => putDraft(place, { ...draftOf(place), acknowledgeBy });
+  showDialog(t('ack-ask'), <DueForm due={draftOf(place).acknowledgeBy} action={t('ack-add')} onDue={ask} />);
+}
+
+function DueForm({
+  due,
+  action,
+  onDue,
+}: {
+  due: string | undefined;
+  action: string;
+  onDue: (due: string) => unknown;
+}): VNode {
+  const dayValueOf = (moment: string | number): string => fieldValueOf(moment).slice(0, 10);
+  const [day, setDay] = useState(dayValueOf(due ?? morningAfter(USUAL_DAYS, clusterNow())));
+  const submit = async (): Promise<string | undefined> => {
+    const end = new Date(`${day}T23:59`);
+    const fault = faultOfTime(end.getTime());
+    if (!fault) await onDue(end.toISOString());
+    return fault;
+  };
+  return (
+    <DialogForm action={action} submit={submit}>
+      <p>{t('ack-ask-text')}</p>
+      <label>
+        {t('ack-day')}
+        <input
+          type="date"
+          autofocus
+          min={dayValueOf(clusterNow())}
+          defaultValue={day}
+          onInput={event => setDay(event.currentTarget.value)}
+        />
+      </label>
+      <small>{t('ack-final')}</small>
+    </DialogForm>
+  );
+}
+
+export function RequestCard({ entry }: { entry: Entry }): VNode | null {
+  const asked = requestAt(entry);
+  return asked ? <Card asked={asked} isOwn={entry.event.sender === me.value} tabIndex={-1} /> : null;
+}
+
+function Card({
+  asked,
+  isOwn,
+  tabIndex,
+}: {
+  asked: AcknowledgementRequestJson;
+  isOwn: boolean;
+  tabIndex: number;
+}): VNode {
+  const { room = '', seq = '', due = '', acknowledged, acknowledgements = '0' } = asked;
+  const [isBusy, setBusy] = useState(false);
+  const waits = !isOwn && !acknowledged;
+  const confirm = ({ currentTarget }: MouseEvent): void => {
+    // This button is about to go.
+    (currentTarget as Element).closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
+    setBusy(true);
+    request('MessageService/Acknowledge', { room, seq })
+      .then(readUnacknowledged, tell)
+      .finally(() => setBusy(false));
+  };
+  const deadline = t(Date.parse(due) < clusterNow() ? 'ack-was-due' : 'ack-due', { when: whenOf(due) });
+  return (
+    <div class={waits ? 'ack-card pending' : 'ack-card'}>
+      <Icon of={BadgeCheck} size={20} />
+      <p>
+        <strong>
+          {isOwn ? t('ack-count', { people: Number(acknowledgements) }) : t(waits ? 'ack-please' : 'ack-done')}
+        </strong>
+        <small>
+          {acknowledged ? t('ack-since', { when: whenOf(acknowledged) }) : deadline} {waits && t('ack-on-record')}
+        </small>
+      </p>
+      {waits && isWritable(room) && (
+        <button type="button" class="button primary" tabIndex={tabIndex} disabled={isBusy} onClick={confirm}>
+          <Icon of={Check} size={16} /> {t('ack-confirm')}
+        </button>
+      )}
+      {(isOwn || roomOf(room).value?.role === 'ROLE_OWNER') && (
+        <button
+          type="button"
+          class="button"
+          tabIndex={tabIndex}
+          onClick={() => showDialog(t('ack-who'), <Roster room={room} seq={seq} />)}
+        >
+          {t('ack-who')}
+        </button>
+      )}
+    </div>
+  );
+}
+
+function Roster({ room, seq }: { room: string; seq: string }): VNode {
+  const read = () => readList<AcknowledgementJson>('ListAcknowledgements', 'people', { room, seq });
+  const listed = useAbout(room, seq, ['acknowledged'], read) ?? {};
+  const all = (listed.items ?? []).map(({ person = '', time }) => ({ id: person, note: time && whenOf(time) }));
+  const section = (title: string, people: typeof all): VNode | false =>
+    people.length > 0 && (
+      <section aria-label={title}>
+        <h3>
+          {title} · {people.length}
+        </h3>
+        <PeopleList people={people} />
+      </section>
+    );
+  const done = all.filter(({ note }) => note);
+  return (
+    <>
+      {listed.items && <p role="status">{t('ack-progress', { done: done.length, all: all.length })}</p>}
+      {section(
+        t('ack-missing'),
+        all.filter(({ note }) => !note),
+      )}
+      {section(t('ack-confirmed'), done)}
+      <ListState of={listed} />
+    </>
+  );
+}
+
+export function Unacknowledged(): VNode | null {
+  useEffect(() => void readUnacknowledged(), []);
+  const { items = [], fault } = unacknowledged.value;
+  if (!items.length && !fault) return null;
+  return (
+    <section class="writing-list" aria-label={t('ack-waiting')}>
+      <h2>{t('ack-waiting')}</h2>
+      <ul class="excerpts">
+        {items.map(asked => (
+          <Excerpt
+            key={`${asked.room}/${asked.seq}`}
+            event={{ ...asked.event, room: asked.room ?? '' }}
+            where={roomNameOf(asked.room)}
+          >
+            <Card asked={asked} isOwn={false} tabIndex={0} />
+          </Excerpt>
+        ))}
+      </ul>
+      <ListState of={unacknowledged.value} />
+    </section>
+  );
+}

@@ -1,0 +1,140 @@
+// This part's dialogs stand outside the page's tree: the row that opens one may scroll away, and the composer is a form itself.
+
+import { effect, untracked } from '@preact/signals';
+import { type ComponentChildren, render, type VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { draftOf, setDraft } from '../drafts.ts';
+import { messageOf } from '../room/open-room.ts';
+import { route } from '../route.ts';
+import { me, personOf } from '../session.ts';
+import { Avatar, Outsider } from '../ui/avatar.tsx';
+import { Dialog } from '../ui/dialog.tsx';
+import { nameOf } from '../ui/name.ts';
+import { Loading } from '../ui/states.tsx';
+import { t } from '../words.ts';
+import type { Listed } from './reading.ts';
+
+const host = document.body.appendChild(document.createElement('div'));
+let shown: VNode | undefined;
+
+export function closeDialog(): void {
+  render(null, host);
+}
+
+export function showDialog(title: string, content: VNode): void {
+  closeDialog();
+  // The browser tells of a closed dialog later, when the next one may be open.
+  const close = (): void => void (shown === content && closeDialog());
+  shown = content;
+  render(
+    <Dialog title={title} class="writing-dialog" onClose={close}>
+      {content}
+    </Dialog>,
+    host,
+  );
+}
+
+effect(() => {
+  me.value;
+  route();
+  untracked(closeDialog);
+});
+
+interface FormProps {
+  action: string;
+  /** Returns what is wrong with the input, or nothing once it is done. */
+  submit: () => string | undefined | Promise<string | undefined>;
+  onCancel?: () => void;
+  children: ComponentChildren;
+}
+
+export function DialogForm({ action, submit, onCancel, children }: FormProps): VNode {
+  const form = useRef<HTMLFormElement>(null);
+  const [fault, setFault] = useState<string>();
+  const [isBusy, setBusy] = useState(false);
+  const submitted = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    setBusy(true);
+    const wrong = await Promise.resolve(submit()).catch(messageOf);
+    if (!wrong && form.current) return closeDialog();
+    setFault(wrong);
+    setBusy(false);
+  };
+  const cancel = (): void => {
+    onCancel?.();
+    closeDialog();
+  };
+  return (
+    <form ref={form} class="fields" noValidate onSubmit={event => void submitted(event)}>
+      {children}
+      {fault && (
+        <p class="fault" role="alert">
+          {fault}
+        </p>
+      )}
+      <footer>
+        <button type="button" class="button" onClick={cancel}>
+          {t('cancel')}
+        </button>
+        <button type="submit" class="button primary" disabled={isBusy}>
+          {action}
+        </button>
+      </footer>
+    </form>
+  );
+}
+
+/** A text in a dialog is a draft like any other, so it outlives Escape and a reload. */
+export function useDraft(place: string, label: string, initial = ''): [text: string, field: VNode] {
+  const [text, setText] = useState(draftOf(place).text || initial);
+  const field = useRef<HTMLTextAreaElement>(null);
+  useEffect(() => field.current?.focus(), []);
+  const keep = (text: string): void => {
+    setText(text);
+    setDraft(place, { text });
+  };
+  return [
+    text,
+    <label>
+      {label}
+      <textarea ref={field} rows={3} dir="auto" value={text} onInput={event => keep(event.currentTarget.value)} />
+    </label>,
+  ];
+}
+
+/** What there is to say of a list besides its items. */
+export function ListState({ of: { items, incomplete, fault } }: { of: Listed<unknown> }): VNode | null {
+  if (fault)
+    return (
+      <p class="fault" role="alert">
+        {fault}
+      </p>
+    );
+  if (!items) return <Loading />;
+  return incomplete ? <p class="quiet">{t('list-incomplete')}</p> : null;
+}
+
+const PEOPLE_AT_ONCE = 100;
+
+/** People by name, each with a note if there is one. */
+export function PeopleList({ people }: { people: { id: string; note?: string | undefined }[] }): VNode {
+  const [most, setMost] = useState(PEOPLE_AT_ONCE);
+  const named = people.map(one => ({ ...one, name: nameOf(personOf(one.id).value) }));
+  named.sort((a, b) => a.name.localeCompare(b.name));
+  return (
+    <ul class="people">
+      {named.slice(0, most).map(({ id, name, note }) => (
+        <li key={id}>
+          <Avatar id={id} size="s" /> <span>{name}</span> <Outsider id={id} /> <small>{note}</small>
+        </li>
+      ))}
+      {named.length > most && (
+        <li>
+          <button type="button" class="link" onClick={() => setMost(most + PEOPLE_AT_ONCE)}>
+            {t('show-further')}
+          </button>
+        </li>
+      )}
+    </ul>
+  );
+}

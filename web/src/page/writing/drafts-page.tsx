@@ -1,0 +1,150 @@
+// All that the reader has written and nobody has got yet: what is not sent, what is scheduled, and drafts.
+
+import { Pencil, Send, Trash2, X } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect } from 'preact/hooks';
+import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
+import { plainText } from '../../model/text.ts';
+import { HELD } from '../../session/fault.ts';
+import { addToDraft, drafted, draftOf, dropDraft, refilled } from '../drafts.ts';
+import { isWritable } from '../room/actions.ts';
+import { mentionedIn } from '../room/members.ts';
+import { textOf } from '../room/open-room.ts';
+import { RoomIcon } from '../room/title.tsx';
+import { Act, UnsentRow } from '../room/unsent.tsx';
+import { go } from '../route.ts';
+import { roomOf, unsent } from '../session.ts';
+import { Page } from '../ui/page.tsx';
+import { Empty } from '../ui/states.tsx';
+import { Text } from '../ui/text.tsx';
+import { t } from '../words.ts';
+import { DialogForm, ListState, showDialog } from './dialogs.tsx';
+import { ChangeScheduled } from './later.tsx';
+import { pathOf, placeOf, roomNameOf } from './places.ts';
+import {
+  cancelScheduled,
+  isBeingReplaced,
+  isRefused,
+  readScheduled,
+  replaceScheduled,
+  scheduled,
+} from './scheduled.ts';
+import { whenOf } from './times.ts';
+
+export function DraftsPage(): VNode {
+  useEffect(() => void readScheduled(), []);
+  const { items } = scheduled.value;
+  const waiting = unsent.value.filter(({ seq }) => !seq);
+  const later = (items ?? []).filter(one => !isBeingReplaced(one));
+  refilled.value;
+  const drafts = [...drafted.value];
+  const section = (title: string, rows: VNode[]): VNode | false =>
+    rows.length > 0 && (
+      <section class="writing-list drafts" aria-label={title}>
+        <h2>{title}</h2>
+        <ul class="excerpts">{rows}</ul>
+      </section>
+    );
+  return (
+    <Page title={t('drafts-title')}>
+      {section(
+        t('drafts-unsent'),
+        waiting.map(one => (
+          <li key={one.id}>
+            <Where place={placeOf(one.room, one.body.threadSeq)} />
+            <UnsentRow unsent={one} goesOn />
+          </li>
+        )),
+      )}
+      {section(
+        t('drafts-scheduled'),
+        later.map(one => <ScheduledItem key={`${one.room}/${one.seq}`} message={one} />),
+      )}
+      {section(
+        t('drafts-own'),
+        drafts.map(draft => <DraftItem key={draft} draft={draft} text={draftOf(draft).text} />),
+      )}
+      <ListState of={scheduled.value} />
+      {items && !waiting.length && !later.length && !drafts.length && (
+        <Empty title={t('drafts-none')} text={t('drafts-none-text')} />
+      )}
+    </Page>
+  );
+}
+
+function Where({ place, note }: { place: string; note?: string }): VNode {
+  const [room = '', thread] = place.split('/');
+  const known = roomOf(room).value;
+  return (
+    <a href={pathOf(place)}>
+      {known && <RoomIcon room={known} size={16} />}
+      <strong>{roomNameOf(room)}</strong>
+      <span class="quiet">{[thread && t('in-thread'), note].filter(Boolean).join(' · ')}</span>
+    </a>
+  );
+}
+
+function ScheduledItem({ message }: { message: ScheduledMessageJson }): VNode {
+  const { room, event, sendAt, refusal = '', refusalMessage = '' } = message;
+  const hasText = event?.text && refusal !== HELD;
+  return (
+    <li>
+      <Where place={placeOf(room, event?.threadSeq)} note={whenOf(sendAt)} />
+      <div class="text">
+        {event?.text ? <Text text={event.text} mentions={mentionedIn(event)} /> : <p class="deleted">{t('deleted')}</p>}
+      </div>
+      <footer class="saved-tools">
+        {isRefused(message) && (
+          <p class="fault">{t('not-sent', { why: textOf({ code: 0, reason: refusal, message: refusalMessage }) })}</p>
+        )}
+        {refusal === HELD && <p>{t('later-held')}</p>}
+        {hasText && isWritable(room) && (
+          <>
+            <Act
+              of={Pencil}
+              label={t('change')}
+              onClick={() => showDialog(t('later-change'), <ChangeScheduled message={message} />)}
+            />
+            <Act of={Send} label={t('later-now')} onClick={() => void replaceScheduled(message)} />
+          </>
+        )}
+        <Act
+          of={X}
+          label={t(!hasText ? 'later-remove' : refusal ? 'later-to-drafts' : 'later-cancel')}
+          onClick={() => void cancelScheduled(message)}
+        />
+      </footer>
+    </li>
+  );
+}
+
+function DraftItem({ draft, text }: { draft: string; text: string }): VNode {
+  const [place = '', kind] = draft.split('#');
+  const resume = (): void => {
+    // What was left in a dialog has no field of its own.
+    if (kind && kind !== 'edit') {
+      addToDraft(place, { text });
+      dropDraft(draft);
+    }
+    go(pathOf(place));
+  };
+  const discard = (): void =>
+    showDialog(
+      t('drafts-discard'),
+      <DialogForm action={t('discard')} submit={() => void dropDraft(draft)}>
+        <p class="quoted">{plainText(text)}</p>
+      </DialogForm>,
+    );
+  return (
+    <li>
+      <Where place={place} note={kind ? t('drafts-kind', { kind: kind.replace(/-.*/, '') }) : ''} />
+      <div class="text">
+        <Text text={text} />
+      </div>
+      <footer class="saved-tools">
+        {isWritable(place.split('/')[0]) && <Act of={Pencil} label={t('drafts-resume')} onClick={resume} />}
+        <Act of={Trash2} label={t('discard')} onClick={discard} />
+      </footer>
+    </li>
+  );
+}

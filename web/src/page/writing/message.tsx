@@ -1,0 +1,109 @@
+// What this part adds to a message: items of its menu, and what stands below its text.
+
+import { BadgeCheck, Forward, type IconNode, MailOpen, TextQuote, UsersRound } from 'lucide';
+import type { VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { linksIn } from '../../model/quote.ts';
+import { plainText } from '../../model/text.ts';
+import { dayAndTimeOf } from '../../model/time.ts';
+import type { Entry } from '../../model/timeline.ts';
+import type { Unsent } from '../../shared/news.ts';
+import { isWritable } from '../room/actions.ts';
+import { openedRoom } from '../room/open-room.ts';
+import { hasLevel3 } from '../server.ts';
+import { me } from '../session.ts';
+import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { MenuItem } from '../ui/popup.tsx';
+import { targetOf } from '../ui/text.tsx';
+import { say } from '../ui/toast.tsx';
+import { t } from '../words.ts';
+import { askOfMessage, RequestCard } from './acknowledge.tsx';
+import { forward, quote } from './forward.tsx';
+import { roomNameOf } from './places.ts';
+import { showReactors } from './reactors.tsx';
+import { useMessage } from './reading.ts';
+import { requestAt } from './requests.ts';
+import { whenOf } from './times.ts';
+
+const MOST_PREVIEWS = 3;
+const LONGEST_PREVIEW = 400;
+
+interface ItemsProps {
+  entry: Entry;
+  /** The room or the thread in which it is shown. */
+  place: string;
+  /** Has an act close the menu first. */
+  closing: (act: () => void) => () => void;
+}
+
+export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
+  const { room = '', sender } = entry.event;
+  const item = (label: string, icon: IconNode, act: () => void): VNode => (
+    <MenuItem icon={<Icon of={icon} />} onClick={closing(act)}>
+      {label}
+    </MenuItem>
+  );
+  const mark = (): void => {
+    openedRoom(room)?.markUnread(entry.seq);
+    say(t('marked-from-here'));
+  };
+  const mayAsk = hasLevel3.value && sender === me.value && isWritable(room);
+  return (
+    <>
+      {hasLevel3.value && place === room && item(t('mark-from-here'), MailOpen, mark)}
+      {isWritable(room) && item(t('quote-message'), TextQuote, () => quote(entry, place))}
+      {item(t('forward-item'), Forward, () => forward(entry))}
+      {mayAsk && item(t(requestAt(entry) ? 'ack-move' : 'ack-ask-item'), BadgeCheck, () => askOfMessage(entry))}
+      {entry.reactions.length > 0 && item(t('who-reacted'), UsersRound, () => showReactors(entry))}
+    </>
+  );
+}
+
+export function BelowMessage({ entry }: { entry: Entry }): VNode {
+  const { text } = entry;
+  const linked = useMemo(() => (text.includes('/rooms/') ? linksIn(text) : []), [text]).flatMap(href => {
+    const { room = '', seq } = targetOf(href) ?? {};
+    return seq ? <LinkPreview key={href} room={room} seq={seq} /> : [];
+  });
+  return (
+    <>
+      {linked.slice(0, MOST_PREVIEWS)}
+      <RequestCard entry={entry} />
+    </>
+  );
+}
+
+/** The reader's own session reads it, so a link shows nobody more than they may see. */
+function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null {
+  const event = useMessage(room, seq);
+  if (event === undefined) return null;
+  if (!event) return <small class="link-preview">{t('preview-unavailable')}</small>;
+  const { sender = '', time = '', text = '' } = event;
+  return (
+    <a class="link-preview" tabIndex={-1} href={`/rooms/${room}/${seq}`}>
+      <header>
+        <Avatar id={sender} size="s" />{' '}
+        <strong>
+          <PersonName id={sender} />
+        </strong>
+        <small>
+          {roomNameOf(room)} · {dayAndTimeOf(Date.parse(time))}
+        </small>
+      </header>
+      <p dir="auto">{plainText(text).slice(0, LONGEST_PREVIEW)}</p>
+    </a>
+  );
+}
+
+/** What is special about something that waits or was refused. */
+export function UnsentNote({
+  unsent: {
+    body: { sendAt, due },
+  },
+}: {
+  unsent: Unsent;
+}): VNode | null {
+  if (due) return <small>{t('ack-not-asked')}</small>;
+  return sendAt ? <small>{t('later-meant-for', { when: whenOf(String(sendAt)) })}</small> : null;
+}

@@ -1,0 +1,32 @@
+// What is pasted keeps its cells, links and bold words.
+import { asBlock } from '../../model/formatting.ts';
+import { withMarks } from '../../model/pasted.ts';
+import { tableOf } from '../../model/spreadsheet.ts';
+import { MOST_BYTES } from '../../model/text.ts';
+import { insert } from '../ui/insert.ts';
+import { isFormatting, replaceIn, selectedIn } from './format.tsx';
+
+/** Returns whether it has done the pasting. */
+export function pasteFormatted({ clipboardData, currentTarget }: ClipboardEvent): boolean {
+  const field = currentTarget as HTMLTextAreaElement;
+  const text = clipboardData?.getData('text/plain').replaceAll('\r\n', '\n') ?? '';
+  const html = clipboardData?.getData('text/html') ?? '';
+  const isInCode = field.value.slice(0, field.selectionStart).split(/`+/).length % 2 === 0;
+  if (isInCode || field.readOnly || text.length > MOST_BYTES) return false;
+  const table = tableOf(text, html);
+  if (table) {
+    replaceIn(field, asBlock(field, `${table}\n\n`));
+    // The preview shows what all these bars will be.
+    isFormatting.value = true;
+    return true;
+  }
+  const marked = asLink(selectedIn(field), text.trim()) ?? withMarks(text, html);
+  if (marked !== text) insert(field, marked);
+  return marked !== text;
+}
+
+/** An address that is pasted over some words becomes their link. */
+function asLink(words: string, address: string): string | undefined {
+  const fits = words.trim() && !/[\n[\]]|:\/\//.test(words) && /^https?:\/\/[^\s()]+$/.test(address);
+  return fits ? `[${words}](${address})` : undefined;
+}

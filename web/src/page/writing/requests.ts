@@ -1,0 +1,80 @@
+// Which messages ask to be confirmed: those of the room on the screen, and those of all rooms that wait for the reader.
+
+import { computed, effect, signal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import type { AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
+import { type Requests, withEvent } from '../../model/acknowledgements.ts';
+import type { Entry } from '../../model/timeline.ts';
+import type { EventJson } from '../../shared/news.ts';
+import { hasLevel3 } from '../server.ts';
+import { me, rooms, unacknowledgedChanges } from '../session.ts';
+import { unacknowledgedCount } from './lazy.ts';
+import { followRoom, inTurn, type Listed, readList } from './reading.ts';
+
+const inRoom = signal<Requests>(new Map());
+
+export function requestAt({ event: { room, seq = '' } }: Entry): AcknowledgementRequestJson | undefined {
+  const found = inRoom.value.get(seq);
+  return found?.room === room ? found : undefined;
+}
+
+/** Keeps a room's requests current for as long as it is drawn. */
+export function FollowRequests({ room }: { room: string }): null {
+  useEffect(() => {
+    if (!hasLevel3.value) return;
+    let isWanted = true;
+    // What happens while the list is read may be missing from it.
+    let meanwhile: EventJson[] | undefined;
+    const hear = (event: EventJson): void => {
+      if (meanwhile) meanwhile.push(event);
+      else inRoom.value = withEvent(inRoom.peek(), event, me.peek());
+    };
+    const read = inTurn(async () => {
+      const heard: EventJson[] = [];
+      meanwhile = heard;
+      const { items = [] } = await readList<AcknowledgementRequestJson>('ListAcknowledgementRequests', 'requests', {
+        room,
+      });
+      if (!isWanted) return;
+      meanwhile = undefined;
+      inRoom.value = new Map(items.map(one => [one.seq ?? '', one]));
+      heard.forEach(hear);
+    });
+    void read();
+    const stop = followRoom(room, hear, read);
+    return () => {
+      isWanted = false;
+      stop();
+    };
+  }, [room, hasLevel3.value]);
+  return null;
+}
+
+export const unacknowledged = signal<Listed<AcknowledgementRequestJson>>({});
+
+export const readUnacknowledged = inTurn(async () => {
+  unacknowledged.value =
+    me.peek() && hasLevel3.peek() ? await readList('ListUnacknowledged', 'requests') : { items: [] };
+  unacknowledgedCount.value = unacknowledged.peek().items?.length ?? 0;
+});
+
+/** Requests come and go with their rooms. */
+const roomCount = computed(() => rooms.value.length);
+
+effect(() => {
+  for (const cause of [me, hasLevel3, unacknowledgedChanges, roomCount]) cause.value;
+  void readUnacknowledged();
+});
+
+effect(() => {
+  // A message that is deleted or erased asks no more.
+  const stops = (unacknowledged.value.items ?? []).map(({ room = '', seq = '' }) => {
+    const hear = ({ kind, targetSeq, goneSeqs }: EventJson): void => {
+      if ((kind === 'redaction' && targetSeq === seq) || goneSeqs?.includes(seq)) void readUnacknowledged();
+    };
+    return followRoom(room, hear, readUnacknowledged);
+  });
+  return () => {
+    for (const stop of stops) stop();
+  };
+});

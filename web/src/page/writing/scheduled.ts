@@ -1,0 +1,77 @@
+// The reader's scheduled messages. What changes one goes through the outbox, which keeps its text until the outcome is known.
+import { computed, effect, signal } from '@preact/signals';
+import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
+import { HELD } from '../../session/fault.ts';
+import { drawId } from '../../shared/id.ts';
+import type { Unsent } from '../../shared/news.ts';
+import { addToDraft, endDraft } from '../drafts.ts';
+import { tell } from '../room/actions.ts';
+import { chosenIn } from '../room/members.ts';
+import { SCHEDULE, SEND } from '../room/saying.ts';
+import { hasLevel3 } from '../server.ts';
+import { erased, isErased, me, request, scheduledChanges, send, unsent } from '../session.ts';
+import { say } from '../ui/toast.tsx';
+import { t } from '../words.ts';
+import { refusedCount, scheduledCount } from './lazy.ts';
+import { placeOf } from './places.ts';
+import { inTurn, type Listed, readList } from './reading.ts';
+
+/** The one that is sent next comes first. */
+export const scheduled = signal<Listed<ScheduledMessageJson>>({});
+
+/** What a reviewer holds is not refused: it may still be sent. */
+export const isRefused = ({ refusal }: ScheduledMessageJson): boolean => Boolean(refusal) && refusal !== HELD;
+
+export const readScheduled = inTurn(async () => {
+  const listed =
+    me.peek() && hasLevel3.peek() ? await readList<ScheduledMessageJson>('ListScheduled', 'messages') : { items: [] };
+  const { items = [] } = listed;
+  items.sort((a, b) => Date.parse(a.sendAt ?? '') - Date.parse(b.sendAt ?? ''));
+  scheduled.value = listed;
+  scheduledCount.value = items.length;
+  refusedCount.value = items.filter(isRefused).length;
+});
+
+/** What the outbox has of scheduled messages: new ones, and those that take the place of one. */
+export const scheduling = computed(() => unsent.value.filter(({ body }) => body.sendAt || body.cancels));
+const underWay = computed(() => scheduling.value.filter(({ refused }) => !refused).length);
+
+effect(() => {
+  for (const cause of [me, hasLevel3, scheduledChanges, underWay]) cause.value;
+  void readScheduled();
+});
+
+effect(() => {
+  if (erased.value.length && scheduled.peek().items?.some(({ room, seq }) => isErased(room, seq))) void readScheduled();
+});
+
+/** Whether the outbox is about to put another message in its place. */
+export const isBeingReplaced = ({ room, seq }: ScheduledMessageJson): boolean =>
+  scheduling.value.some(one => !one.refused && one.room === room && (one.body.cancels as { seq: string })?.seq === seq);
+
+/** Takes it back and sends it with these changes: later if they have a `sendAt`, else now. `place` is the draft that ends with it. */
+export async function replaceScheduled(
+  { room = '', seq, event = {} }: ScheduledMessageJson,
+  changes: Unsent['body'] = {},
+  place = '',
+): Promise<void> {
+  const { text = '', threadSeq, mentions, mentionAll, mentionGroups } = event;
+  const said = changes.text ? {} : { text, mentions, mentionAll, mentionGroups };
+  const body = { ...said, ...(threadSeq && { threadSeq }), ...changes, cancels: { requestId: drawId(), seq } };
+  endDraft(place);
+  await send(room, changes.sendAt ? SCHEDULE : SEND, body, { place });
+}
+
+/** Its text becomes a draft again, unless a reviewer has it. */
+export async function cancelScheduled({ room, seq, event, refusal }: ScheduledMessageJson): Promise<void> {
+  try {
+    await request('MessageService/CancelScheduled', { room, seq });
+    if (event?.text && refusal !== HELD) {
+      addToDraft(placeOf(room, event.threadSeq), { text: event.text, chosen: chosenIn(event.text, event) });
+      say(t('later-cancelled'));
+    }
+  } catch (error) {
+    tell(error);
+  }
+  await readScheduled();
+}
