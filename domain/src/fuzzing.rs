@@ -14,9 +14,12 @@ use crate::dedup::DedupRow;
 use crate::dedup::request_block::{RequestBlock, items};
 use crate::lookup::mark::Mark;
 use crate::meta;
+use crate::model::acknowledgement::{AckQuota, AckRequest, Acknowledgement};
 use crate::model::member::Member;
 use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::model::room::Room;
+use crate::model::row::{Row, SeqRow};
+use crate::model::schedule::Schedule;
 use crate::model::thread::Thread;
 use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
@@ -90,10 +93,15 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Reacted => encode_own(&decode_own(bytes)?),
         Table::Made => DailyCounts::decode(bytes)?.encode(),
         Table::Thread => Thread::decode(bytes)?.encode(),
-        Table::Mentioned => mentions::encode(&mentions::decode(bytes)?),
-        Table::Mentions => mentions::encode_people(&mentions::decode_people(bytes)?),
+        Table::Mentioned | Table::Replied => mentions::encode(&mentions::decode(bytes)?),
+        Table::Mentions | Table::Participants => mentions::encode_people(&mentions::decode_people(bytes)?),
         Table::Pins => pins::encode(&pins::decode(bytes)?),
         Table::Saved => saved::encode(&saved::decode(bytes)?),
+        Table::UnreadMark => SeqRow::decode(bytes)?.encode(),
+        Table::Scheduled => Vec::<Schedule>::decode(bytes)?.encode(),
+        Table::AckRequest => AckRequest::decode(bytes)?.encode(),
+        Table::Acknowledgement => Acknowledgement::decode(bytes)?.encode(),
+        Table::AckQuota => AckQuota::decode(bytes)?.encode(),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),
         Table::Cut => Cut::decode(bytes)?.encode(),
@@ -110,6 +118,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::PersonContact
         | Table::ContactEnd
         | Table::Reminder
+        | Table::Timer
         | Table::ContentKey => bytes.to_vec(),
         Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::rescue::row(table, bytes)?,
         Table::Stopped => meta::brake::Stop::decode(bytes)?.encode(),

@@ -23,6 +23,17 @@ pub const MAX_MENTIONS_KEPT: usize = 100;
 pub const MAX_PINS: usize = 100;
 /// Messages that a person saves of one room: they are one row, which every change writes anew.
 pub const MAX_SAVED: usize = 200;
+/// People in a group talk. More are not known by their names alone.
+pub const MAX_GROUP_TALK: u64 = 7;
+/// Those who are told of a thread's replies, besides whoever began it: the last ones to write there. Each reply writes
+/// a row for each.
+pub const MAX_PARTICIPANTS: usize = 50;
+/// Scheduled messages of a person in one room: they are one row.
+pub const MAX_SCHEDULED: usize = 50;
+/// Days ahead for which a message is scheduled, or until which it is to be confirmed.
+pub const MAX_DAYS_AHEAD: i64 = 366;
+/// Requests for confirmations that a person makes in a shard on one day. Each may lead to two e-mails for every member.
+pub const MAX_ACK_REQUESTS_A_DAY: u64 = 50;
 /// The newest replies that a thread's row names, so that a look at it tells who takes part and what is unread.
 pub const MAX_LATEST_REPLIES: usize = 20;
 /// People who take part in a thread, as pages of history name them.

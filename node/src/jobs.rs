@@ -24,6 +24,7 @@ use crate::{
     raft::{Tuning, abandoned_snapshots, detector},
     shard::{SWEEP_PERIOD, cuts, disk_scrub, log_bound},
     state::Node,
+    timers,
 };
 
 /// The jobs of a node. A few periods follow from its configuration.
@@ -214,6 +215,12 @@ const TABLE: &[Row] = &[
         start: Start::Spawn(|node| {
             Box::pin(abandoned_snapshots::drop_abandoned(node.member.store.clone(), snapshot_keep()))
         }),
+    },
+    Row {
+        name: "timers",
+        purpose: "sends scheduled messages and reminds people to confirm, in each shard that this node leads",
+        period: |_| Some(timers::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { timers::run(&node).await })),
     },
     Row {
         name: "failure-detector",

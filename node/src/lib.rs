@@ -32,6 +32,7 @@ mod search_workers;
 mod state;
 mod sync;
 mod throttles;
+mod timers;
 
 pub mod raft;
 pub mod rebuild;

@@ -29,6 +29,11 @@ macro_rules! with_methods {
             CloseRoomRequest: ChatOrOperate, Small, Router;
             NameRoomOwnerRequest: ChatOrOperate, Small, Router;
             SetRoomNotifyRequest: Chat, Small, Router;
+            OpenGroupTalkRequest: Chat, Small, Router;
+            RenameRoomRequest: Chat, Small, Router;
+            ArchiveRoomRequest: Chat, Small, Router;
+            MakeRoomPrivateRequest: Chat, Small, Router;
+            ShareRoomHistoryRequest: Chat, Small, Router;
 
             // MessageService
             SendMessageRequest: Chat, Small, Router;
@@ -45,6 +50,18 @@ macro_rules! with_methods {
             SaveMessageRequest: Chat, Small, Router;
             ListSavedRequest: Chat, Page, NewestFirst(messages by saved), texts;
             ReadAsOfRequest: Chat, Page, Router;
+            ListReactionsRequest: Chat, Page, Room, texts;
+            MarkUnreadRequest: Chat, Small, Router;
+            ListInboxRequest: Chat, Page, NewestFirst(mentions by time), texts;
+            ListFilesRequest: Chat, Page, Room, texts;
+            ScheduleMessageRequest: Chat, Small, Router;
+            CancelScheduledRequest: Chat, Small, Router;
+            ListScheduledRequest: Chat, Page, NewestFirst(messages by scheduled), texts;
+            AskAcknowledgementRequest: Chat, Small, Router;
+            AcknowledgeRequest: Chat, Small, Router;
+            ListAcknowledgementRequestsRequest: Chat, List, Room;
+            ListAcknowledgementsRequest: Chat, List, Room;
+            ListUnacknowledgedRequest: Chat, Page, NewestFirst(requests by asked), texts;
 
             // PersonService
             GetPeopleRequest: Any, LongList, Meta;
@@ -113,6 +130,7 @@ macro_rules! with_methods {
             ListScopedRoomsRequest: Unrestricted, Page, Shards, texts;
             ListTalkRequest: Unrestricted, Page, Room, texts;
             ListVersionsRequest: Unrestricted, Page, Room, texts;
+            AuditAcknowledgementsRequest: Unrestricted, List, Room, texts;
             ListDeedsRequest: Unrestricted, LongList, Meta;
             PlaceHoldRequest: Unrestricted, Small, Router;
             LiftHoldRequest: Unrestricted, Small, Router;

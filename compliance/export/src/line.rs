@@ -186,6 +186,7 @@ pub fn visibility(visibility: Visibility) -> &'static str {
         Visibility::Public => "public",
         Visibility::Private => "private",
         Visibility::Direct => "direct",
+        Visibility::Group => "group",
     }
 }
 

@@ -100,6 +100,9 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::JoinBranch { .. }
             | Action::LinkBranch { .. }
             | Action::RejoinBranch { .. }
+            | Action::Remind { .. }
+            | Action::EndReminding { .. }
+            | Action::SettleScheduled { .. }
     );
     if actor == PersonId::SYSTEM || kept_to_itself {
         return Err(Refusal::NotAllowed);

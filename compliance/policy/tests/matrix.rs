@@ -8,7 +8,8 @@ use std::path::Path;
 
 use hansard_domain::level::NEWEST;
 use hansard_domain::{
-    Action, Content, Facts, Interval, Kind, Member, PersonId, Refusal, Role, Room, RoomId, RuleId, Target, Visibility,
+    Action, Content, Facts, Interval, Kind, Member, PersonId, Refusal, Role, Room, RoomId, RoomSettings, RuleId,
+    Target, Visibility,
 };
 use hansard_policy::decide;
 
@@ -28,6 +29,7 @@ fn room(visibility: Visibility, open: bool) -> Room {
         owners: 2,
         messages: 3,
         topic_seq: 1,
+        settings: RoomSettings::default(),
         pair,
         origin: None,
     }
@@ -59,6 +61,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
     };
     let reaction = || Content { reaction: Some("x".into()), ..Content::default() };
     let (none, nothing) = (Content::default, Facts::default());
+    let due = |content| Content { due: Some("9".into()), ..content };
     let invite = |role| Action::Invite { room: ROOM, person: OTHER, role };
     let (edit, redact) =
         (Action::EditMessage { room: ROOM, target: 5 }, Action::RedactMessage { room: ROOM, target: 5 });
@@ -119,11 +122,27 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("save", Action::Save { room: ROOM, target: 5, remind_us: 0 }, none(), target(OTHER)),
         ("take off the saved", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
         ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5, end: false }, none(), nothing),
+        ("mark unread", Action::MarkUnread { room: ROOM, seq: 3 }, none(), nothing),
+        ("rename", Action::Rename { room: ROOM }, Content { name: Some("x".into()), ..none() }, nothing),
+        ("archive", Action::Archive { room: ROOM }, none(), nothing),
+        ("unarchive", Action::Unarchive { room: ROOM }, none(), nothing),
+        ("make private", Action::MakePrivate { room: ROOM }, none(), nothing),
+        ("share history", Action::ShareHistory { room: ROOM }, none(), nothing),
+        ("unshare history", Action::UnshareHistory { room: ROOM }, none(), nothing),
+        ("ask to confirm own", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(ACTOR)),
+        ("ask to confirm other's", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(OTHER)),
+        ("confirm", Action::Acknowledge { room: ROOM, target: 5 }, none(), target(OTHER)),
+        ("remind", Action::Remind { room: ROOM, target: 5 }, none(), target(ACTOR)),
+        ("end reminding", Action::EndReminding { room: ROOM, target: 5, anybody: true }, none(), target(ACTOR)),
+        ("schedule", Action::Schedule { room: ROOM, target: 0 }, due(Content::text("x")), nothing),
+        ("cancel scheduled", Action::CancelScheduled { room: ROOM, seq: 5 }, none(), nothing),
+        ("settle", Action::SettleScheduled { room: ROOM, person: OTHER, seq: 5, refusal: 0 }, none(), nothing),
     ]
 }
 
 fn matrix() -> String {
     let mut text = format!("feature level {NEWEST}: room, action, actor: rule or refusal\n");
+    let archived = RoomSettings { archived: true, ..RoomSettings::default() };
     let rooms = [
         ("public", Some(room(Visibility::Public, true))),
         ("private", Some(room(Visibility::Private, true))),
@@ -132,6 +151,8 @@ fn matrix() -> String {
         ("closed private", Some(room(Visibility::Private, false))),
         ("for good closed", Some(Room { closed: true, ..room(Visibility::Public, true) })),
         ("no such", None),
+        ("group talk", Some(room(Visibility::Group, true))),
+        ("archived", Some(Room { settings: archived, ..room(Visibility::Public, true) })),
     ];
     for (state, room) in &rooms {
         for (name, action, content, facts) in actions() {

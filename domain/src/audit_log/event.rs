@@ -164,6 +164,11 @@ impl EventRow {
 
     /// The entry as members see it; `hidden`: without its content.
     pub fn entry(&self, seq: u64, hidden: bool) -> Entry {
+        self.unconcealed(seq, hidden).for_members()
+    }
+
+    /// The same for those from whom no kind of entry is concealed: auditors, and the author.
+    pub(crate) fn unconcealed(&self, seq: u64, hidden: bool) -> Entry {
         let content = match &self.body {
             Body::Kept { content, .. } if !hidden && !self.is_redacted() => content.open(),
             _ => Bytes::new(),
@@ -176,7 +181,7 @@ impl EventRow {
             person: self.person,
             target: self.target,
             role: self.role,
-            visibility: self.visibility,
+            visibility: self.visibility.map(Visibility::for_clients),
             content,
             changed_by: self.changed_by,
             files: self.files,

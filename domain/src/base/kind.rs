@@ -84,6 +84,30 @@ kinds! {
     Pinned = 25, "pinned";
     /// A pin was taken away.
     Unpinned = 26, "unpinned";
+    /// A room has another name. A group talk is a private room from then on, which the actor owns.
+    Renamed = 170, "renamed";
+    /// A room takes no more messages.
+    Archived = 171, "archived";
+    /// It does again.
+    Unarchived = 172, "unarchived";
+    /// A public room is private from now on.
+    MadePrivate = 173, "made_private";
+    /// New members of a private room read it from the target on.
+    HistoryShared = 174, "history_shared";
+    /// They no longer do.
+    HistoryUnshared = 175, "history_unshared";
+    /// A message asks its readers to confirm it.
+    AcknowledgementAsked = 176, "acknowledgement_asked";
+    /// Somebody confirms that they have read it.
+    Acknowledged = 177, "acknowledged";
+    /// Those who have not were reminded.
+    AcknowledgementReminded = 178, "acknowledgement_reminded";
+    /// A message was written that is to be sent later.
+    Scheduled = 179, "scheduled";
+    /// Its author has taken it back.
+    ScheduleCancelled = 180, "schedule_cancelled";
+    /// It was refused when its time came.
+    ScheduleFailed = 181, "schedule_failed";
     /// Of no entry: somebody opens a branch of a room that is out of reach. Its entry is `room_created`.
     BranchCreated = 160, "branch_created";
     /// Of no entry: a member of its origin enters a branch. Its entry is `joined`.
@@ -255,6 +279,16 @@ impl Kind {
         matches!(self, Self::Message | Self::Reply)
     }
 
+    /// Whether it is a message, be it sent or only scheduled.
+    pub const fn is_written(self) -> bool {
+        self.is_message() || matches!(self, Self::Scheduled)
+    }
+
+    /// Whether an entry of this kind is for the record alone: the room's members get a gap.
+    pub const fn is_concealed(self) -> bool {
+        matches!(self, Self::Scheduled | Self::ScheduleCancelled | Self::ScheduleFailed)
+    }
+
     /// Whether the content of an entry of this kind can be erased. A room keeps its name and its topic.
     pub const fn is_erasable(self) -> bool {
         matches!(
@@ -266,6 +300,7 @@ impl Kind {
                 | Self::Reaction
                 | Self::ReactionEnded
                 | Self::Removed
+                | Self::Scheduled
         )
     }
 
@@ -280,6 +315,9 @@ impl Kind {
                 | Self::ReactionEnded
                 | Self::FileJudged
                 | Self::FileReleased
+                | Self::AcknowledgementAsked
+                | Self::Acknowledged
+                | Self::AcknowledgementReminded
         )
     }
 }

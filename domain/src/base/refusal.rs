@@ -236,6 +236,28 @@ refusals! {
     NoHomeShard = 162, "NO_HOME_SHARD", FailedPrecondition, "no shard is at home in this office, so it can't keep a branch: see `hansard cluster offices`";
     /// A branch has the members and roles of its origin, and no branches.
     BranchRoom = 163, "BRANCH_ROOM", FailedPrecondition, "this is a branch, whose members and roles follow the room that it branches from: do this there";
+    /// An owner has archived the room.
+    RoomArchived = 170, "ROOM_ARCHIVED", FailedPrecondition, "this room is archived: it can be read, and an owner can bring it back";
+    /// A group talk has its seven people.
+    GroupTalkFull = 171, "GROUP_TALK_FULL", FailedPrecondition, "a group talk has at most seven people: give it a name, which makes it a room";
+    /// The room is as the command would leave it.
+    NothingToChange = 172, "NOTHING_TO_CHANGE", FailedPrecondition, "the room is like that already";
+    /// No such message waits.
+    NotScheduled = 173, "NOT_SCHEDULED", NotFound, "you have no such scheduled message: it may have been sent by now";
+    /// The list of scheduled messages is full.
+    TooManyScheduled = 174, "TOO_MANY_SCHEDULED", ResourceExhausted, "you have 50 scheduled or refused messages in this room: cancel one first";
+    /// The message asks nothing of this person.
+    NotAsked = 175, "NOT_ASKED", FailedPrecondition, "this message does not ask you to confirm it";
+    /// A message is confirmed once.
+    HasAcknowledged = 176, "HAS_ACKNOWLEDGED", FailedPrecondition, "you have confirmed this message already";
+    /// What people confirm must stay as it is.
+    TextFixed = 177, "TEXT_FIXED", FailedPrecondition, "people were asked to confirm this message, so it can't be edited: send a new one";
+    /// A scheduled text is gone.
+    ScheduleErased = 178, "SCHEDULE_ERASED", FailedPrecondition, "the text was erased, or its retention ended, before it was to be sent: write it again";
+    /// Whoever had a revoked token may have scheduled it.
+    ScheduleRevoked = 179, "SCHEDULE_REVOKED", FailedPrecondition, "your sign-ins were ended after this was scheduled: if you wrote it, schedule it again";
+    /// Each request for confirmations leads to e-mails, so they are bounded.
+    TooManyAsked = 180, "TOO_MANY_ASKED", ResourceExhausted, "you have asked for confirmations 50 times today: ask again tomorrow";
     /// No such file, or none that the caller may know of.
     FileUnknown = 110, "FILE_UNKNOWN", NotFound, "there is no such file, or it is not open to you";
     /// No scanner has said anything of the file yet.

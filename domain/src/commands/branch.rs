@@ -4,7 +4,7 @@ use super::{Allowed, Done, Draft, add_entry, join};
 use crate::base::ids::RoomId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::model::room::{Origin, Role, Room, Visibility};
+use crate::model::room::{Origin, Role, Room, RoomSettings, Visibility};
 use crate::proposal::outcome::Outcome;
 use crate::rules::rule_id::RuleId;
 use crate::stage::{MemberAt, RoomAt, Stage};
@@ -37,6 +37,7 @@ pub(super) fn create(
         owners: 0,
         messages: 0,
         topic_seq: 1,
+        settings: RoomSettings::default(),
         pair: None,
         origin: Some(Origin { room: origin, since, rejoined: false }),
     };
@@ -61,7 +62,7 @@ pub(super) fn join(
         return Done::Already(Outcome::Committed { seq: member.since, time_us, repeated: true });
     }
     let done = add_entry(stage, allowed, Kind::Joined, at, Draft { role: Some(role), ..Draft::default() });
-    join::seat(stage, at, actor, role, from_start && allowed.rule == RuleId::MembersBranch.number());
+    join::seat(stage, at, actor, role, (from_start && allowed.rule == RuleId::MembersBranch.number()).then_some(1));
     done
 }
 

@@ -1,9 +1,9 @@
-//! Creates a room with its creator as first owner, or the direct room of two people.
+//! Creates a room with its creator as first owner, or one without an owner: a direct room, or a group talk.
 
 use super::{Allowed, Done, Draft, add_entry, hide, join, list};
 use crate::base::kind::Kind;
 use crate::model::member::Member;
-use crate::model::room::{Role, Room, Visibility};
+use crate::model::room::{Role, Room, RoomSettings, Visibility};
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
 use crate::stage::{MemberAt, RoomAt, Stage};
@@ -39,7 +39,7 @@ pub(super) fn apply(
     {
         return Ok(Done::Refused(refusal));
     }
-    let role = if peer.is_some() { Role::Member } else { Role::Owner };
+    let role = if peer.is_some() || visibility == Visibility::Group { Role::Member } else { Role::Owner };
     let created_us = stage.warm.head.next_time(allowed.command.stamp_us);
     stage.put_room(
         at,
@@ -50,9 +50,10 @@ pub(super) fn apply(
             head: 0,
             created_us,
             members: 1 + u64::from(peer.is_some()),
-            owners: u64::from(peer.is_none()),
+            owners: u64::from(role == Role::Owner),
             messages: 0,
             topic_seq: 1,
+            settings: RoomSettings::default(),
             pair: peer.map(|peer| [actor.min(peer), actor.max(peer)]),
             origin: None,
         },

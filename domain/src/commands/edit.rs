@@ -1,9 +1,10 @@
 //! Edits a message. The new text is an entry of its own; the old text stays where it is.
 
-use super::{Allowed, Done, Draft, add_entry, mention};
+use super::{Allowed, Done, Draft, acknowledge, add_entry, mention};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::bug::{self, Bug};
 use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -16,6 +17,9 @@ pub(super) fn apply(
 ) -> Result<Done, ReadFailed> {
     if bug::is(Bug::EditWithoutEntry) {
         return Ok(Done::Already(Outcome::Committed { seq: target, time_us: 0, repeated: false }));
+    }
+    if acknowledge::request(stage, room, target)?.is_some() {
+        return Ok(Done::Refused(Refusal::TextFixed));
     }
     let draft = Draft { target: Some(target), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Edit, room, draft);

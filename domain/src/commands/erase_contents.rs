@@ -35,7 +35,7 @@ pub(crate) fn entries(
             changed.insert(seq);
             last_change = last_change.max(row.changed_by);
         }
-        if by > 0 && is_message {
+        if by > 0 && row.kind.is_written() {
             row.changed_by = by;
         }
         blank(stage, room, seq, &mut row, why)?;

@@ -26,22 +26,24 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     done
 }
 
-/// Makes a person a member by the room's newest entry. What was said in a public room is for them as well, unless the
-/// rule book keeps it from them.
+/// Makes a person a member by the room's newest entry. What was said in a public room, or in the history that a private
+/// one shares, is for them as well, unless the rule book keeps it from them.
 pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, member: MemberAt, role: Role) {
     let parted = [RuleId::ContactsTalk, RuleId::SeenFromNow].iter().any(|rule| rule.number() == allowed.rule);
     let from_now = parted && stage.warm.head.level >= SECOND_PEOPLE;
     let is_public = stage.room(at).is_some_and(|room| room.visibility == Visibility::Public);
-    seat(stage, at, member, role, is_public && !from_now);
+    let shared = stage.room(at).and_then(|room| room.settings.shared_from);
+    let shared = shared.filter(|_| allowed.rule == RuleId::ReadsSharedHistory.number());
+    seat(stage, at, member, role, if is_public && !from_now { Some(1) } else { shared });
 }
 
-/// Makes a person a member by the room's newest entry, who sees the room `from_start` or from that entry on.
-pub(super) fn seat(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Role, from_start: bool) {
+/// Makes a person a member by the room's newest entry, who sees the room `from` a seq or else from that entry on.
+pub(super) fn seat(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Role, from: Option<u64>) {
     let room = stage.room_mut(at);
     room.members += 1;
     room.owners += u64::from(role == Role::Owner);
     let since = room.head;
-    let from = if from_start { 1 } else { since };
+    let from = from.unwrap_or(since);
     match stage.member(member) {
         Some(before) => {
             if before.invited.is_some() {

@@ -4,6 +4,7 @@ use super::{Allowed, Done};
 use crate::dedup::Fingerprint;
 use crate::level::LIGHT_MARKS;
 use crate::lookup::mark::Mark;
+use crate::model::row::{Row, SeqRow};
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -25,6 +26,14 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     // It never moves back, so a mark that is set again needs no memory of the first time.
     let remembered = allowed.command.level < LIGHT_MARKS;
     Ok(if remembered { Done::New(outcome, Fingerprint::Nothing) } else { Done::Already(outcome) })
+}
+
+/// Sets or clears the mark "unread from here". It is a row of its own, since the read mark never moves back.
+pub(super) fn unread(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Done {
+    let seq = seq.min(stage.room(room).expect("the rules have seen the room").head);
+    let key = keys::person_room(allowed.command.actor, room.id());
+    stage.put(Table::UnreadMark, &key, (seq > 0).then(|| SeqRow { seq }.encode()));
+    Done::New(allowed.committed(seq, false), Fingerprint::Nothing)
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use crate::level::COMMITMENTS_ALONE;
 use crate::model::content::Content;
 use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
+use crate::model::timer::Timer;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
@@ -19,6 +20,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
+mod acknowledge;
 mod book;
 mod branch;
 mod claim;
@@ -31,6 +33,7 @@ mod erase;
 pub(crate) mod erase_contents;
 mod forget_marks;
 mod hide;
+mod inbox;
 mod invite;
 mod join;
 mod judge_file;
@@ -49,7 +52,9 @@ mod reply;
 mod restore;
 pub(crate) mod review;
 mod role;
+mod room_settings;
 mod save;
+mod schedule;
 mod send;
 mod topic;
 
@@ -57,6 +62,19 @@ mod topic;
 pub(crate) struct Allowed<'a> {
     pub(crate) command: &'a Command,
     pub(crate) rule: u16,
+}
+
+impl Allowed<'_> {
+    /// The outcome of a command that makes no entry.
+    fn committed(&self, seq: u64, repeated: bool) -> Outcome {
+        Outcome::Committed { seq, time_us: self.command.stamp_us, repeated }
+    }
+
+    /// The time that the command's content names, but not before the command's own.
+    fn due_us(&self) -> i64 {
+        let due_us = Content::decode(&self.command.content.open()).ok().and_then(|content| content.due_us());
+        due_us.unwrap_or(0).max(self.command.stamp_us).max(1)
+    }
 }
 
 /// What a command did.
@@ -118,6 +136,24 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Close { .. }, _) => Ok(close::apply(stage, allowed, room)),
         (Action::NameOwner { .. }, Some(subject)) => Ok(role::name_owner(stage, allowed, room, subject)),
         (Action::SetTopic { .. }, _) => Ok(topic::apply(stage, allowed, room)),
+        (Action::Rename { .. }, _) => Ok(room_settings::rename(stage, allowed, room, actor)),
+        (Action::Archive { .. }, _) => Ok(room_settings::archive(stage, allowed, room, true)),
+        (Action::Unarchive { .. }, _) => Ok(room_settings::archive(stage, allowed, room, false)),
+        (Action::MakePrivate { .. }, _) => Ok(room_settings::make_private(stage, allowed, room)),
+        (Action::ShareHistory { .. }, _) => Ok(room_settings::share_history(stage, allowed, room, actor)),
+        (Action::UnshareHistory { .. }, _) => Ok(room_settings::unshare_history(stage, allowed, room)),
+        (Action::AskAcknowledgement { target, .. }, _) => acknowledge::ask(stage, allowed, room, target),
+        (Action::Acknowledge { target, .. }, _) => acknowledge::confirm(stage, allowed, room, target),
+        (Action::Remind { target, .. }, _) => acknowledge::remind(stage, allowed, room, target),
+        (Action::EndReminding { target, anybody, .. }, _) => {
+            acknowledge::end_reminding(stage, allowed, room, target, anybody)
+        }
+        (Action::Schedule { target, .. }, _) => schedule::add(stage, allowed, room, target),
+        (Action::CancelScheduled { seq, .. }, _) => schedule::cancel(stage, allowed, room, seq),
+        (Action::SettleScheduled { person, seq, refusal, .. }, _) => {
+            schedule::settle(stage, allowed, (person, room), seq, refusal)
+        }
+        (Action::MarkUnread { seq, .. }, _) => Ok(mark_read::unread(stage, allowed, room, seq)),
         (Action::Erase { holds, changed, .. } | Action::Expire { holds, changed, .. }, _) => {
             erase::apply(stage, allowed, room, (holds, changed))
         }
@@ -245,4 +281,9 @@ fn header(stage: &Stage<'_>, command: &Command, kind: Kind, fill: impl FnOnce(&m
 /// Lists or unlists a room among a person's rooms.
 fn list(stage: &mut Stage<'_>, member: MemberAt, room: RoomAt, listed: bool) {
     stage.put(Table::PersonRoom, &keys::person_room(member.person(), room.id()), listed.then(|| vec![1]));
+}
+
+/// Sets or clears a timer.
+fn set_timer(stage: &mut Stage<'_>, timer: Timer, is_set: bool) {
+    stage.put(Table::Timer, &timer.key(), is_set.then(|| vec![1]));
 }

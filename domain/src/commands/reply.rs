@@ -1,6 +1,6 @@
 //! Replies to a message. A reply is an ordinary entry, and is also counted in the summary of its thread.
 
-use super::{Allowed, Done, Draft, add_entry, mention};
+use super::{Allowed, Done, Draft, add_entry, inbox, mention};
 use crate::audit_log::event::EventRow;
 use crate::base::kind::Kind;
 use crate::limits::MAX_LATEST_REPLIES;
@@ -29,6 +29,7 @@ pub(super) fn apply(
         thread.latest.push(Reply { seq, time_us, author });
     })?;
     mention::tell(stage, allowed.command, room)?;
+    inbox::tell(stage, allowed.command, room, root)?;
     Ok(done)
 }
 
@@ -36,6 +37,7 @@ pub(super) fn apply(
 pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
     let Some(root) = root_of(row) else { return Ok(()) };
     stage.put(Table::Reply, &keys::reply(room.id(), root, seq), Some(REDACTED.to_vec()));
+    inbox::redact(stage, room, root, seq)?;
     change(stage, room, root, |thread| {
         thread.replies -= 1;
         thread.latest.retain(|reply| reply.seq != seq);

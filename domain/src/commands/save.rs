@@ -6,7 +6,6 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
 use crate::limits::MAX_SAVED;
-use crate::proposal::outcome::Outcome;
 use crate::read::saved::{Bookmark, decode, encode, reminder_key};
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -29,19 +28,15 @@ pub(super) fn add(
         Some(before) if before.remind_us == remind_us => before,
         Some(before) => Bookmark { remind_us, send_us: remind_us, ..before },
         None if list.bookmarks.len() >= MAX_SAVED => return Ok(Done::Refused(Refusal::TooManySaved)),
-        None => {
-            // Pages go on by this time, so no two of a room may share it.
-            let after_last_us = list.bookmarks.last().map_or(0, |last| last.saved_us.saturating_add(1));
-            Bookmark { seq, saved_us: allowed.command.stamp_us.max(after_last_us), remind_us, send_us: remind_us }
-        }
+        None => list.new_bookmark(seq, allowed.command.stamp_us, remind_us),
     };
     list.set(stage, seq, Some(bookmark));
-    Ok(Done::New(committed(allowed, seq, false), Fingerprint::Nothing))
+    Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
 pub(super) fn remove(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
     SavedList::load(stage, allowed.command.actor, room)?.set(stage, seq, None);
-    Ok(Done::New(committed(allowed, seq, false), Fingerprint::Nothing))
+    Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
 /// The outcome counts as repeated if another worker was first, or the person has changed the reminder meanwhile.
@@ -54,36 +49,43 @@ pub(super) fn claim(
 ) -> Result<Done, ReadFailed> {
     let (list, now_us) = (SavedList::load(stage, person, room)?, allowed.command.stamp_us);
     let applies = |of: &Bookmark| if end { of.send_us > of.remind_us } else { (1..=now_us).contains(&of.send_us) };
-    let Some(bookmark) = list.get(seq).filter(applies) else { return Ok(Done::Already(committed(allowed, seq, true))) };
+    let Some(bookmark) = list.get(seq).filter(applies) else { return Ok(Done::Already(allowed.committed(seq, true))) };
     let send_us = if end { 0 } else { now_us.saturating_add(CLAIM_US) };
     list.set(stage, seq, Some(Bookmark { send_us, ..bookmark }));
-    Ok(Done::Already(committed(allowed, seq, false)))
-}
-
-fn committed(allowed: &Allowed<'_>, seq: u64, repeated: bool) -> Outcome {
-    Outcome::Committed { seq, time_us: allowed.command.stamp_us, repeated }
+    Ok(Done::Already(allowed.committed(seq, false)))
 }
 
 /// What a person has saved of one room.
-struct SavedList {
+pub(super) struct SavedList {
     person: PersonId,
     room: RoomId,
     bookmarks: Vec<Bookmark>,
 }
 
 impl SavedList {
-    fn load(stage: &Stage<'_>, person: PersonId, room: RoomAt) -> Result<Self, ReadFailed> {
+    pub(super) fn load(stage: &Stage<'_>, person: PersonId, room: RoomAt) -> Result<Self, ReadFailed> {
         let row = stage.get(Table::Saved, &keys::person_room(person, room.id()))?;
         let bookmarks = row.map(|row| expect_intact(decode(&row), Table::Saved)).unwrap_or_default();
         Ok(Self { person, room: room.id(), bookmarks })
     }
 
-    fn get(&self, seq: u64) -> Option<Bookmark> {
+    pub(super) fn get(&self, seq: u64) -> Option<Bookmark> {
         self.bookmarks.iter().copied().find(|bookmark| bookmark.seq == seq)
     }
 
+    /// Whether others may put a reminder here. Half of the list is kept for what the person saves.
+    pub(super) fn takes_reminders(&self) -> bool {
+        self.bookmarks.len() < MAX_SAVED / 2
+    }
+
+    pub(super) fn new_bookmark(&self, seq: u64, now_us: i64, remind_us: i64) -> Bookmark {
+        // Pages go on by this time, so no two of a room may share it.
+        let after_last_us = self.bookmarks.last().map_or(0, |last| last.saved_us.saturating_add(1));
+        Bookmark { seq, saved_us: now_us.max(after_last_us), remind_us, send_us: remind_us }
+    }
+
     /// Replaces, adds or removes a message's bookmark, and keeps the index of reminders in step.
-    fn set(mut self, stage: &mut Stage<'_>, seq: u64, after: Option<Bookmark>) {
+    pub(super) fn set(mut self, stage: &mut Stage<'_>, seq: u64, after: Option<Bookmark>) {
         let key = |bookmark: &Bookmark| reminder_key(self.person, self.room, bookmark);
         if let Some(before) = self.get(seq).filter(|before| before.send_us > 0) {
             stage.put(Table::Reminder, &key(&before), None);

@@ -178,6 +178,8 @@ values! {
     origin: Origin = 24, ID_TEXT_BYTES bytes, Ids, since 3;
     /// A branch of the room.
     branch: Branch = 25, ID_TEXT_BYTES bytes, Ids, since 3;
+    /// When a message is to be sent, or until when it is to be confirmed, microseconds UTC.
+    due: Due = 26, MAX_TIME_BYTES bytes, Time, since 3;
 }
 
 /// The values that an action takes.
@@ -281,6 +283,11 @@ impl Content {
     /// Whether it mentions anybody.
     pub fn mentions_somebody(&self) -> bool {
         self.mentions.is_some() || self.groups.is_some() || self.all.is_some()
+    }
+
+    /// Its value `due`, microseconds UTC.
+    pub fn due_us(&self) -> Option<i64> {
+        self.due.as_ref()?.parse().ok()
     }
 
     /// The files that come with it.

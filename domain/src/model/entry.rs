@@ -34,6 +34,24 @@ pub struct Entry {
     pub files: FileStates,
 }
 
+impl Entry {
+    /// What may leave for the room's followers. Of a concealed entry that is its place alone, so that no router of any
+    /// release can show more.
+    pub(crate) fn for_members(self) -> Self {
+        if !self.kind.is_concealed() {
+            return self;
+        }
+        Self {
+            kind: Kind::Scheduled,
+            actor: PersonId::SYSTEM,
+            person: None,
+            target: None,
+            content: Bytes::new(),
+            ..self
+        }
+    }
+}
+
 /// An effect of apply: what a serving replica tells the followers of a room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RoomEvent {

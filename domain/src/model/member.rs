@@ -101,6 +101,9 @@ impl Member {
         self.removed = false;
         self.invited = None;
         self.intervals.retain(|i| i.from < from);
+        // Shared history may begin within what was seen before.
+        let overlapping = self.intervals.pop_if(|i| i.to.is_some_and(|to| to >= from));
+        let from = overlapping.map_or(from, |i| i.from);
         if self.intervals.len() == MAX_INTERVALS {
             self.intervals.remove(0);
         }

@@ -1,5 +1,6 @@
 //! The data of rooms: rooms, members, contents and the state beside messages, each with its encoding.
 
+pub(crate) mod acknowledgement;
 pub(crate) mod book_head;
 pub mod content;
 pub(crate) mod cursor;
@@ -11,5 +12,8 @@ pub(crate) mod mentions;
 pub(crate) mod pins;
 pub(crate) mod reactions;
 pub mod room;
+pub(crate) mod row;
+pub(crate) mod schedule;
 pub(crate) mod sight;
 pub(crate) mod thread;
+pub(crate) mod timer;

@@ -1,5 +1,5 @@
-//! A room's state: the row that every command in the room reads and writes. It holds no content: the name is read from
-//! entry 1 and the topic from the entry that set it, so that erasing an entry leaves no copy.
+//! A room's state: the row that every command in the room reads and writes. It holds no content: name and topic are
+//! read from the entries that set them, so that erasing an entry leaves no copy.
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -10,10 +10,15 @@ const VERSION: u8 = 1;
 mod state {
     pub(super) const OPEN: u8 = 1;
     pub(super) const CLOSED: u8 = 1 << 1;
-    /// Its origin follows. Since the third feature level, as is the next.
+    /// Its origin follows. Since the third feature level, as are the next.
     pub(super) const BRANCH: u8 = 1 << 2;
     pub(super) const REJOINED: u8 = 1 << 3;
-    pub(super) const ALL: u8 = OPEN | CLOSED | BRANCH | REJOINED;
+    pub(super) const ARCHIVED: u8 = 1 << 4;
+    /// The seq of its name follows.
+    pub(super) const RENAMED: u8 = 1 << 5;
+    /// The seq follows from which on its history is shared.
+    pub(super) const SHARED: u8 = 1 << 6;
+    pub(super) const ALL: u8 = OPEN | CLOSED | BRANCH | REJOINED | ARCHIVED | RENAMED | SHARED;
 }
 
 macro_rules! numbered {
@@ -66,6 +71,16 @@ numbered! {
         Private = 2,
         /// Two people, for good.
         Direct = 3,
+        /// A group talk: private, of a few people, without a name or an owner. Since the third feature level.
+        Group = 4,
+    }
+}
+
+impl Visibility {
+    /// What clients are told. A group talk is private to them, which programs of all releases understand.
+    #[must_use]
+    pub const fn for_clients(self) -> Self {
+        if matches!(self, Self::Group) { Self::Private } else { self }
     }
 }
 
@@ -90,6 +105,17 @@ pub struct Origin {
     pub since: u64,
     /// It has been reached since then, and links to the branch unless it is closed.
     pub rejoined: bool,
+}
+
+/// What owners have made of a room since it was created.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct RoomSettings {
+    /// It takes no messages and no members until an owner brings it back.
+    pub archived: bool,
+    /// The entry that renamed it last.
+    pub name_seq: Option<u64>,
+    /// Of a private room: the seq from which on new members read it.
+    pub shared_from: Option<u64>,
 }
 
 /// A room.
@@ -117,6 +143,8 @@ pub struct Room {
     pub pair: Option<[PersonId; 2]>,
     /// Of a branch: the room that it branches from.
     pub origin: Option<Origin>,
+    /// What owners have made of it.
+    pub settings: RoomSettings,
 }
 
 impl Room {
@@ -134,7 +162,11 @@ impl Room {
         out.put_u8(self.visibility.number());
         let bit = |is: bool, bit: u8| if is { bit } else { 0 };
         let branch = self.origin.map_or(0, |origin| state::BRANCH | bit(origin.rejoined, state::REJOINED));
-        out.put_u8(bit(self.open, state::OPEN) | bit(self.closed, state::CLOSED) | branch);
+        let RoomSettings { archived, name_seq, shared_from } = self.settings;
+        let settings = bit(archived, state::ARCHIVED)
+            | bit(name_seq.is_some(), state::RENAMED)
+            | bit(shared_from.is_some(), state::SHARED);
+        out.put_u8(bit(self.open, state::OPEN) | bit(self.closed, state::CLOSED) | branch | settings);
         out.put_i64(self.created_us);
         for number in [self.head, self.members, self.owners, self.messages, self.topic_seq] {
             out.put_varint(number);
@@ -147,6 +179,7 @@ impl Room {
             out.put_array(origin.room.as_bytes());
             out.put_varint(origin.since);
         }
+        name_seq.into_iter().chain(shared_from).for_each(|seq| out.put_varint(seq));
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
@@ -170,7 +203,23 @@ impl Room {
             true => Some(Origin { room: RoomId::from_bytes(r.array()?), since: r.varint()?, rejoined }),
             false => None,
         };
+        let mut seq_if = |bit: u8| (bits & bit != 0).then(|| r.varint()).transpose();
+        let (name_seq, shared_from) = (seq_if(state::RENAMED)?, seq_if(state::SHARED)?);
+        let settings = RoomSettings { archived: bits & state::ARCHIVED != 0, name_seq, shared_from };
         r.end()?;
-        Ok(Self { visibility, open, closed, head, created_us, members, owners, messages, topic_seq, pair, origin })
+        Ok(Self {
+            visibility,
+            open,
+            closed,
+            head,
+            created_us,
+            members,
+            owners,
+            messages,
+            topic_seq,
+            pair,
+            origin,
+            settings,
+        })
     }
 }

@@ -40,6 +40,9 @@ impl Sight {
         if let Some(reason) = self.withholds(entry.seq, told(&entry)) {
             return Err(reason);
         }
+        if entry.kind.is_concealed() {
+            return Err(GapReason::Withheld);
+        }
         if !self.covers(entry.changed_by) {
             entry.changed_by = 0;
         }

@@ -1,5 +1,11 @@
 //! The actions of a room shard. One table defines them all; `docs/compatibility.md` says how to add one.
 
+mod takes;
+
+use self::takes::{
+    DUE, EDITED, ERASED, EXPIRED, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
+    NEW_NAME, NOTHING, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
+};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -18,41 +24,8 @@ const SAVE: u16 = 259;
 const UNSAVE: u16 = 260;
 const CLAIM_REMINDER: u16 = 261;
 const NOTE_LEASE: u16 = 264;
-
-const NOTHING: Takes = Takes::only(&[], &[]);
-/// What is said, and whom it mentions.
-const MESSAGE: Takes = Takes::only(
-    &[Value::Text],
-    &[
-        Value::Mentions,
-        Value::Groups,
-        Value::All,
-        Value::Automatic,
-        Value::Files,
-        Value::Confirmed,
-        Value::Written,
-        Value::Reviewer,
-    ],
-);
-const EDITED: Takes = Takes::only(
-    &[Value::Text],
-    &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer],
-);
-const NAME_AND_TOPIC: Takes =
-    Takes::only(&[Value::Name], &[Value::Topic, Value::Confirmed, Value::Written, Value::Reviewer]);
-const TOPIC: Takes = Takes::only(&[Value::Topic], &[Value::Confirmed, Value::Written, Value::Reviewer]);
-const NAME: Takes = Takes::only(&[Value::Name], &[]);
-const REACTION: Takes = Takes::only(&[Value::Reaction], &[]);
-const REASON: Takes = Takes::only(&[Value::Reason], &[]);
-/// Which contents go, and on what legal ground.
-const ERASED: Takes = Takes::only(&[Value::Gone, Value::Reason], &[]);
-const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
-/// The same of what was never said, by its numbers in the review queue.
-const UNSAID: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
-const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
-const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);
-const NAME_AND_ORIGIN: Takes = Takes::only(&[Value::Name, Value::Origin], &[]);
-const NAME_AND_BRANCH: Takes = Takes::only(&[Value::Name, Value::Branch], &[]);
+const MARK_UNREAD: u16 = 270;
+const REMIND: u16 = 271;
 
 actions! {
     /// Creates a room; direct rooms name the other person.
@@ -61,7 +34,8 @@ actions! {
         visibility: Visibility,
         /// Direct: the other person.
         peer: Option<PersonId>,
-    } makes RoomCreated, takes if matches!(visibility, Visibility::Direct) { NOTHING } else { NAME_AND_TOPIC }, since 1;
+    } makes RoomCreated, takes if matches!(visibility, Visibility::Direct | Visibility::Group) { NOTHING } else { NAME_AND_TOPIC },
+        since if matches!(visibility, Visibility::Group) { 3 } else { 1 };
 
     /// Says something.
     SendMessage(room) {} makes Message, takes MESSAGE, since 1;
@@ -139,6 +113,78 @@ actions! {
 
     /// Changes the topic.
     SetTopic(room) {} makes Topic, takes TOPIC, since 1;
+
+    /// Gives a room another name, or a group talk its first.
+    Rename(room) {} makes Renamed, takes NEW_NAME, since 3;
+
+    /// Archives a room.
+    Archive(room) {} makes Archived, takes NOTHING, since 3;
+
+    /// Brings an archived room back.
+    Unarchive(room) {} makes Unarchived, takes NOTHING, since 3;
+
+    /// Makes a public room private, for good.
+    MakePrivate(room) {} makes MadePrivate, takes NOTHING, since 3;
+
+    /// Lets new members of a private room read as far back as the actor does.
+    ShareHistory(room) {} makes HistoryShared, takes NOTHING, since 3;
+
+    /// Ends that.
+    UnshareHistory(room) {} makes HistoryUnshared, takes NOTHING, since 3;
+
+    /// Asks the readers of an own message to confirm it.
+    AskAcknowledgement(room) {
+        /// The message's seq.
+        target: u64,
+    } makes AcknowledgementAsked, takes DUE, since 3;
+
+    /// Confirms a message.
+    Acknowledge(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Acknowledged, takes NOTHING, since 3;
+
+    /// Reminds those whom the command mentions to confirm a message. A large room takes several of these.
+    Remind(room) {
+        /// The message's seq.
+        target: u64,
+    } makes nothing as REMIND, takes NOTHING, since 3;
+
+    /// Ends a round of such reminders.
+    EndReminding(room) {
+        /// The message's seq.
+        target: u64,
+        /// Whether anybody was reminded. If not, no entry is made.
+        anybody: bool,
+    } makes AcknowledgementReminded, takes NOTHING, since 3;
+
+    /// Writes a message that the shard's leader is to send later.
+    Schedule(room) {
+        /// The seq of the message that it is to reply to; 0 for none.
+        target: u64,
+    } makes Scheduled, takes SCHEDULED, since 3;
+
+    /// Takes an own scheduled message back.
+    CancelScheduled(room) {
+        /// The seq of its entry.
+        seq: u64,
+    } makes ScheduleCancelled, takes NOTHING, since 3;
+
+    /// Notes what has come of a scheduled message. An entry is made only if it was not sent.
+    SettleScheduled(room) {
+        /// Its author.
+        person: PersonId,
+        /// The seq of its entry.
+        seq: u64,
+        /// The number of the refusal that the leader has met; 0 for none.
+        refusal: u16,
+    } makes ScheduleFailed, takes MAYBE_REASON, since 3;
+
+    /// Marks a room as unread, for the actor alone. Replicated, but no record entry.
+    MarkUnread(room) {
+        /// From here on; 0 clears the mark.
+        seq: u64,
+    } makes nothing as MARK_UNREAD, takes NOTHING, since 3;
 
     /// Closes a room for good, by an operator.
     Close(room) {} makes Closed, takes MAYBE_REASON, since 2;

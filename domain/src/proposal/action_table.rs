@@ -37,7 +37,7 @@ macro_rules! actions {
     ($(
         $(#[$doc:meta])*
         $name:ident $(($room:ident))? { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* }
-            makes $kind:ident $(as $number:ident)?, takes $takes:expr, since $level:literal;
+            makes $kind:ident $(as $number:ident)?, takes $takes:expr, since $level:expr;
     )*) => {
         /// The actions of a room shard.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -71,8 +71,8 @@ macro_rules! actions {
 
             /// The feature level that brought it.
             pub const fn level(&self) -> u64 {
-                match self {
-                    $(Self::$name { .. } => $level,)*
+                match *self {
+                    $(Self::$name { $($room,)? $($field,)* } => $level,)*
                 }
             }
 

@@ -1,7 +1,7 @@
 //! Branches, and what their shard must know of their origins, which lie in other shards.
 
 use super::members::MemberView;
-use super::rooms::said;
+use super::rooms::name_at;
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::dedup::requests;
@@ -49,9 +49,10 @@ pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result
     }
     let bars = match room {
         // Exports and scopes spare direct talks, and would not know a branch for one.
-        _ if room.visibility == Visibility::Direct => Some(Refusal::DirectRoom),
+        _ if matches!(room.visibility, Visibility::Direct | Visibility::Group) => Some(Refusal::DirectRoom),
         _ if room.origin.is_some() => Some(Refusal::BranchRoom),
         _ if room.closed => Some(Refusal::ClosedForGood),
+        _ if room.settings.archived => Some(Refusal::RoomArchived),
         _ => None,
     };
     Ok(OriginView { name: name(rows, id)?, head: room.head, bars, seats })
@@ -114,7 +115,7 @@ fn cut(text: &str, most: usize) -> &str {
 
 /// A room's name, whoever asks.
 pub fn name<R: Rows>(rows: &R, room: RoomId) -> Result<String, R::Error> {
-    Ok(said(rows, room, 1)?.name.unwrap_or_default())
+    super::room(rows, room)?.map_or(Ok(String::new()), |state| name_at(rows, room, &state, state.head))
 }
 
 /// What a room branches from, if it is a branch.

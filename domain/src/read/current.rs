@@ -32,3 +32,8 @@ fn with_files_of(message: &Bytes, edit: Bytes) -> Bytes {
         _ => edit,
     }
 }
+
+/// The same, unless it is redacted or erased.
+pub(super) fn readable<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) -> Result<Option<Entry>, R::Error> {
+    Ok(message(rows, room, sight, seq)?.filter(|entry| !entry.content.is_empty()))
+}

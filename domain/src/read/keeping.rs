@@ -90,8 +90,11 @@ impl Erasable {
         least: &mut impl FnMut(PersonId, i64) -> Least,
         seq: u64,
     ) -> Result<(), R::Error> {
-        let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_message()) else { return Ok(()) };
-        let versions = versions(rows, room, seq, &row)?;
+        let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_written()) else { return Ok(()) };
+        let mut versions = versions(rows, room, seq, &row)?;
+        let scheduled =
+            super::scheduled::first_version(rows, room, &row)?.filter(|(_, row)| matches!(row.body, Body::Kept { .. }));
+        versions.extend(scheduled.clone());
         for (at, version) in &versions {
             if is_held(rows, room, holds, *at, version)? {
                 self.held.push(seq);
@@ -112,6 +115,7 @@ impl Erasable {
         }
         self.gone += 1;
         self.changed = self.changed.max(row.changed_by);
+        self.seqs.extend(scheduled.map(|(seq, _)| seq));
         // Its edits go with it.
         self.seqs.extend(versions.iter().any(|(_, row)| matches!(row.body, Body::Kept { .. })).then_some(seq));
         Ok(())
@@ -147,7 +151,7 @@ pub fn erasable_of<R: Rows>(
     let (mut spent, mut by_request) = (0, BTreeMap::new());
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
         left -= 1;
-        let theirs = row.actor == person && row.kind.is_message();
+        let theirs = row.actor == person && row.kind.is_written();
         let erased_by = matches!(row.body, Body::Erased(_)).then_some(row.changed_by);
         said.extend(theirs.then_some((seq, span(seq, &row), erased_by)));
         let go_on = left > 0 && said.len() < MAX_GONE / 4;

@@ -1,10 +1,10 @@
-//! The messages that mention a person: by name, through a group, or as one of everybody in a room.
+//! The messages that mention a person: by name, through a group, or as one of everybody in a room. The inbox also has
+//! the replies in their threads.
 
 use bytes::Bytes;
 
-use super::current;
+use super::{current, newest_first};
 use crate::base::ids::{PersonId, RoomId};
-use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::listing::Listing;
 use crate::lookup::mark;
 use crate::model::entry::Entry;
@@ -13,9 +13,6 @@ use crate::model::mentions::{Mention, decode};
 use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
-
-/// Rooms of one person in this shard whose mentions are looked at.
-const ROOMS: usize = 10_000;
 
 /// A message that mentions a person.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -28,6 +25,8 @@ pub struct MentionView {
     pub told_us: i64,
     /// It is above the person's read mark.
     pub unread: bool,
+    /// It does not mention the person, but replies in a thread of theirs.
+    pub is_reply: bool,
 }
 
 /// The newest mentions of a person in the rooms of this shard, newest first: those before a time and room, at most
@@ -38,31 +37,46 @@ pub fn mentions<R: Rows>(
     before: Option<(i64, RoomId)>,
     limit: usize,
 ) -> Result<Listing<MentionView>, R::Error> {
-    let mut found = Vec::new();
-    for id in super::ids_after(rows, Table::PersonRoom, person.as_bytes(), None, ROOMS)?.items {
-        let id = RoomId::from_bytes(id);
-        let Some(member) = super::member(rows, id, person)?.filter(Member::is_current) else { continue };
-        let mentions = in_room(rows, person, id, &member)?;
-        found.extend(mentions.into_iter().map(|mention| (mention.time_us, id, mention)));
-    }
-    found.retain(|(time_us, id, _)| before.is_none_or(|before| (*time_us, *id) < before));
-    found.sort_unstable_by_key(|(time_us, id, _)| std::cmp::Reverse((*time_us, *id)));
-    let limit = limit.clamp(1, MAX_PAGE);
-    let mut listing = Listing { items: Vec::new(), more: found.len() > limit };
-    let mut bytes = 0;
-    for (told_us, room, mention) in found.into_iter().take(limit) {
-        if bytes >= MAX_PAGE_BYTES {
-            listing.more = true;
-            break;
-        }
-        let Some(member) = super::member(rows, room, person)? else { continue };
+    inbox(rows, person, before, limit, false)
+}
+
+/// The same, and if wanted the replies in the person's threads.
+pub fn inbox<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    before: Option<(i64, RoomId)>,
+    limit: usize,
+    with_replies: bool,
+) -> Result<Listing<MentionView>, R::Error> {
+    let of_room = |room| {
+        let Some(member) = super::member(rows, room, person)?.filter(Member::is_current) else { return Ok(Vec::new()) };
+        let mentions = in_room(rows, person, room, &member)?;
+        let replies = if with_replies { replies_in_room(rows, person, room, &member, &mentions)? } else { Vec::new() };
+        let timed = |is_reply| move |mention: Mention| (mention.time_us, (mention, is_reply));
+        Ok(mentions.into_iter().map(timed(false)).chain(replies.into_iter().map(timed(true))).collect())
+    };
+    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, |room, (mention, is_reply)| {
+        let Some(member) = super::member(rows, room, person)? else { return Ok(None) };
         let unread = mention.by > mark::of(rows, person, room)?;
-        if let Some(entry) = current::message(rows, room, &Sight::from(&member), mention.message)? {
-            bytes += entry.content.len();
-            listing.items.push(MentionView { room, entry, told_us, unread });
-        }
-    }
-    Ok(listing)
+        Ok(current::message(rows, room, &Sight::from(&member), mention.message)?.map(|entry| {
+            let bytes = entry.content.len();
+            (MentionView { room, entry, told_us: mention.time_us, unread, is_reply }, bytes)
+        }))
+    })
+}
+
+/// The replies in a member's threads of a room, but for those among `mentions`; ascending.
+pub(super) fn replies_in_room<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    room: RoomId,
+    member: &Member,
+    mentions: &[Mention],
+) -> Result<Vec<Mention>, R::Error> {
+    let row = rows.get(Table::Replied, &keys::person_room(person, room))?;
+    let mut found = row.map(|row| expect_intact(decode(&row), Table::Replied)).unwrap_or_default();
+    found.retain(|reply| member.sees(reply.message) && mentions.iter().all(|mention| mention.message != reply.message));
+    Ok(found)
 }
 
 /// The messages of a room that mention a member, as far as they are kept and the member may see them; ascending.

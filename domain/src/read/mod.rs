@@ -1,5 +1,6 @@
 //! Reads for clients and workers: pure functions of a shard's rows that return what the caller may see.
 
+pub mod acknowledgements;
 pub mod attached;
 pub mod audit;
 pub mod branches;
@@ -12,13 +13,17 @@ pub mod history;
 pub mod keeping;
 pub mod members;
 pub mod mentions;
+mod newest_first;
 pub mod office;
 pub mod pins;
 pub mod quarantine;
 pub mod reactions;
+pub mod reactors;
 pub mod reviews;
+pub mod room_files;
 pub mod rooms;
 pub mod saved;
+pub mod scheduled;
 pub mod search;
 pub mod sent;
 mod since;
@@ -35,7 +40,7 @@ pub use feed::{feed, room_head};
 pub use file::{file, file_state, opened};
 pub use history::{HistoryRequest, Page, history};
 pub use members::{MemberView, Members, ever_present, members, present};
-pub use mentions::{MentionView, mentions};
+pub use mentions::{MentionView, inbox, mentions};
 pub use pins::pins;
 pub use quarantine::{Quarantined, quarantine};
 pub use reactions::{Reaction, Reactions};
@@ -55,11 +60,13 @@ pub use crate::lookup::record::{self, RecordEntry, cursors, record, record_root,
 
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::level::FIRST;
 use crate::lookup::events::event;
 use crate::lookup::listing::ids_after;
 use crate::model::member::Member;
 use crate::model::room::Room;
+use crate::rules::authorize::outside;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -82,4 +89,28 @@ pub(crate) fn room<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Err
 pub(crate) fn member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<Option<Member>, R::Error> {
     let row = rows.get(Table::Member, &keys::member(room, person))?;
     Ok(row.map(|row| expect_intact(Member::decode(&row), Table::Member)))
+}
+
+/// A room and a person's present membership of it, or what somebody who is not in it is told.
+fn inside<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<(Room, Member), Refusal>, R::Error> {
+    let Some(room) = room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
+    Ok(match member(rows, id, person)? {
+        Some(member) if member.is_current() => Ok((room, member)),
+        former => Err(outside(&room, former.as_ref())),
+    })
+}
+
+/// A part of a list of which a bounded number of rows was visited. It may be empty though more follows.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Scan<T, C> {
+    /// What was found.
+    pub items: Vec<T>,
+    /// Where to go on; none at the end.
+    pub next: Option<C>,
+}
+
+impl<T, C> Default for Scan<T, C> {
+    fn default() -> Self {
+        Self { items: Vec::new(), next: None }
+    }
 }

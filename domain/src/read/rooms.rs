@@ -41,6 +41,12 @@ pub struct RoomView {
     pub notify: Option<Notify>,
     /// Of a branch: the room that it branches from.
     pub origin: Option<RoomId>,
+    /// Of a group talk: who else is in it, if the person may know.
+    pub group: Option<Vec<PersonId>>,
+    /// An owner has archived it.
+    pub archived: bool,
+    /// It is private, and new members read what was said before.
+    pub history_shared: bool,
 }
 
 /// Which rooms to list.
@@ -132,11 +138,22 @@ pub(super) fn view<R: Rows>(
         seq if seq <= head => said(rows, id, seq)?.topic,
         _ => None,
     };
+    let mut group = group_of(rows, id, room, members > 0)?;
+    if let Some(people) = &mut group {
+        people.retain(|other| *other != person);
+    }
     Ok(RoomView {
         room: id,
-        name: created.name.unwrap_or_default(),
+        name: if room.settings.name_seq.is_some() {
+            name_at(rows, id, room, head)?
+        } else {
+            created.name.unwrap_or_default()
+        },
+        group,
+        archived: room.settings.archived && head == room.head,
+        history_shared: room.settings.shared_from.is_some() && head == room.head,
         topic: topic.unwrap_or_default(),
-        visibility: room.visibility,
+        visibility: room.visibility.for_clients(),
         head,
         created_us: room.created_us,
         members,
@@ -149,6 +166,26 @@ pub(super) fn view<R: Rows>(
         notify: member.and_then(|m| m.notify),
         origin: room.origin.map(|origin| origin.room),
     })
+}
+
+/// A room's name for somebody who knows of it up to `head`: its first, if the newest was given later.
+pub(super) fn name_at<R: Rows>(rows: &R, id: RoomId, room: &Room, head: u64) -> Result<String, R::Error> {
+    let seq = room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1);
+    Ok(said(rows, id, seq)?.name.unwrap_or_default())
+}
+
+/// The people of a group talk, if they may be `shown`. None for any other room.
+pub(super) fn group_of<R: Rows>(
+    rows: &R,
+    id: RoomId,
+    room: &Room,
+    shown: bool,
+) -> Result<Option<Vec<PersonId>>, R::Error> {
+    if room.visibility != Visibility::Group {
+        return Ok(None);
+    }
+    let present = if shown { super::present(rows, id)? } else { Vec::new() };
+    Ok(Some(present.into_iter().map(|member| member.person).collect()))
 }
 
 /// The content of an entry; nothing if it is erased, sealed, or not what a proposer should have let through.

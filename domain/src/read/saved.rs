@@ -3,10 +3,10 @@
 //! A row of [`Table::Saved`] is version u8 and, for each message in the order of saving, its seq as a varint and its
 //! three times as i64.
 
-use super::current;
+use super::{current, newest_first};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_SAVED};
+use crate::limits::{MAX_PAGE, MAX_SAVED};
 use crate::lookup::listing::Listing;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
@@ -15,9 +15,6 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
-
-/// Rooms of one person in this shard whose saved messages are listed.
-const ROOMS: usize = 10_000;
 
 /// What is stored of a saved message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -69,30 +66,19 @@ pub fn saved<R: Rows>(
     before: Option<(i64, RoomId)>,
     limit: usize,
 ) -> Result<Listing<SavedMessage>, R::Error> {
-    let (limit, mut newest) = (limit.clamp(1, MAX_PAGE), Vec::new());
-    let position = |(room, bookmark): &(RoomId, Bookmark)| (bookmark.saved_us, *room);
-    for room in super::ids_after(rows, Table::Saved, person.as_bytes(), None, ROOMS)?.items {
-        let room = RoomId::from_bytes(room);
-        let Some(row) = rows.get(Table::Saved, &keys::person_room(person, room))? else { continue };
-        let of_room = expect_intact(decode(&row), Table::Saved).into_iter().map(|bookmark| (room, bookmark));
-        newest.extend(of_room.filter(|found| before.is_none_or(|before| position(found) < before)));
-        // One more than a page tells that there is another.
-        newest.sort_by_key(|found| std::cmp::Reverse(position(found)));
-        newest.truncate(limit + 1);
-    }
-    let (mut items, mut bytes) = (Vec::new(), 0);
-    for &(room, bookmark) in newest.iter().take(limit) {
-        if bytes >= MAX_PAGE_BYTES {
-            break;
-        }
+    let of_room = |room| {
+        let row = rows.get(Table::Saved, &keys::person_room(person, room))?;
+        let all = row.map(|row| expect_intact(decode(&row), Table::Saved)).unwrap_or_default();
+        Ok(all.into_iter().map(|bookmark| (bookmark.saved_us, bookmark)).collect())
+    };
+    newest_first::page(rows, (Table::Saved, person), (before, limit), of_room, |room, bookmark: Bookmark| {
         let entry = match super::member(rows, room, person)?.filter(Member::is_current) {
             Some(member) => current::message(rows, room, &Sight::from(&member), bookmark.seq)?,
             None => None,
         };
-        bytes += entry.as_ref().map_or(0, |entry| entry.content.len());
-        items.push(SavedMessage { room, bookmark, entry });
-    }
-    Ok(Listing { more: items.len() < newest.len(), items })
+        let bytes = entry.as_ref().map_or(0, |entry| entry.content.len());
+        Ok(Some((SavedMessage { room, bookmark, entry }, bytes)))
+    })
 }
 
 /// A reminder that waits for a worker.

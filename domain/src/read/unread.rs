@@ -10,6 +10,8 @@ use crate::base::kind::Kind;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
+use crate::model::row::{Row, SeqRow};
+use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
 /// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too.
@@ -35,6 +37,10 @@ pub struct Unread {
     pub thread_messages: u64,
     /// The messages that mention the person since the mark, ascending.
     pub mentions: Vec<u64>,
+    /// The other replies since the mark in the person's threads, ascending.
+    pub replies: Vec<u64>,
+    /// From where the person has marked the room as unread; 0 if not.
+    pub marked: u64,
 }
 
 /// How much may still be looked at for an answer.
@@ -82,6 +88,7 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
             None => messages_before(rows, id, seq)?,
         },
     };
+    let marked = SeqRow::stored(Table::UnreadMark, rows.get(Table::UnreadMark, &keys::person_room(person, id))?);
     // Rows are read one by one: a message and a mark above it may have been committed since the room's row was read.
     let mut counts = Unread {
         room: id,
@@ -90,6 +97,8 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
         messages: room.messages.saturating_sub(base),
         thread_messages: 0,
         mentions: Vec::new(),
+        replies: Vec::new(),
+        marked: marked.map_or(0, |row| row.seq),
     };
     if counts.messages > 0 {
         let seen = look(rows, person, id, (after + 1, room.head), counts.messages, budget)?;
@@ -98,6 +107,8 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
     if after < room.head {
         let mentions = mentions::in_room(rows, person, id, &member)?;
         counts.mentions.extend(mentions.iter().filter(|mention| mention.by > after).map(|mention| mention.message));
+        let replies = mentions::replies_in_room(rows, person, id, &member, &mentions)?;
+        counts.replies.extend(replies.iter().map(|reply| reply.message).filter(|seq| *seq > after));
     }
     Ok(Some(counts))
 }

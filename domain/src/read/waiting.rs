@@ -27,6 +27,8 @@ pub struct Waiting {
 pub struct WaitingRoom {
     /// Its name; empty for a direct one.
     pub name: String,
+    /// Of a group talk: who else is in it.
+    pub group: Option<Vec<PersonId>>,
     /// Direct: the other person.
     pub peer: Option<PersonId>,
     /// Unread messages.
@@ -79,7 +81,7 @@ impl Waiting {
         if self.oldest_us == 0 || (since_us != 0 && since_us < self.oldest_us) {
             self.oldest_us = since_us;
         }
-        self.rooms.push(WaitingRoom { name: view.name, peer: view.peer, messages, mentions });
+        self.rooms.push(WaitingRoom { name: view.name, group: view.group, peer: view.peer, messages, mentions });
         Ok(())
     }
 }
@@ -102,7 +104,7 @@ mod tests {
         world.say(ANN, "two").unwrap();
         world.say(ANN, "three").unwrap();
         let Ok(some) = waiting(&world.rows, BOB);
-        let room = WaitingRoom { name: "room".to_owned(), peer: None, messages: 2, mentions: 0 };
+        let room = WaitingRoom { name: "room".to_owned(), group: None, peer: None, messages: 2, mentions: 0 };
         assert_eq!((some.read_us, some.rooms), (none.read_us, vec![room]));
         assert_eq!(some.oldest_us, world.entry(BOB, 4).time_us);
         let mute = Action::SetNotify { room: ROOM, notify: Some(Notify::Nothing) };

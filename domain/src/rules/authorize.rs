@@ -5,12 +5,11 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::{FIRST, OWN_WISH, SECOND_PEOPLE};
-use crate::limits::MAX_ROOM_MEMBERS;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
-use crate::rules::branch;
 use crate::rules::meeting::Meeting;
+use crate::rules::{branch, room_settings};
 
 pub use crate::rules::rule_id::RuleId;
 
@@ -90,7 +89,13 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::RaiseLevel { .. } | Action::TakeBook { .. } | Action::FollowHolds { .. } | Action::ForgetMarks {} => {
             Ok(RuleId::ClusterKeepsItself)
         }
-        Action::OfficeAlone { .. } | Action::OfficeBack { .. } | Action::NoteLease { .. } => {
+        Action::OfficeAlone { .. }
+        | Action::OfficeBack { .. }
+        | Action::NoteLease { .. }
+        | Action::ClaimReminder { .. }
+        | Action::Remind { .. }
+        | Action::EndReminding { .. }
+        | Action::SettleScheduled { .. } => {
             (actor == PersonId::SYSTEM).then_some(RuleId::ClusterKeepsItself).ok_or(Refusal::NotAllowed)
         }
         Action::Erase { .. } => facts.room.map(|_| RuleId::OfficersErase).ok_or(Refusal::RoomUnknown),
@@ -122,7 +127,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         }
         Action::CreateRoom { visibility, peer, .. } => create(actor, visibility, peer, facts),
         Action::Join { .. } => join(actor, facts),
-        Action::MarkRead { .. } => read(facts).map(|()| RuleId::MembersMark),
+        Action::MarkRead { .. } | Action::MarkUnread { .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::SetNotify { .. } => read(facts).map(|()| RuleId::MembersSetNotify),
         Action::Save { target, .. } => {
             read(facts)?;
@@ -131,8 +136,8 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         // Those who have left a room can still clear their list of it.
         Action::Unsave { .. } if facts.actor.is_some() => Ok(RuleId::MembersMark),
         Action::Unsave { .. } => read(facts).map(|()| RuleId::MembersMark),
-        Action::ClaimReminder { .. } if actor == PersonId::SYSTEM => Ok(RuleId::ClusterKeepsItself),
-        Action::ClaimReminder { .. } => Err(Refusal::NotAllowed),
+        Action::CancelScheduled { .. } if facts.actor.is_some() => Ok(RuleId::AuthorsCancel),
+        Action::CancelScheduled { .. } => read(facts).map(|()| RuleId::AuthorsCancel),
         Action::Leave { .. } if facts.level >= OWN_WISH => leave_by_own_wish(facts),
         Action::CreateBranch { .. } => branch::create(facts.room),
         Action::JoinBranch { .. } => branch::join(facts.room, facts.actor).and_then(|rule| met(rule, facts)),
@@ -148,27 +153,39 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::NameOwner { person, .. } => name_owner(actor, person, facts),
         Action::Remove { .. } if actor == PersonId::SYSTEM => part(facts),
         Action::RedactMessage { .. } if facts.redacts => redact_sent(facts),
-        _ => {
-            let (room, member) = inside(facts)?;
-            match *action {
-                Action::SendMessage { .. } => Ok(RuleId::MembersSpeak),
-                Action::Reply { target, .. } => said(member, target, facts).map(|_| RuleId::MembersSpeak),
-                Action::Pin { target, .. } | Action::Unpin { target, .. } => pin(member, target, facts),
-                Action::EditMessage { target, .. } => edit(actor, member, target, facts),
-                Action::RedactMessage { target, .. } => redact(actor, member, target, facts),
-                Action::React { target, .. } | Action::Unreact { target, .. } => {
-                    message(member, target, facts).map(|_| RuleId::MembersReact)
-                }
-                _ if room.visibility == Visibility::Direct => Err(Refusal::DirectRoom),
-                Action::Invite { .. } | Action::SetRole { .. } if room.origin.is_some() => Err(Refusal::BranchRoom),
-                Action::Leave { .. } => leave(room, member),
-                Action::Invite { person, role, .. } => invite(room, member, person, role, facts),
-                Action::Remove { person, .. } => remove(actor, member, person, facts.subject),
-                Action::SetRole { role, .. } => set_role(room, member, role, facts.subject),
-                Action::SetTopic { .. } => owner(member, RuleId::OwnersSetTopic),
-                _ => unreachable!("{action:?} is matched above"),
-            }
+        _ => as_member(actor, action, facts),
+    }
+}
+
+/// What only a room's present members do.
+fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
+    let (room, member) = inside(facts)?;
+    match *action {
+        _ if room.settings.archived && !room_settings::passes_archive(action) => Err(Refusal::RoomArchived),
+        Action::SendMessage { .. } | Action::Schedule { target: 0, .. } => Ok(RuleId::MembersSpeak),
+        Action::AskAcknowledgement { .. } if member.role == Role::Guest => Err(Refusal::NotAllowed),
+        Action::AskAcknowledgement { target, .. } => edit(actor, member, target, facts).map(|_| RuleId::AuthorsAsk),
+        Action::Acknowledge { target, .. } => match message(member, target, facts)?.author == actor {
+            true => Err(Refusal::NotAsked),
+            false => Ok(RuleId::MembersAcknowledge),
+        },
+        Action::Reply { target, .. } | Action::Schedule { target, .. } => {
+            said(member, target, facts).map(|_| RuleId::MembersSpeak)
         }
+        Action::Pin { target, .. } | Action::Unpin { target, .. } => pin(member, target, facts),
+        Action::EditMessage { target, .. } => edit(actor, member, target, facts),
+        Action::RedactMessage { target, .. } => redact(actor, member, target, facts),
+        Action::React { target, .. } | Action::Unreact { target, .. } => {
+            message(member, target, facts).map(|_| RuleId::MembersReact)
+        }
+        _ if room.visibility == Visibility::Direct => Err(Refusal::DirectRoom),
+        Action::Invite { .. } | Action::SetRole { .. } if room.origin.is_some() => Err(Refusal::BranchRoom),
+        Action::Leave { .. } => leave(room, member),
+        Action::Invite { person, role, .. } => invite(room, member, person, role, facts),
+        Action::Remove { person, .. } => remove(actor, member, person, facts.subject),
+        Action::SetRole { role, .. } => set_role(room, member, role, facts.subject),
+        Action::SetTopic { .. } => owner(member, RuleId::OwnersSetTopic),
+        _ => room_settings::change(action, room, member),
     }
 }
 
@@ -205,8 +222,12 @@ fn turned_away(room: &Room, facts: &Facts<'_>) -> Refusal {
 
 /// Whether the rule book lets those meet whom the action would bring together; by which rule they do.
 fn met(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
+    let is_shared = facts.room.is_some_and(|room| room.settings.shared_from.is_some());
     match facts.meeting {
-        Meeting::Free => Ok(rule),
+        // Under a book the proposer must have said so: it may have judged before the history was shared.
+        Meeting::FromStart if is_shared => Ok(RuleId::ReadsSharedHistory),
+        Meeting::Free if is_shared && facts.book == 0 => Ok(RuleId::ReadsSharedHistory),
+        Meeting::Free | Meeting::FromStart => Ok(rule),
         Meeting::Contact => Ok(RuleId::ContactsTalk),
         Meeting::FromNow => Ok(RuleId::SeenFromNow),
         Meeting::Ask => Err(Refusal::ContactNeeded),
@@ -221,7 +242,7 @@ pub(crate) fn outside(room: &Room, actor: Option<&Member>) -> Refusal {
         Visibility::Public => Refusal::NotMember,
         // Only the rule book ends a direct talk.
         Visibility::Direct if actor.is_some() => Refusal::KeptApart,
-        Visibility::Private | Visibility::Direct => Refusal::RoomUnknown,
+        Visibility::Private | Visibility::Direct | Visibility::Group => Refusal::RoomUnknown,
     }
 }
 
@@ -255,10 +276,11 @@ fn join(actor: PersonId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     match if invited { Refusal::NotMember } else { turned_away(room, facts) } {
         Refusal::NotMember if room.closed => Err(Refusal::ClosedForGood),
         Refusal::NotMember if !room.open => Err(Refusal::RoomClosed),
-        Refusal::NotMember if room.members >= MAX_ROOM_MEMBERS => Err(Refusal::TooManyMembers),
+        // Whoever enters an empty room owns it, and can bring it back.
+        Refusal::NotMember if room.settings.archived && room.members > 0 => Err(Refusal::RoomArchived),
         Refusal::NotMember if actor == PersonId::SYSTEM => Err(Refusal::NotAllowed),
-        Refusal::NotMember if invited => met(RuleId::InvitedReturn, facts),
-        Refusal::NotMember => met(RuleId::AnyoneJoinsPublic, facts),
+        Refusal::NotMember if invited => room_settings::has_seat(room).and(met(RuleId::InvitedReturn, facts)),
+        Refusal::NotMember => room_settings::has_seat(room).and(met(RuleId::AnyoneJoinsPublic, facts)),
         // No owner can bring back whom a wall has parted from others in the room.
         Refusal::Removed if facts.level >= SECOND_PEOPLE && facts.meeting == Meeting::Never => Err(Refusal::KeptApart),
         refusal => Err(refusal),
@@ -377,7 +399,7 @@ fn invite(room: &Room, member: &Member, person: PersonId, role: Role, facts: &Fa
     if subject.is_some_and(|s| s.invited.is_some()) {
         return Err(Refusal::AlreadyInvited);
     }
-    if room.members >= MAX_ROOM_MEMBERS { Err(Refusal::TooManyMembers) } else { met(rule, facts) }
+    room_settings::has_seat(room).and(met(rule, facts))
 }
 
 fn remove(actor: PersonId, member: &Member, person: PersonId, subject: Option<&Member>) -> Result<RuleId, Refusal> {

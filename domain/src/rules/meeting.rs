@@ -17,6 +17,8 @@ pub enum Meeting {
     Never = 4,
     /// They may, and what was said in the room before is not for whoever comes in. Since the third feature level.
     FromNow = 5,
+    /// They may, and whoever comes in may read the history that a private room shares. Likewise.
+    FromStart = 6,
 }
 
 impl Meeting {
@@ -33,15 +35,17 @@ impl Meeting {
             Self::Ask => Some(RuleId::ContactsAreAsked),
             Self::Never => Some(RuleId::BookParts),
             Self::FromNow => Some(RuleId::SeenFromNow),
+            Self::FromStart => Some(RuleId::ReadsSharedHistory),
         }
     }
 
     /// What a command says by the number of its rule.
     pub(crate) fn of_rule(number: u16) -> Self {
-        let said = [Self::Contact, Self::Ask, Self::Never, Self::FromNow].into_iter().find(|meeting| {
-            let rule = meeting.rule();
-            rule.is_some_and(|rule| rule.number() == number)
-        });
+        let said =
+            [Self::Contact, Self::Ask, Self::Never, Self::FromNow, Self::FromStart].into_iter().find(|meeting| {
+                let rule = meeting.rule();
+                rule.is_some_and(|rule| rule.number() == number)
+            });
         said.unwrap_or_default()
     }
 }

@@ -3,4 +3,5 @@
 pub mod authorize;
 mod branch;
 pub(crate) mod meeting;
+mod room_settings;
 pub(crate) mod rule_id;

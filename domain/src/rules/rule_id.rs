@@ -62,6 +62,18 @@ pub enum RuleId {
     MembersBranch = 160,
     /// A branch is linked to its origin, and has no members or roles that the origin does not have.
     BranchFollowsOrigin = 161,
+    /// Owners rename and archive a room, make it private, and share its history.
+    OwnersChangeRoom = 170,
+    /// Each member of a group talk may name it.
+    MembersNameTalk = 171,
+    /// Somebody comes into a private room, and may read the history that it shares.
+    ReadsSharedHistory = 172,
+    /// Authors ask for their messages to be confirmed.
+    AuthorsAsk = 173,
+    /// Members confirm what they see.
+    MembersAcknowledge = 174,
+    /// Authors take back what they have scheduled.
+    AuthorsCancel = 175,
     /// meta: records officers keep cases, scopes, holds and retention.
     OfficersKeepRecords = 30,
     /// meta: auditors look at what their scopes show.

@@ -69,11 +69,11 @@ impl AddedEntry {
             person: action.person(),
             target: self.target,
             role: self.role,
-            visibility: self.visibility,
+            visibility: self.visibility.map(Visibility::for_clients),
             content: content.open(),
             changed_by: 0,
             files: FileStates::default(),
         };
-        RoomEvent { room: action.room().expect("what adds an entry has a room"), entry }
+        RoomEvent { room: action.room().expect("what adds an entry has a room"), entry: entry.for_members() }
     }
 }

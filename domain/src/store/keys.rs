@@ -38,6 +38,14 @@ pub(crate) fn reacted(room: RoomId, person: PersonId, seq: u64) -> [u8; 40] {
     key
 }
 
+/// Of a person's confirmation of a message.
+pub(crate) fn acknowledgement(room: RoomId, seq: u64, person: PersonId) -> [u8; 40] {
+    let mut key = [0; 40];
+    key[..24].copy_from_slice(&event(room, seq));
+    key[24..].copy_from_slice(person.as_bytes());
+    key
+}
+
 /// Of a reply in a thread.
 pub(crate) fn reply(room: RoomId, root: u64, seq: u64) -> [u8; 32] {
     let mut key = [0; 32];

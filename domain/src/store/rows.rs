@@ -208,6 +208,22 @@ tables! {
     Branch = 97,
     /// room -> its newest branch in this shard.
     NewestBranch = 98,
+    /// person, room -> the seq from which on the person has marked the room as unread.
+    UnreadMark = 100,
+    /// person, room -> the newest replies in the person's threads.
+    Replied = 101,
+    /// room, seq of a message -> who has written in its thread.
+    Participants = 102,
+    /// time, room, seq -> what the leader has to do then.
+    Timer = 103,
+    /// person, room -> the person's messages that are to be sent later, or were refused then.
+    Scheduled = 104,
+    /// room, seq of a message -> until when it is to be confirmed, and how many have.
+    AckRequest = 106,
+    /// room, seq of a message, person -> when the person confirmed it, or was reminded to.
+    Acknowledgement = 107,
+    /// person -> a day, and how often the person asked for confirmations on it.
+    AckQuota = 108,
     /// meta: shard -> how often it was rescued, and whether it still waits for voters.
     RescueCount = 136,
 }

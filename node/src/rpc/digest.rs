@@ -114,9 +114,17 @@ pub(super) async fn waiting(
     let ids = ids.map_err(wrong)?;
     let elsewhere =
         |leader: Option<u64>| wire::ReadWaitingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.member.host.replica(shard) else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
+    let people = replica.people().clone();
     let look = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
-        ids.into_iter().map(|person| Ok(of(person, read::waiting(rows, person)?))).collect()
+        let waiting = |person| {
+            let mut found = read::waiting(rows, person)?;
+            for room in &mut found.rooms {
+                room.name = people.title(std::mem::take(&mut room.name), room.group.as_deref())?;
+            }
+            Ok(of(person, found))
+        };
+        ids.into_iter().map(waiting).collect()
     };
     match replica.read(look).await {
         Ok(people) => Ok(wire::ReadWaitingResponse { done: true, leader: 0, people }),

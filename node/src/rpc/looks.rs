@@ -60,7 +60,8 @@ impl<'a> PendingLook<'a> {
         audit::reaches(self.node, self.who, self.request, look, grant).await
     }
 
-    async fn record_reading(&self, room: Option<RoomId>, what: String) -> Result<Vec<Reach>, Status> {
+    /// The same for reading.
+    pub(super) async fn record_reading(&self, room: Option<RoomId>, what: String) -> Result<Vec<Reach>, Status> {
         check_vain(self.node, self.who.person, &self.case, &self.reason).await?;
         self.record(room, what, Grant::Reading).await
     }
@@ -72,7 +73,15 @@ impl<'a> PendingLook<'a> {
         limit: usize,
     ) -> Result<(Vec<RoomInScope>, Option<RoomId>), Status> {
         let reaches = self.record_reading(None, "rooms in scope".to_owned()).await?;
-        calls::read(&self.shard, move |rows| read::audit::rooms(rows, &reaches, after, limit).map(Ok)).await
+        let people = self.shard.people().clone();
+        let look = move |rows: &ShardRows| {
+            let (mut found, next) = read::audit::rooms(rows, &reaches, after, limit)?;
+            for (view, _) in &mut found {
+                view.name = people.title(std::mem::take(&mut view.name), view.group.as_deref())?;
+            }
+            Ok(Ok((found, next)))
+        };
+        calls::read(&self.shard, look).await
     }
 
     /// All versions of a message.

@@ -427,7 +427,7 @@ impl ShardHandle {
         self.proposals.propose(item, self.patience()).await
     }
 
-    pub(super) fn people(&self) -> &People {
+    pub(crate) fn people(&self) -> &People {
         &self.people
     }
 }
@@ -455,7 +455,7 @@ pub(super) fn unstamped(request: &ProposeRequest) -> Command {
     }
 }
 
-pub(super) fn unreadable(error: StoreError) -> ProposeError {
+pub(crate) fn unreadable(error: StoreError) -> ProposeError {
     tracing::error!(%error, "rows cannot be read");
     ProposeError::Unknown { reason: "rows cannot be read" }
 }

@@ -2,9 +2,10 @@
 //! auto-reply.
 
 use hansard_domain::content::ids;
-use hansard_domain::limits::{MAX_MENTIONED, MAX_PAGE};
+use hansard_domain::limits::{MAX_MENTIONED, MAX_NAME_BYTES, MAX_PAGE};
 use hansard_domain::meta::accounts::{Attribute, members_of};
-use hansard_domain::meta::{brake, person};
+use hansard_domain::meta::{PersonView, brake, person};
+use hansard_domain::read::acknowledgements::Answers;
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, Store, StoreError};
 
@@ -13,7 +14,7 @@ const LOOKED_AT: usize = 10_000;
 
 /// Read access to the people in meta.
 #[derive(Clone)]
-pub(super) struct People(Store);
+pub(crate) struct People(Store);
 
 impl People {
     pub(super) fn new(store: Store) -> People {
@@ -77,9 +78,38 @@ impl People {
     }
 
     /// Whether a person has left, or is locked out.
-    pub(super) fn has_gone(&self, somebody: PersonId) -> Result<bool, StoreError> {
+    pub(crate) fn has_gone(&self, somebody: PersonId) -> Result<bool, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(false) };
         Ok(person(&meta, somebody)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
+    }
+
+    /// Leaves out of those who have not confirmed a message the ones who never will: bots, and people who have gone.
+    pub(crate) fn drop_unaskable(&self, answers: &mut Answers) -> Result<(), StoreError> {
+        let Some(meta) = self.meta()? else { return Ok(()) };
+        let is_exempt =
+            |view: PersonView| [Attribute::Bot, Attribute::Inactive].iter().any(|it| view.account.attributes.has(*it));
+        for (somebody, answer) in std::mem::take(&mut answers.items) {
+            if answer.is_some() || !person(&meta, somebody)?.is_some_and(is_exempt) {
+                answers.items.push((somebody, answer));
+            }
+        }
+        Ok(())
+    }
+
+    /// What a room is called: a group talk by its people, any other by its `name`.
+    pub(crate) fn title(&self, name: String, group: Option<&[PersonId]>) -> Result<String, StoreError> {
+        let Some(group) = group else { return Ok(name) };
+        let Some(meta) = self.meta()? else { return Ok(name) };
+        let mut names = Vec::new();
+        for somebody in group {
+            let Some(view) = person(&meta, *somebody)? else { continue };
+            let known = [Attribute::Name, Attribute::UserName].map(|it| view.account.attributes.text(it));
+            names.push(known.into_iter().find(|name| !name.is_empty()).unwrap_or(&view.subject).to_owned());
+        }
+        names.sort_by_key(|name| name.to_lowercase());
+        let mut title = names.join(", ");
+        title.truncate(title.floor_char_boundary(MAX_NAME_BYTES));
+        Ok(title)
     }
 
     /// An absent person's auto-reply to direct messages. Its request id is derived from the absence, so each absence is

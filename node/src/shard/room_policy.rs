@@ -12,6 +12,7 @@ use hansard_policy::book::{Present, finds_public, who_leaves};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 
+use super::history_policy::{is_kept_from_files, reads_back, reads_shared};
 use super::rules::Rules;
 
 /// Rooms that are remembered, about 100 bytes each. Beyond it all are forgotten, and looked at again.
@@ -136,10 +137,8 @@ impl RoomPolicy {
             Action::JoinBranch { room, .. } if !is_in => {
                 // Those who come later read what was said before, as in a public room. In the origin their being there
                 // would have kept some files out.
-                let own = rules.standings(&[actor])?[0];
-                let bars_files = book.chapters().files.iter().any(|rule| rule.to.meets(own));
                 match self.enters(rules, rows, epoch, (&book, room, true), actor, now)? {
-                    Meeting::Free if bars_files => Ok(Meeting::FromNow),
+                    Meeting::Free if is_kept_from_files(rules, &book, actor)? => Ok(Meeting::FromNow),
                     meeting => Ok(meeting),
                 }
             }
@@ -183,6 +182,9 @@ impl RoomPolicy {
         // Checked again, because another person may have been admitted concurrently.
         if self.needs_approval(rules, epoch, (book, room, governed_as), person, (std::iter::empty(), now.us))? {
             return Ok(Meeting::Ask);
+        }
+        if !is_public && reads_shared(rules, rows, (book, room), person, now.us)? {
+            return Ok(Meeting::FromStart);
         }
         let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, (book, room), person, now.us)?;
         Ok(if all { Meeting::Free } else { Meeting::FromNow })
@@ -375,39 +377,6 @@ impl RoomPolicy {
     fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Whether a person who joins a public room now may read its history: the rule book would have let them read all of it
-/// when it was written.
-fn reads_back(
-    rules: &Rules,
-    rows: &ShardRows,
-    (book, room): (&Book, RoomId),
-    person: PersonId,
-    now_us: i64,
-) -> Result<bool, StoreError> {
-    let own = rules.standings(&[person])?[0];
-    if own.has(Zone::Outside) {
-        return Ok(false);
-    }
-    let writers: Vec<PersonId> = read::ever_present(rows, room)?.into_iter().filter(|other| *other != person).collect();
-    // Even large rooms have few distinct sets of segments, so each allowed set is evaluated once.
-    let mut free: Vec<Segments> = Vec::new();
-    let is_common = book.is_common(governed_as(rows, room)?);
-    for (writer, theirs) in writers.iter().zip(rules.standings(&writers)?) {
-        if free.contains(&theirs) {
-            continue;
-        }
-        if book.screens_for(theirs, own) {
-            return Ok(false);
-        }
-        if is_common || book.may_meet(theirs, own, false).meeting == Meeting::Free {
-            free.push(theirs);
-        } else if rules.may_meet([*writer, person], now_us)?.bars() {
-            return Ok(false);
-        }
-    }
-    Ok(true)
 }
 
 /// The members that must leave a room under `book`; in a direct room, both or neither. `standings` gives people's

@@ -49,7 +49,14 @@ impl ShardHandle {
                 true => Segments::ANYBODY,
                 false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
-            if let Some(found) = screen.judge(&found, writer, readers) {
+            // Whoever schedules a message is asked or refused at once. Reviewers get it when it is sent.
+            let is_due = |answer: &ContentAction| match answer {
+                _ if !matches!(item.action, Action::Schedule { .. }) => true,
+                ContentAction::Log | ContentAction::Hold => false,
+                ContentAction::Ask => content.confirmed.is_none(),
+                ContentAction::Refuse => true,
+            };
+            if let Some(found) = screen.judge(&found, writer, readers).filter(|found| is_due(&found.answer)) {
                 item.review = Some(Box::new(Review::Found(found.rules)));
                 let rule = match found.answer {
                     ContentAction::Log => return Ok(None),

@@ -73,14 +73,15 @@ impl TryFrom<&wire::Entry> for Entry {
 
 /// The entry as a room's members see it. Fails only on content that domain did not write.
 pub fn event(room: RoomId, entry: &Entry) -> Result<v1::Event, ConvertError> {
+    let in_thread = matches!(entry.kind, Kind::Reply | Kind::Scheduled);
     let shown = v1::Event {
         room: text(room),
         seq: entry.seq,
         time: Some(timestamp(entry.time_us)),
         kind: entry.kind.name().to_owned(),
         sender: if is_person(entry.actor, Some(entry.kind)) { text(entry.actor) } else { String::new() },
-        target_seq: entry.target.filter(|_| entry.kind != Kind::Reply).unwrap_or_default(),
-        thread_seq: entry.target.filter(|_| entry.kind == Kind::Reply).unwrap_or_default(),
+        target_seq: entry.target.filter(|_| !in_thread).unwrap_or_default(),
+        thread_seq: entry.target.filter(|_| in_thread).unwrap_or_default(),
         person: entry.person.map(text).unwrap_or_default(),
         role: entry.role.map_or(0, |role| role.number().into()),
         visibility: entry.visibility.map_or(0, |visibility| visibility.number().into()),
@@ -100,7 +101,7 @@ pub fn event_from_wire(room: RoomId, entry: &wire::Entry) -> Result<v1::Event, C
         false => text(id_of_bytes::<PersonId>("person", &entry.person)?),
     };
     let (target_seq, thread_seq) = match kind {
-        Some(Kind::Reply) => (0, entry.target_seq),
+        Some(Kind::Reply | Kind::Scheduled) => (0, entry.target_seq),
         _ => (entry.target_seq, 0),
     };
     let shown = v1::Event {
@@ -136,6 +137,7 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     }
     let content = Content::decode(content).map_err(|error| ConvertError::new("content", error.to_string()))?;
     event.files = content.attached().into_iter().zip(1..).map(|(of, place)| file(of, files.of(place))).collect();
+    event.due = content.due_us().map(timestamp);
     event.text = content.text.unwrap_or_default();
     event.name = content.name.unwrap_or_default();
     event.topic = content.topic.unwrap_or_default();

@@ -19,7 +19,7 @@ impl From<Visibility> for v1::Visibility {
     fn from(visibility: Visibility) -> Self {
         match visibility {
             Visibility::Public => Self::Public,
-            Visibility::Private => Self::Private,
+            Visibility::Private | Visibility::Group => Self::Private,
             Visibility::Direct => Self::Direct,
         }
     }
@@ -74,7 +74,7 @@ mod tests {
             assert_eq!(role_of("role", wire), Ok(Some(role)));
             assert_eq!(role_of_number("role", u32::from(role.number())), Ok(Some(role)));
         }
-        for visibility in Visibility::ALL.iter().copied() {
+        for visibility in Visibility::ALL.iter().map(|visibility| visibility.for_clients()) {
             let wire = v1::Visibility::from(visibility) as i32;
             assert_eq!(wire, i32::from(visibility.number()));
             assert_eq!(visibility_of("visibility", wire), Ok(Some(visibility)));

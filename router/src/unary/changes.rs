@@ -12,7 +12,7 @@ use hansard_router_base::requests::proposals::{self, because};
 type Change = Result<Proposal, Fault>;
 
 /// Builds a change to a room. The room is the scope of its request id.
-fn change(request: &str, room: &str, action: impl FnOnce(RoomId) -> Action, content: Bytes) -> Change {
+pub(super) fn change(request: &str, room: &str, action: impl FnOnce(RoomId) -> Action, content: Bytes) -> Change {
     let (request, room) = (fields::request(request)?, fields::room(room)?);
     Ok(Proposal { request, room, action: action(room), content })
 }
@@ -70,6 +70,26 @@ pub(super) fn set_topic(asked: v1::SetRoomTopicRequest) -> Change {
     let (topic, confirmed) = (fields::topic(&asked.topic)?.to_owned(), asked.confirmed.then(String::new));
     let content = Content { topic: Some(topic), confirmed, ..Content::default() }.encode();
     change(&asked.request_id, &asked.room, |room| Action::SetTopic { room }, content)
+}
+
+pub(super) fn rename(asked: v1::RenameRoomRequest) -> Change {
+    let (name, confirmed) = (fields::name(&asked.name)?.to_owned(), asked.confirmed.then(String::new));
+    let content = Content { name: Some(name), confirmed, ..Content::default() }.encode();
+    change(&asked.request_id, &asked.room, |room| Action::Rename { room }, content)
+}
+
+pub(super) fn archive(asked: v1::ArchiveRoomRequest) -> Change {
+    let action = |room| if asked.unarchive { Action::Unarchive { room } } else { Action::Archive { room } };
+    change(&asked.request_id, &asked.room, action, Bytes::new())
+}
+
+pub(super) fn make_private(asked: v1::MakeRoomPrivateRequest) -> Change {
+    change(&asked.request_id, &asked.room, |room| Action::MakePrivate { room }, Bytes::new())
+}
+
+pub(super) fn share_history(asked: v1::ShareRoomHistoryRequest) -> Change {
+    let action = |room| if asked.stop { Action::UnshareHistory { room } } else { Action::ShareHistory { room } };
+    change(&asked.request_id, &asked.room, action, Bytes::new())
 }
 
 pub(super) fn close(asked: v1::CloseRoomRequest) -> Change {

@@ -7,8 +7,9 @@ use hansard_router_base::refuse::Fault;
 
 use super::{Body, Cx, EncodedResponse, Serve, answer, read};
 use super::{
-    account, as_of, audit, audit_reads, backlog, branches, changes, checkpoints, cluster, collect, erasure, lists,
-    messages, operators, people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews, rooms, search,
+    account, as_of, audit, audit_reads, backlog, branches, changes, checkpoints, cluster, collect, erasure,
+    group_talks, lists, messages, operators, people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews,
+    rooms, search, timed,
 };
 
 macro_rules! serve {
@@ -96,6 +97,11 @@ handlers! {
     CloseRoomRequest => changes::close as CloseRoomResponse,
     NameRoomOwnerRequest => changes::name_owner as NameRoomOwnerResponse,
     SetRoomNotifyRequest => rooms::set_notify,
+    OpenGroupTalkRequest => group_talks::open,
+    RenameRoomRequest => changes::rename as RenameRoomResponse,
+    ArchiveRoomRequest => changes::archive as ArchiveRoomResponse,
+    MakeRoomPrivateRequest => changes::make_private as MakeRoomPrivateResponse,
+    ShareRoomHistoryRequest => changes::share_history as ShareRoomHistoryResponse,
     SendMessageRequest => messages::send,
     EditMessageRequest => changes::edit as EditMessageResponse,
     RedactMessageRequest => changes::redact as RedactMessageResponse,
@@ -105,6 +111,11 @@ handlers! {
     ListUnreadRequest => messages::list_unread,
     PinMessageRequest => changes::pin as PinMessageResponse,
     SaveMessageRequest => messages::save,
+    MarkUnreadRequest => messages::mark_unread,
+    ScheduleMessageRequest => timed::schedule,
+    CancelScheduledRequest => timed::cancel,
+    AskAcknowledgementRequest => timed::ask_acknowledgement,
+    AcknowledgeRequest => timed::acknowledge,
     ReadAsOfRequest => as_of::read,
     ResolvePersonRequest => people::resolve,
     SetAbsenceRequest => people::set_absence,

@@ -100,6 +100,14 @@ pub(super) async fn mark_read(cx: &Cx<'_>, asked: v1::MarkReadRequest) -> Result
     Ok(v1::MarkReadResponse { seq: committed.seq })
 }
 
+pub(super) async fn mark_unread(cx: &Cx<'_>, asked: v1::MarkUnreadRequest) -> Result<v1::MarkUnreadResponse, Fault> {
+    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    cx.commit(Proposal { request, room, action: Action::MarkUnread { room, seq: asked.seq }, content: Bytes::new() })
+        .await?;
+    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    Ok(v1::MarkUnreadResponse {})
+}
+
 pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let seq = fields::seq("seq", asked.seq)?;

@@ -12,6 +12,7 @@ mod cluster;
 mod collect;
 mod dispatch;
 mod erasure;
+mod group_talks;
 mod legacy;
 mod lists;
 mod messages;
@@ -28,6 +29,7 @@ mod reviews;
 mod room_ids;
 mod rooms;
 mod search;
+mod timed;
 mod views;
 mod walk;
 

@@ -39,18 +39,30 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
     let confirmed = asked.confirmed.then(String::new);
     let content = Content { name: Some(name), topic, confirmed, ..Content::default() };
     let claimed = Content { text: Some(said.to_owned()), ..content.clone() };
+    let room = claim_and_create(cx, request, &asked.home, visibility, claimed, &content).await?;
+    Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
+}
+
+/// Creates the room of a request, or meets it again. `claimed` is what must be the same when the request is repeated.
+pub(super) async fn claim_and_create(
+    cx: &Cx<'_>,
+    request: RequestId,
+    home: &str,
+    visibility: Visibility,
+    claimed: Content,
+    content: &Content,
+) -> Result<RoomId, Fault> {
     let derive = |cluster| RoomId::derive_room(cluster, cx.who.person, request);
-    let wanted = wanted_slot(cx, &asked.home, derive(ClusterId::default()))?;
+    let wanted = wanted_slot(cx, home, derive(ClusterId::default()))?;
     let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
-    let drawn = || wanted_slot(cx, &asked.home, RoomId::from_bytes(cx.edge.entropy.id()));
+    let drawn = || wanted_slot(cx, home, RoomId::from_bytes(cx.edge.entropy.id()));
     let slot = if bug::is(Bug::RetryDrawsSlot) { drawn()? } else { slot };
     let in_slot = |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot));
     let creation = |room| {
         let action = Action::CreateRoom { room, visibility, peer: None };
         Proposal { request, room, action, content: content.encode() }
     };
-    let room = room_ids::create(cx, in_slot, creation).await?;
-    Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
+    room_ids::create(cx, in_slot, creation).await
 }
 
 pub(super) async fn open_direct(
@@ -142,7 +154,7 @@ async fn claim(
     }
 }
 
-async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {
+pub(super) async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {
     let call = Call::ReadPeople(ReadPeople { people: vec![bytes(person)], ..ReadPeople::default() });
     match cx.ask(Target::Meta, call).await? {
         Outcome::People(page) if !page.people.is_empty() => Ok(()),
@@ -155,6 +167,6 @@ async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {
     }
 }
 
-async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
+pub(super) async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
     Ok(cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await?.room)
 }

@@ -76,6 +76,8 @@ impl Screen {
                 | Action::EditMessage { .. }
                 | Action::CreateRoom { .. }
                 | Action::SetTopic { .. }
+                | Action::Rename { .. }
+                | Action::Schedule { .. }
                 | Action::React { .. }
                 | Action::RedactMessage { .. }
                 | Action::Remove { .. }
@@ -90,7 +92,7 @@ impl Screen {
 
     /// Whether readers may be others than those who are in the room now: names and topics are shown to whoever comes later.
     pub fn is_for_anybody(action: &Action) -> bool {
-        matches!(action, Action::CreateRoom { .. } | Action::SetTopic { .. })
+        matches!(action, Action::CreateRoom { .. } | Action::SetTopic { .. } | Action::Rename { .. })
     }
 
     /// The rules that find something, by their places; mostly none.

@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 pub use by_seq::{is_own_case, recorded, speaks_of, written};
 
-use super::rooms::{RoomView, said};
+use super::rooms::{RoomView, group_of, name_at};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
@@ -21,7 +21,7 @@ use crate::lookup::events;
 use crate::meta::accounts::audit::{Reach, in_scope};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, Gap, GapReason};
-use crate::model::room::{Role, Room, Visibility};
+use crate::model::room::{Role, Room};
 use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -54,6 +54,13 @@ pub fn views<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<Views
         }
     }
     Ok(found)
+}
+
+/// Whether the views show all of the room from a seq on, and so how it stands now.
+pub(super) fn show_present(views: &Views, from: u64) -> bool {
+    views.iter().any(|(sights, reach)| {
+        reach.until_us == i64::MAX && sights.iter().any(|sight| sight.covers_all(from, u64::MAX))
+    })
 }
 
 /// An entry, and what had become of its content.
@@ -222,7 +229,7 @@ impl<R: Rows> ScopedReader<'_, R> {
             },
             _ => self.change(seq, row)?,
         };
-        let mut entry = Entry { changed_by: 0, ..row.entry(seq, true) };
+        let mut entry = Entry { changed_by: 0, ..row.unconcealed(seq, true) };
         let own = kept(row);
         let (content, state) = match change {
             None => (own, ContentState::Shown),
@@ -284,7 +291,7 @@ pub fn shown_versions<R: Rows>(
     seq: u64,
 ) -> Result<Result<Vec<AuditedEntry>, Refusal>, R::Error> {
     let views = views(rows, room, reaches)?;
-    let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_message() && in_scope(&views, seq, row))
+    let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_written() && in_scope(&views, seq, row))
     else {
         return Ok(Err(if views.is_empty() { Refusal::OutOfScope } else { Refusal::TargetUnknown }));
     };
@@ -329,6 +336,9 @@ impl Presence {
             (Kind::RoomCreated, peer) => {
                 set(row.actor, role, true);
                 peer.map(|peer| set(peer, role, true));
+            }
+            (Kind::Renamed, _) if row.role.is_some() => {
+                set(row.actor, role, true);
             }
             (Kind::Joined, _) => {
                 set(row.actor, role, true);
@@ -398,11 +408,8 @@ pub fn rooms<R: Rows>(
         last = Some(id);
         let views = views(rows, id, reaches)?;
         if let Some(head) = newest_of(rows, id, room.head, &views)? {
-            let goes_on = |(sights, reach): &(Vec<Sight>, Reach)| {
-                reach.until_us == i64::MAX && sights.iter().any(|sight| sight.covers_all(head, u64::MAX))
-            };
             // How many are in it now is told to who sees it as it is now.
-            let members = if views.iter().any(goes_on) { room.members } else { 0 };
+            let members = if show_present(&views, head) { room.members } else { 0 };
             found.push((view(rows, id, &Room { head, members, ..room.clone() })?, room.pair));
         }
     }
@@ -410,16 +417,15 @@ pub fn rooms<R: Rows>(
 }
 
 fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error> {
-    let name = match room.visibility {
-        Visibility::Direct => String::new(),
-        _ => said(rows, id, 1)?.name.unwrap_or_default(),
-    };
     Ok(RoomView {
         room: id,
-        name,
+        name: name_at(rows, id, room, room.head)?,
         // It may have been set when no scope shows anything.
         topic: String::new(),
-        visibility: room.visibility,
+        visibility: room.visibility.for_clients(),
+        group: group_of(rows, id, room, room.members > 0)?,
+        archived: false,
+        history_shared: false,
         head: room.head,
         created_us: room.created_us,
         members: room.members,

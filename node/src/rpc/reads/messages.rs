@@ -1,18 +1,20 @@
 //! The reads of `MessageService`. History is not among them: sessions catch up by the same call, which is hot.
 
 use hansard_domain::{
+    Refusal,
+    level::INBOX,
     limits::MAX_PAGE_BYTES,
-    read::{self, HistoryRequest, Listing, saved::SavedMessage},
+    read::{self, HistoryRequest, Listing, saved::SavedMessage, scheduled::ScheduledMessage},
 };
 use hansard_proto::{
     convert::timestamp,
     fields::{self, TimePosition},
     rpc::Status,
-    v1,
+    status, v1,
 };
 use hansard_storage::ShardRows;
 
-use super::{Read, ReadContext, event, next_token};
+use super::{Read, ReadContext, event, next_token, time_position, token_of};
 
 impl Read for v1::ListUnreadRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListUnreadResponse, Status> {
@@ -37,6 +39,8 @@ impl Read for v1::ListUnreadRequest {
             mentions: unread.mentions.len() as u64,
             thread_messages: unread.thread_messages,
             mention_seqs: unread.mentions,
+            reply_seqs: unread.replies,
+            marked_seq: unread.marked,
         });
         Ok(v1::ListUnreadResponse { unread: unread.collect(), next_page_token, incomplete: false })
     }
@@ -82,25 +86,44 @@ impl Read for v1::ListPinsRequest {
 
 impl Read for v1::ListMentionsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListMentionsResponse, Status> {
-        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
-        let before = fields::page_token(&self.page_token)?.map(|TimePosition { time_us, room }| (time_us, room));
-        let Listing { items, more } = cx.rows(move |rows| read::mentions(rows, person, before, size)).await?;
-        let next_page_token =
-            next_token(&items, more, |last| TimePosition { time_us: last.told_us, room: last.room }.to_string());
-        let mentions = items.iter().map(|mention| v1::Mention {
-            room: mention.room.to_string(),
-            event: Some(event(mention.room, &mention.entry)),
-            unread: mention.unread,
-            time: Some(timestamp(mention.told_us)),
-        });
-        Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token, incomplete: false })
+        let (mentions, next_page_token) = inbox(cx, self.page_size, &self.page_token, false).await?;
+        Ok(v1::ListMentionsResponse { mentions, next_page_token, incomplete: false })
     }
+}
+
+impl Read for v1::ListInboxRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListInboxResponse, Status> {
+        if cx.view.level() < INBOX {
+            return Err(status::from_refusal(Refusal::LevelTooLow));
+        }
+        let (mentions, next_page_token) = inbox(cx, self.page_size, &self.page_token, true).await?;
+        Ok(v1::ListInboxResponse { mentions, next_page_token, incomplete: false })
+    }
+}
+
+async fn inbox(
+    cx: &ReadContext<'_>,
+    size: i32,
+    token: &str,
+    with_replies: bool,
+) -> Result<(Vec<v1::Mention>, String), Status> {
+    let (person, size, before) = (cx.who.person, fields::page_size(size)? as usize, time_position(token)?);
+    let Listing { items, more } = cx.rows(move |rows| read::inbox(rows, person, before, size, with_replies)).await?;
+    let next = next_token(&items, more, |last| TimePosition { time_us: last.told_us, room: last.room }.to_string());
+    let mentions = items.iter().map(|mention| v1::Mention {
+        room: mention.room.to_string(),
+        event: Some(event(mention.room, &mention.entry)),
+        unread: mention.unread,
+        time: Some(timestamp(mention.told_us)),
+        reply: mention.is_reply,
+    });
+    Ok((mentions.collect(), next))
 }
 
 impl Read for v1::ListSavedRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListSavedResponse, Status> {
         let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
-        let before = fields::page_token(&self.page_token)?.map(|TimePosition { time_us, room }| (time_us, room));
+        let before = time_position(&self.page_token)?;
         let Listing { items, more } = cx.rows(move |rows| read::saved::saved(rows, person, before, size)).await?;
         let next_page_token = next_token(&items, more, |last| {
             TimePosition { time_us: last.bookmark.saved_us, room: last.room }.to_string()
@@ -113,5 +136,53 @@ impl Read for v1::ListSavedRequest {
             remind_at: (bookmark.remind_us > 0).then(|| timestamp(bookmark.remind_us)),
         });
         Ok(v1::ListSavedResponse { messages: messages.collect(), next_page_token, incomplete: false })
+    }
+}
+
+impl Read for v1::ListScheduledRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListScheduledResponse, Status> {
+        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let before = time_position(&self.page_token)?;
+        let Listing { items, more } =
+            cx.rows(move |rows| read::scheduled::scheduled(rows, person, before, size)).await?;
+        let next_page_token = next_token(&items, more, |last| {
+            TimePosition { time_us: last.schedule.written_us, room: last.room }.to_string()
+        });
+        let messages = items.into_iter().map(|ScheduledMessage { room, schedule, entry }| {
+            let refusal = Refusal::from_number(schedule.refusal);
+            v1::ScheduledMessage {
+                room: room.to_string(),
+                seq: schedule.seq,
+                event: entry.map(|entry| event(room, &entry)),
+                scheduled: Some(timestamp(schedule.written_us)),
+                send_at: Some(timestamp(schedule.due_us)),
+                refusal: refusal.map(|refusal| refusal.reason().to_owned()).unwrap_or_default(),
+                refusal_message: refusal.map(|refusal| refusal.to_string()).unwrap_or_default(),
+            }
+        });
+        Ok(v1::ListScheduledResponse { messages: messages.collect(), next_page_token, incomplete: false })
+    }
+}
+
+impl Read for v1::ListReactionsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListReactionsResponse, Status> {
+        let (person, room, seq) = (cx.who.person, fields::room(&self.room)?, fields::seq("seq", self.seq)?);
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
+        let page = cx.room(room, move |rows| read::reactors::reactors(rows, person, (room, seq), after, size)).await?;
+        let people = page
+            .items
+            .into_iter()
+            .map(|(person, reactions)| v1::PersonReactions { person: person.to_string(), reactions });
+        Ok(v1::ListReactionsResponse { people: people.collect(), next_page_token: token_of(page.next) })
+    }
+}
+
+impl Read for v1::ListFilesRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListFilesResponse, Status> {
+        let (person, room) = (cx.who.person, fields::room(&self.room)?);
+        let (size, before) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
+        let page = cx.room(room, move |rows| read::room_files::with_files(rows, person, room, before, size)).await?;
+        let events = page.items.iter().map(|entry| event(room, entry)).collect();
+        Ok(v1::ListFilesResponse { events, next_page_token: token_of(page.next) })
     }
 }

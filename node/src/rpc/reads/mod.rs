@@ -1,6 +1,7 @@
 //! Answers public requests where the rows are. A read is its row in the table of methods, and an `impl Read` here.
 
 pub(super) mod accounts;
+mod acknowledgements;
 mod audit;
 mod backlog;
 pub(super) mod contacts;
@@ -21,6 +22,7 @@ use hansard_domain::{Entry, Refusal, RoomId, meta::MetaView};
 use hansard_proto::{
     cluster::v1 as wire,
     convert,
+    fields::{self, TimePosition},
     methods::{Method, Unary},
     reason,
     rpc::Status,
@@ -143,4 +145,14 @@ fn event(room: RoomId, entry: &Entry) -> v1::Event {
 /// The token of the page after these items; empty if there is none.
 fn next_token<T>(items: &[T], more: bool, token_after: impl Fn(&T) -> String) -> String {
     items.last().filter(|_| more).map(token_after).unwrap_or_default()
+}
+
+/// The token of the page that goes on at a place; empty if there is none.
+fn token_of(next: Option<impl ToString>) -> String {
+    next.map(|next| next.to_string()).unwrap_or_default()
+}
+
+/// Where a list that is ordered by time goes on.
+fn time_position(token: &str) -> Result<Option<(i64, RoomId)>, Status> {
+    Ok(fields::page_token(token)?.map(|TimePosition { time_us, room }| (time_us, room)))
 }

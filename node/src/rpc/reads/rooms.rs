@@ -15,7 +15,7 @@ use crate::shard::ShardHandle;
 fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: bool) -> Result<v1::Room, StoreError> {
     Ok(v1::Room {
         id: view.room.to_string(),
-        name: view.name,
+        name: shard.people().title(view.name, view.group.as_deref())?,
         topic: if is_ownerless { String::new() } else { view.topic },
         visibility: view.visibility.number().into(),
         head_seq: view.head,
@@ -31,6 +31,10 @@ fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: boo
         home: String::new(),
         origin: view.origin.map(|origin| origin.to_string()).unwrap_or_default(),
         as_of: None,
+        group_talk: view.group.is_some(),
+        peers: view.group.iter().flatten().map(ToString::to_string).collect(),
+        archived: view.archived,
+        history_shared: view.history_shared,
     })
 }
 

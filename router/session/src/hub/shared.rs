@@ -46,7 +46,9 @@ impl SharedEvent {
 
     /// Encodes an event; `ends` names the person whose membership it ends.
     pub fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
-        let tells = Kind::ALL.iter().any(|kind| kind.tells_of_target() && kind.name() == event.kind);
+        // A concealed entry comes without a target. Nobody sees seq 0, so it is withheld from all.
+        let tells =
+            Kind::ALL.iter().any(|kind| (kind.tells_of_target() || kind.is_concealed()) && kind.name() == event.kind);
         let (seq, tells_of) = (event.seq, tells.then_some(event.target_seq));
         let erases = !event.gone_seqs.is_empty();
         let frame = ConnectResponse { frame: Some(Frame::Event(event)) };

@@ -91,5 +91,9 @@ impl Reach {
 pub fn in_scope(views: &[(Vec<Sight>, Reach)], seq: u64, row: &EventRow) -> bool {
     let told = row.target.filter(|_| row.kind.tells_of_target());
     let seen = |sights: &[Sight]| sights.iter().any(|sight| sight.withholds(seq, told).is_none());
-    views.iter().any(|(sights, reach)| reach.has_time(row.time_us) && seen(sights))
+    // What is scheduled was seen by its author alone.
+    let author = row.person.unwrap_or(row.actor);
+    let is_theirs =
+        |reach: &Reach| !row.kind.is_concealed() || reach.people.as_ref().is_none_or(|people| people.contains(&author));
+    views.iter().any(|(sights, reach)| reach.has_time(row.time_us) && seen(sights) && is_theirs(reach))
 }

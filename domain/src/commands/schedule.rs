@@ -1,0 +1,130 @@
+//! Schedules a message, takes it back, and notes what has come of it. The leader sends it as any other message, by a
+//! request id that follows from its entry. The first answer to that id decides between sending and cancelling.
+
+use super::{Allowed, Done, Draft, add_entry, set_timer};
+use crate::base::ids::{PersonId, RequestId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::dedup::{DedupRow, Fingerprint};
+use crate::limits::MAX_SCHEDULED;
+use crate::model::row::Row;
+use crate::model::schedule::Schedule;
+use crate::model::timer::{Task, Timer};
+use crate::proposal::outcome::Outcome;
+use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::Table;
+
+pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, ReadFailed> {
+    let list = ScheduleList::load(stage, allowed.command.actor, room)?;
+    if list.all.len() >= MAX_SCHEDULED {
+        return Ok(Done::Refused(Refusal::TooManyScheduled));
+    }
+    let draft = Draft { target: (target > 0).then_some(target), ..Draft::default() };
+    let done = add_entry(stage, allowed, Kind::Scheduled, room, draft);
+    let (seq, written_us) = (stage.room_mut(room).head, stage.warm.head.last_us);
+    list.set(stage, seq, Some(Schedule { seq, written_us, due_us: allowed.due_us(), refusal: 0 }));
+    Ok(done)
+}
+
+pub(super) fn cancel(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
+    let list = ScheduleList::load(stage, allowed.command.actor, room)?;
+    // One id must not get two answers.
+    if allowed.command.request == RequestId::of_scheduled(seq) {
+        return Ok(Done::Refused(Refusal::RequestReused));
+    }
+    let is_too_late = match list.get(seq) {
+        None => true,
+        Some(Schedule { refusal: 0, .. }) => matches!(
+            list.final_outcome(stage, seq, Refusal::NotScheduled)?,
+            Outcome::Committed { .. } | Outcome::Refused(Refusal::HeldForReview)
+        ),
+        Some(_) => false,
+    };
+    if is_too_late {
+        return Ok(Done::Refused(Refusal::NotScheduled));
+    }
+    list.set(stage, seq, None);
+    Ok(record(stage, allowed, Kind::ScheduleCancelled, room, seq))
+}
+
+pub(super) fn settle(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    (author, room): (PersonId, RoomAt),
+    seq: u64,
+    refusal: u16,
+) -> Result<Done, ReadFailed> {
+    let (list, no_entry) = (ScheduleList::load(stage, author, room)?, Done::Already(allowed.committed(seq, false)));
+    let Some(waiting) = list.get(seq).filter(|schedule| schedule.refusal == 0) else { return Ok(no_entry) };
+    match list.final_outcome(stage, seq, Refusal::from_number(refusal).unwrap_or(Refusal::NotScheduled))? {
+        Outcome::Committed { .. } => {
+            list.set(stage, seq, None);
+            Ok(no_entry)
+        }
+        Outcome::Refused(refusal) => {
+            list.set(stage, seq, Some(Schedule { refusal: refusal.number(), ..waiting }));
+            Ok(record(stage, allowed, Kind::ScheduleFailed, room, seq))
+        }
+    }
+}
+
+/// Records that a message stays unsent. In a room that is closed for good, its last entry says so for all of them.
+fn record(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, room: RoomAt, seq: u64) -> Done {
+    if stage.room(room).is_some_and(|room| room.closed) {
+        return Done::New(allowed.committed(seq, false), Fingerprint::Nothing);
+    }
+    let draft = Draft { target: Some(seq), person: allowed.command.action.person(), ..Draft::default() };
+    match add_entry(stage, allowed, kind, room, draft) {
+        // The new entry's seq would tell somebody who has left how much was said since.
+        Done::New(Outcome::Committed { time_us, .. }, _) => {
+            Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Nothing)
+        }
+        done => done,
+    }
+}
+
+/// What a person has scheduled in one room.
+struct ScheduleList {
+    author: PersonId,
+    room: RoomAt,
+    all: Vec<Schedule>,
+}
+
+impl ScheduleList {
+    fn load(stage: &Stage<'_>, author: PersonId, room: RoomAt) -> Result<Self, ReadFailed> {
+        let row = stage.get(Table::Scheduled, &keys::person_room(author, room.id()))?;
+        Ok(Self { author, room, all: Row::stored(Table::Scheduled, row).unwrap_or_default() })
+    }
+
+    fn get(&self, seq: u64) -> Option<Schedule> {
+        self.all.iter().copied().find(|schedule| schedule.seq == seq)
+    }
+
+    /// The answer to the sending. If there is none yet it becomes `refusal`, so that a try that is under way is refused.
+    fn final_outcome(&self, stage: &mut Stage<'_>, seq: u64, refusal: Refusal) -> Result<Outcome, ReadFailed> {
+        let (owner, request) = (keys::person_room(self.author, self.room.id()), RequestId::of_scheduled(seq));
+        if let Some(first) = stage.first_answer(&owner, request)? {
+            return Ok(first.outcome);
+        }
+        let refused = Outcome::Refused(refusal);
+        stage.keep_answer(&owner, request, |out| {
+            DedupRow::encode_to(out, Kind::Message.number(), &refused, &Fingerprint::Nothing, |_| {});
+        })?;
+        Ok(refused)
+    }
+
+    /// Replaces, adds or removes a message, and keeps its timer in step.
+    fn set(mut self, stage: &mut Stage<'_>, seq: u64, after: Option<Schedule>) {
+        let room = self.room.id();
+        if let Some(Schedule { due_us, .. }) = after.or(self.get(seq)) {
+            let waits = after.is_some_and(|after| after.refusal == 0);
+            set_timer(stage, Timer { due_us, task: Task::Send, room, seq }, waits);
+        }
+        self.all.retain(|schedule| schedule.seq != seq);
+        self.all.extend(after);
+        let row = (!self.all.is_empty()).then(|| self.all.encode());
+        stage.put(Table::Scheduled, &keys::person_room(self.author, room), row);
+    }
+}

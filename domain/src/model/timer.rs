@@ -1,0 +1,40 @@
+//! What a shard's leader has to do at a time. A timer is a key of [`crate::Table::Timer`], so that it outlives leaders.
+
+use crate::base::ids::RoomId;
+use crate::store::keys;
+
+/// What is to be done.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Task {
+    /// Send the scheduled message.
+    Send = 1,
+    /// Remind those who have not confirmed the message.
+    Remind = 2,
+}
+
+/// A task and its time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Timer {
+    /// When, microseconds UTC.
+    pub due_us: i64,
+    /// What.
+    pub task: Task,
+    /// The room.
+    pub room: RoomId,
+    /// The entry that it is about.
+    pub seq: u64,
+}
+
+impl Timer {
+    pub(crate) fn key(&self) -> Vec<u8> {
+        [&self.due_us.to_be_bytes()[..], &[self.task as u8], &keys::event(self.room, self.seq)].concat()
+    }
+
+    pub(crate) fn of_key(key: &[u8]) -> Option<Self> {
+        let (due, rest) = key.split_first_chunk()?;
+        let (number, rest) = rest.split_first()?;
+        let task = [Task::Send, Task::Remind].into_iter().find(|task| *task as u8 == *number)?;
+        let room = RoomId::from_bytes(*rest.first_chunk()?);
+        Some(Self { due_us: i64::from_be_bytes(*due), task, room, seq: keys::last_seq(key) })
+    }
+}

@@ -1,0 +1,42 @@
+//! The contents that actions take.
+
+use crate::model::content::{Takes, Value};
+
+pub(super) const NOTHING: Takes = Takes::only(&[], &[]);
+/// What is said, and whom it mentions.
+pub(super) const MESSAGE: Takes = Takes::only(
+    &[Value::Text],
+    &[
+        Value::Mentions,
+        Value::Groups,
+        Value::All,
+        Value::Automatic,
+        Value::Files,
+        Value::Confirmed,
+        Value::Written,
+        Value::Reviewer,
+    ],
+);
+pub(super) const EDITED: Takes = Takes::only(
+    &[Value::Text],
+    &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer],
+);
+pub(super) const NAME_AND_TOPIC: Takes =
+    Takes::only(&[Value::Name], &[Value::Topic, Value::Confirmed, Value::Written, Value::Reviewer]);
+pub(super) const TOPIC: Takes = Takes::only(&[Value::Topic], &[Value::Confirmed, Value::Written, Value::Reviewer]);
+pub(super) const NAME: Takes = Takes::only(&[Value::Name], &[]);
+pub(super) const REACTION: Takes = Takes::only(&[Value::Reaction], &[]);
+pub(super) const REASON: Takes = Takes::only(&[Value::Reason], &[]);
+/// Which contents go, and on what legal ground.
+pub(super) const ERASED: Takes = Takes::only(&[Value::Gone, Value::Reason], &[]);
+pub(super) const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
+/// The same of what was never said, by its numbers in the review queue.
+pub(super) const UNSAID: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
+pub(super) const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
+pub(super) const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);
+pub(super) const NAME_AND_ORIGIN: Takes = Takes::only(&[Value::Name, Value::Origin], &[]);
+pub(super) const NAME_AND_BRANCH: Takes = Takes::only(&[Value::Name, Value::Branch], &[]);
+pub(super) const NEW_NAME: Takes = Takes::only(&[Value::Name], &[Value::Confirmed, Value::Written, Value::Reviewer]);
+pub(super) const DUE: Takes = Takes::only(&[Value::Due], &[]);
+pub(super) const SCHEDULED: Takes =
+    Takes::only(&[Value::Text, Value::Due], &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed]);

@@ -1,0 +1,205 @@
+//! Messages that ask to be confirmed, and who has confirmed them.
+
+use super::audit::{show_present, views};
+use super::{Scan, current, newest_first};
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
+use crate::limits::MAX_PAGE;
+use crate::lookup::listing::Listing;
+use crate::meta::accounts::audit::{Reach, in_scope};
+use crate::model::entry::Entry;
+use crate::model::room::{Role, Room};
+use crate::model::row::Row;
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+pub use crate::model::acknowledgement::{AckRequest, Acknowledgement};
+
+/// The newest requests of a room among which those are looked for that a person has not answered.
+const LOOKED_AT: usize = 100;
+
+/// A request as a member sees it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RequestView {
+    /// The room.
+    pub room: RoomId,
+    /// Its newest seq.
+    pub head: u64,
+    /// The message as it reads.
+    pub entry: Entry,
+    /// What it asks for.
+    pub request: AckRequest,
+    /// The member's own answer.
+    pub own: Option<Acknowledgement>,
+}
+
+/// People who were asked, each with their answer if they have given it.
+pub type Answers = Scan<(PersonId, Option<Acknowledgement>), PersonId>;
+
+/// A room's requests about messages below `before`, newest first.
+pub fn requests<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    room: RoomId,
+    before: Option<u64>,
+    limit: usize,
+) -> Result<Result<Scan<RequestView, u64>, Refusal>, R::Error> {
+    let (state, member) = match super::inside(rows, room, person)? {
+        Ok(found) => found,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    let (sight, limit) = (Sight::from(&member), limit.clamp(1, MAX_PAGE));
+    let found = newest(rows, room, &sight, before.unwrap_or(u64::MAX), limit)?;
+    let mut page = Scan { items: Vec::new(), next: found.get(limit - 1).map(|(seq, _)| *seq) };
+    for (seq, request) in found {
+        let Some(entry) = current::readable(rows, room, &sight, seq)? else { continue };
+        page.items.push(RequestView { room, head: state.head, entry, request, own: answer(rows, room, seq, person)? });
+    }
+    Ok(Ok(page))
+}
+
+/// What a person has yet to confirm in this shard, newest first: what was asked before a time and room.
+pub fn unacknowledged<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    before: Option<(i64, RoomId)>,
+    limit: usize,
+) -> Result<Listing<RequestView>, R::Error> {
+    let of_room = |room| {
+        let mut open = Vec::new();
+        let inside = super::inside(rows, room, person)?.ok().filter(|(state, _)| takes_answers(state));
+        let Some((state, member)) = inside else { return Ok(open) };
+        let sight = Sight::from(&member);
+        for (seq, request) in newest(rows, room, &sight, u64::MAX, LOOKED_AT)? {
+            if answer(rows, room, seq, person)?.is_none()
+                && let Some(entry) = current::readable(rows, room, &sight, seq)?.filter(|entry| entry.actor != person)
+            {
+                open.push((request.asked_us, RequestView { room, head: state.head, entry, request, own: None }));
+            }
+        }
+        Ok(open)
+    };
+    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, |_, view| {
+        let bytes = view.entry.content.len();
+        Ok(Some((view, bytes)))
+    })
+}
+
+/// Who has confirmed a message and who has not, for its author and the room's owners.
+pub fn answers<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    (room, seq): (RoomId, u64),
+    after: Option<PersonId>,
+    limit: usize,
+) -> Result<Result<Answers, Refusal>, R::Error> {
+    let (_, member) = match super::inside(rows, room, person)? {
+        Ok(found) => found,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    Ok(match current::readable(rows, room, &Sight::from(&member), seq)? {
+        None => Err(Refusal::TargetUnknown),
+        Some(entry) if entry.actor != person && member.role != Role::Owner => Err(Refusal::NotAllowed),
+        Some(_) if request(rows, room, seq)?.is_none() => Err(Refusal::NotAsked),
+        Some(entry) => Ok(asked(rows, (room, seq), entry.actor, after, limit)?),
+    })
+}
+
+/// Answers as an auditor sees them, and until when they were asked for if the entry that says so is in scope.
+pub type AuditedAnswers = (Answers, Option<i64>);
+
+/// The answers whose entries the reaches show. Who has not answered is told only to those who see the room as it is now.
+pub fn audited<R: Rows>(
+    rows: &R,
+    reaches: &[Reach],
+    (room, seq): (RoomId, u64),
+    after: Option<PersonId>,
+    limit: usize,
+) -> Result<Result<AuditedAnswers, Refusal>, R::Error> {
+    let views = views(rows, room, reaches)?;
+    let shown = |seq| Ok(super::event(rows, room, seq)?.filter(|row| in_scope(&views, seq, row)));
+    let Some(message) = shown(seq)? else {
+        return Ok(Err(if views.is_empty() { Refusal::OutOfScope } else { Refusal::TargetUnknown }));
+    };
+    let in_time = |request: &AckRequest| views.iter().any(|(_, reach)| reach.has_time(request.asked_us));
+    let Some(request) = request(rows, room, seq)?.filter(in_time) else { return Ok(Err(Refusal::NotAsked)) };
+    let (all, mut items) = (asked(rows, (room, seq), message.actor, after, limit)?, Vec::new());
+    for (person, answer) in all.items {
+        let is_shown = match answer {
+            Some(answer) => shown(answer.seq)?.is_some(),
+            None => show_present(&views, seq),
+        };
+        items.extend(is_shown.then_some((person, answer)));
+    }
+    Ok(Ok((Scan { items, next: all.next }, shown(request.asked_seq)?.map(|_| request.due_us))))
+}
+
+/// Whom to remind of a message: nobody once it can't be confirmed any more.
+pub fn to_remind<R: Rows>(
+    rows: &R,
+    (room, seq): (RoomId, u64),
+    after: Option<PersonId>,
+    limit: usize,
+) -> Result<Answers, R::Error> {
+    let is_open = super::room(rows, room)?.as_ref().is_some_and(takes_answers);
+    let message = super::event(rows, room, seq)?.filter(|row| is_open && !row.state.is_hidden());
+    let Some(message) = message else { return Ok(Scan::default()) };
+    let mut page = asked(rows, (room, seq), message.actor, after, limit)?;
+    page.items.retain(|(_, answer)| answer.is_none());
+    Ok(page)
+}
+
+/// Among the next `limit` who were ever members: those who have confirmed the message, and those who see it now.
+fn asked<R: Rows>(
+    rows: &R,
+    (room, seq): (RoomId, u64),
+    author: PersonId,
+    after: Option<PersonId>,
+    limit: usize,
+) -> Result<Answers, R::Error> {
+    let after = after.as_ref().map(PersonId::as_bytes);
+    let ever = super::ids_after(rows, Table::Member, room.as_bytes(), after, limit.clamp(1, MAX_PAGE))?;
+    let next = ever.items.last().filter(|_| ever.more).copied().map(PersonId::from_bytes);
+    let mut items = Vec::new();
+    for person in ever.items.into_iter().map(PersonId::from_bytes).filter(|person| *person != author) {
+        let answer = answer(rows, room, seq, person)?;
+        if answer.is_some() || super::member(rows, room, person)?.is_some_and(|it| it.is_current() && it.sees(seq)) {
+            items.push((person, answer));
+        }
+    }
+    Ok(Scan { items, next })
+}
+
+fn takes_answers(room: &Room) -> bool {
+    !room.closed && !room.settings.archived
+}
+
+/// The newest requests about messages in sight and below `before`.
+fn newest<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    sight: &Sight,
+    before: u64,
+    limit: usize,
+) -> Result<Vec<(u64, AckRequest)>, R::Error> {
+    let mut found = Vec::new();
+    for seen in sight.intervals().iter().rev().filter(|seen| seen.from < before) {
+        let end = seen.to.map_or(before, |to| before.min(to + 1));
+        rows.scan(Table::AckRequest, &keys::event(room, seen.from), &keys::event(room, end), true, &mut |key, row| {
+            found.push((keys::last_seq(key), expect_intact(AckRequest::decode(row), Table::AckRequest)));
+            found.len() < limit
+        })?;
+    }
+    found.truncate(limit);
+    Ok(found)
+}
+
+fn request<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<AckRequest>, R::Error> {
+    Ok(AckRequest::stored(Table::AckRequest, rows.get(Table::AckRequest, &keys::event(room, seq))?))
+}
+
+fn answer<R: Rows>(rows: &R, room: RoomId, seq: u64, person: PersonId) -> Result<Option<Acknowledgement>, R::Error> {
+    let row = rows.get(Table::Acknowledgement, &keys::acknowledgement(room, seq, person))?;
+    Ok(Acknowledgement::stored(Table::Acknowledgement, row).filter(Acknowledgement::is_given))
+}

@@ -1,0 +1,98 @@
+//! Scheduled messages, for their authors and for the leader that sends them; and the timers that are due.
+
+use super::newest_first;
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{PersonId, RequestId, RoomId};
+use crate::base::kind::Kind;
+use crate::lookup::listing::Listing;
+use crate::model::content::Content;
+use crate::model::entry::Entry;
+use crate::model::row::Row;
+use crate::model::timer::Timer;
+use crate::proposal::command::Action;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
+
+pub use crate::model::schedule::Schedule;
+
+/// A scheduled message as its author sees it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ScheduledMessage {
+    /// The room.
+    pub room: RoomId,
+    /// How it stands.
+    pub schedule: Schedule,
+    /// Its entry, unless that is erased.
+    pub entry: Option<Entry>,
+}
+
+/// A person's messages in this shard that wait or were refused, the last one first: those before a time and room.
+pub fn scheduled<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    before: Option<(i64, RoomId)>,
+    limit: usize,
+) -> Result<Listing<ScheduledMessage>, R::Error> {
+    let of_room = |room| {
+        let row = rows.get(Table::Scheduled, &keys::person_room(person, room))?;
+        let all: Vec<Schedule> = Row::stored(Table::Scheduled, row).unwrap_or_default();
+        Ok(all.into_iter().map(|schedule| (schedule.written_us, schedule)).collect())
+    };
+    newest_first::page(rows, (Table::Scheduled, person), (before, limit), of_room, |room, schedule: Schedule| {
+        let row = super::event(rows, room, schedule.seq)?.filter(|row| !row.state.is_hidden());
+        let entry = row.map(|row| row.unconcealed(schedule.seq, false));
+        let bytes = entry.as_ref().map_or(0, |entry| entry.content.len());
+        Ok(Some((ScheduledMessage { room, schedule, entry }, bytes)))
+    })
+}
+
+/// The timers whose time has come, the earliest first, at most `limit`.
+pub fn due_timers<R: Rows>(rows: &R, now_us: i64, limit: usize) -> Result<Vec<Timer>, R::Error> {
+    let mut due = Vec::new();
+    rows.scan(Table::Timer, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, _| {
+        due.extend(Timer::of_key(key));
+        due.len() < limit
+    })?;
+    Ok(due)
+}
+
+/// The request by which a scheduled message is sent.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Sending {
+    /// Who wrote it.
+    pub author: PersonId,
+    /// When, microseconds UTC.
+    pub written_us: i64,
+    /// The same for every try.
+    pub request: RequestId,
+    /// A message or a reply.
+    pub action: Action,
+    /// None if it was erased.
+    pub content: Option<Content>,
+}
+
+/// The request for the message that was scheduled by this entry.
+pub fn sending<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Sending>, R::Error> {
+    Ok(super::event(rows, room, seq)?.map(|row| {
+        let content =
+            Content::decode(&row.unconcealed(seq, false).content).ok().filter(|content| content.text.is_some());
+        Sending {
+            author: row.actor,
+            written_us: row.time_us,
+            request: RequestId::of_scheduled(seq),
+            action: row.target.map_or(Action::SendMessage { room }, |target| Action::Reply { room, target }),
+            content: content.map(|content| Content { due: None, ..content }),
+        }
+    }))
+}
+
+/// The entry that had scheduled a message, if one did. It has the same text, and is erased with it.
+pub(super) fn first_version<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    message: &EventRow,
+) -> Result<Option<(u64, EventRow)>, R::Error> {
+    let Some(seq) = message.request.scheduled_seq() else { return Ok(None) };
+    let row = super::event(rows, room, seq)?.filter(|row| row.kind == Kind::Scheduled && row.actor == message.actor);
+    Ok(row.map(|row| (seq, row)))
+}

@@ -1,0 +1,52 @@
+//! Who may change what a room is, and what follows from its form.
+
+use crate::base::refusal::Refusal;
+use crate::limits::{MAX_GROUP_TALK, MAX_ROOM_MEMBERS};
+use crate::model::member::Member;
+use crate::model::room::{Role, Room, RoomSettings, Visibility};
+use crate::proposal::command::Action;
+use crate::rules::rule_id::RuleId;
+
+/// Whether a present member may change the settings of a room that is not direct.
+pub(super) fn change(action: &Action, room: &Room, member: &Member) -> Result<RuleId, Refusal> {
+    let RoomSettings { archived, shared_from, .. } = room.settings;
+    let changes = match action {
+        _ if room.origin.is_some() => return Err(Refusal::BranchRoom),
+        Action::Rename { .. } if room.visibility == Visibility::Group && member.role != Role::Guest => {
+            return Ok(RuleId::MembersNameTalk);
+        }
+        _ if member.role != Role::Owner => return Err(Refusal::NotAllowed),
+        Action::Rename { .. } => true,
+        Action::Archive { .. } => !archived,
+        Action::Unarchive { .. } => archived,
+        Action::MakePrivate { .. } => room.visibility == Visibility::Public,
+        Action::ShareHistory { .. } => room.visibility != Visibility::Public && shared_from.is_none(),
+        Action::UnshareHistory { .. } if room.visibility == Visibility::Public => return Err(Refusal::InvalidAction),
+        Action::UnshareHistory { .. } => shared_from.is_some(),
+        _ => unreachable!("{action:?} changes no setting"),
+    };
+    if changes { Ok(RuleId::OwnersChangeRoom) } else { Err(Refusal::NothingToChange) }
+}
+
+/// Whether an archived room still takes an action of a member. Nothing is added there, but its owners go on governing
+/// it, and what should not be read can be hidden.
+pub(super) fn passes_archive(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::Archive { .. }
+            | Action::Unarchive { .. }
+            | Action::MakePrivate { .. }
+            | Action::RedactMessage { .. }
+            | Action::Remove { .. }
+            | Action::SetRole { .. }
+    )
+}
+
+/// Whether one more person fits in.
+pub(super) fn has_seat(room: &Room) -> Result<(), Refusal> {
+    match room.visibility {
+        Visibility::Group if room.members >= MAX_GROUP_TALK => Err(Refusal::GroupTalkFull),
+        _ if room.members >= MAX_ROOM_MEMBERS => Err(Refusal::TooManyMembers),
+        _ => Ok(()),
+    }
+}

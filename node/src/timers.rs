@@ -1,0 +1,108 @@
+//! Does what is due in the shards that this node leads: sends scheduled messages, and reminds people to confirm.
+//!
+//! A timer stays in the rows until its work is committed, so whatever fails here is tried again in the next round.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::stream::{self, FuturesUnordered, StreamExt, TryStreamExt};
+use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::read::scheduled::{Sending, due_timers, sending};
+use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer};
+use hansard_proto::cluster::v1::{OwnNews, Signal, own_news::What};
+use hansard_proto::{convert::bytes, v1::OwnState};
+use tokio::time::MissedTickBehavior;
+
+use crate::shard::{ProposeError, ProposeRequest, ShardHandle, unreadable};
+use crate::state::Node;
+use crate::throttles::brake;
+
+/// How often timers are looked at.
+pub(crate) const PERIOD: Duration = Duration::from_secs(1);
+/// Timers of a shard in one round.
+const PER_ROUND: usize = 512;
+/// Rooms of a shard whose timers are worked on at once. Those of one room keep their order.
+const ROOMS_AT_ONCE: usize = 64;
+
+/// Runs until the node stops. A shard that can't commit holds up no other.
+pub(crate) async fn run(node: &Node) {
+    let (mut rounds, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
+    let mut ticks = tokio::time::interval(PERIOD);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            biased;
+            Some(shard) = rounds.next() => {
+                busy.remove(&shard);
+                continue;
+            }
+            _ = ticks.tick() => {}
+        }
+        let Some(view) = node.member.view() else { continue };
+        let led = view.shards.iter().filter_map(|place| node.member.host.get(place.shard)).filter(|it| it.is_leader());
+        rounds.extend(led.filter(|shard| busy.insert(shard.id())).map(|shard| round(node, shard)));
+    }
+}
+
+async fn round(node: &Node, shard: ShardHandle) -> ShardId {
+    let mut rooms: BTreeMap<RoomId, Vec<Timer>> = BTreeMap::new();
+    for timer in due_timers(&shard.rows(), node.member.seams.clock.now_us(), PER_ROUND).unwrap_or_default() {
+        rooms.entry(timer.room).or_default().push(timer);
+    }
+    let work = stream::iter(rooms.into_values())
+        .map(Ok)
+        .try_for_each_concurrent(ROOMS_AT_ONCE, |timers| fire(node, &shard, timers));
+    if let Err(error) = work.await {
+        tracing::debug!(shard = %shard.id(), %error, "timers wait for the next round");
+    }
+    shard.id()
+}
+
+/// Works through the due timers of one room.
+async fn fire(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<(), ProposeError> {
+    for timer in timers {
+        if timer.task == Task::Remind {
+            shard.remind_to_acknowledge(timer, |person| tell(node, person, timer.room, OwnState::Saved)).await?;
+            continue;
+        }
+        let Some(message) = sending(&shard.rows(), timer.room, timer.seq).map_err(unreadable)? else { continue };
+        let author = message.author;
+        let refusal = match send(node, shard, message).await {
+            Ok(Outcome::Committed { .. }) => None,
+            Ok(Outcome::Refused(Refusal::PolicyChanged | Refusal::RoomClosed)) => break,
+            Ok(Outcome::Refused(refusal)) | Err(ProposeError::Told { refusal, .. }) => Some(refusal),
+            Err(error) => return Err(error),
+        };
+        shard.settle_scheduled(timer, author, refusal).await?;
+        tell(node, author, timer.room, OwnState::Scheduled);
+    }
+    Ok(())
+}
+
+/// Sends a message as if its author did so now: past revocations, the brake and the rule book.
+async fn send(node: &Node, shard: &ShardHandle, message: Sending) -> Result<Outcome, ProposeError> {
+    let Sending { author, written_us, request, action, content } = message;
+    let view = node.member.view().ok_or(ProposeError::NotLeader { leader: None })?;
+    let (revoked, deferred) = (view.epoch_of(author), node.deferrals.waiting().epoch_of(author));
+    if deferred == LOCKED_OUT || shard.people().has_gone(author).map_err(unreadable)? {
+        return Ok(Outcome::Refused(Refusal::PersonInactive));
+    }
+    if deferred > revoked.epoch || written_us / 1_000_000 < revoked.not_before_s {
+        return Ok(Outcome::Refused(Refusal::ScheduleRevoked));
+    }
+    let Some(content) = content else { return Ok(Outcome::Refused(Refusal::ScheduleErased)) };
+    let request = ProposeRequest { actor: author, operator: false, request, action, content: content.encode() };
+    let brake = &node.throttles.brake;
+    match brake::check(&node.member, brake, &view, brake.now_s(), &request) {
+        Some(held) => held.submit(shard, request).await,
+        None => shard.submit(request).await,
+    }
+}
+
+/// Has a person's devices read something of theirs anew.
+fn tell(node: &Node, person: PersonId, room: RoomId, state: OwnState) {
+    let own = OwnNews { person: bytes(person), room: bytes(room), what: Some(What::Changed(state.into())) };
+    for link in node.routers.links.all() {
+        link.outbox.signal(Signal { own: Some(own.clone()), ..Signal::default() });
+    }
+}

@@ -1,0 +1,91 @@
+//! `OpenGroupTalk`: a room without a name, and an invitation for each of its people. So the rule book judges each as it
+//! does in any room, and a call that is repeated goes on where the first one ended.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use hansard_domain::limits::{MAX_GROUP_TALK, MAX_PAGE};
+use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, RoomId, Visibility};
+use hansard_proto::rpc::Status;
+use hansard_proto::{fields, status, v1};
+use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::requests::proposal::Proposal;
+
+use super::{Cx, Serve, rooms};
+
+/// Pages of the caller's rooms in which a talk with the same people is looked for.
+const PAGES: usize = 10;
+
+pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result<v1::OpenGroupTalkResponse, Fault> {
+    let request = fields::request(&asked.request_id)?;
+    let mut people = BTreeSet::from_iter(fields::people("people", &asked.people)?);
+    people.remove(&cx.who.person);
+    if !(2..MAX_GROUP_TALK).contains(&(people.len() as u64)) {
+        let wanted = format!(
+            "a group talk is with 2 to {} others: open a direct room for one, and create a room for more",
+            MAX_GROUP_TALK - 1
+        );
+        return Err(field(reason::INVALID_ARGUMENT, "people", wanted));
+    }
+    let ids: Vec<String> = people.iter().map(ToString::to_string).collect();
+    if let Some(room) = find(cx, &ids).await? {
+        return Ok(v1::OpenGroupTalkResponse { room: Some(room), left_out: Vec::new() });
+    }
+    for person in &people {
+        rooms::exists(cx, *person).await?;
+    }
+    let claimed = Content::text(ids.concat());
+    let room = rooms::claim_and_create(cx, request, "", Visibility::Group, claimed, &Content::default()).await?;
+    let mut refused = Vec::new();
+    for person in people {
+        refused.extend(invite(cx, request, room, person).await?.map(|why| (person, why)));
+    }
+    if refused.len() == ids.len() {
+        // A talk with nobody would only stand in the caller's list.
+        cx.commit(step(request, cx.who.person, room, Action::Leave { room })).await?;
+        return Err(Fault::There(refused.swap_remove(0).1));
+    }
+    let left_out = refused.into_iter().map(|(person, why)| v1::LeftOut {
+        person: person.to_string(),
+        reason: status::reason_of(&why).unwrap_or_default(),
+        message: why.message,
+    });
+    Ok(v1::OpenGroupTalkResponse { room: rooms::view(cx, room).await?, left_out: left_out.collect() })
+}
+
+/// The caller's talk with just these people, whose ids ascend.
+async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault> {
+    let mut page_token = String::new();
+    for _ in 0..PAGES {
+        let list = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..Default::default() };
+        let page = Box::pin(list.serve(cx)).await?;
+        let found = page.rooms.into_iter().find(|room| room.peers == people && !room.closed);
+        if found.is_some() || page.next_page_token.is_empty() {
+            return Ok(found);
+        }
+        page_token = page.next_page_token;
+    }
+    Ok(None)
+}
+
+/// Adds a person; says why not if that is refused for good.
+async fn invite(cx: &Cx<'_>, request: RequestId, room: RoomId, person: PersonId) -> Result<Option<Status>, Fault> {
+    let is_final =
+        |refusal: Refusal| refusal.is_final() && refusal != Refusal::RateLimited || refusal == Refusal::TooManyToday;
+    match cx.commit(step(request, person, room, Action::Invite { room, person, role: Role::Member })).await {
+        Ok(_) => cx.edge.tell_own(person, None, OwnNews::Added { room }),
+        Err(fault) if fault.has_reason(Refusal::AlreadyMember.reason()) => {}
+        Err(Fault::There(why)) if status::refusal_of(&why).is_some_and(is_final) => return Ok(Some(why)),
+        Err(fault) => return Err(fault),
+    }
+    Ok(None)
+}
+
+/// The part of a request that is about one person. Its id keeps the request's time, so that later ids are above it.
+fn step(request: RequestId, person: PersonId, room: RoomId, action: Action) -> Proposal {
+    let mut id = *RequestId::derive_answer(&[b"group talk", request.as_bytes(), person.as_bytes()]).as_bytes();
+    id[..6].copy_from_slice(&request.as_bytes()[..6]);
+    Proposal { request: RequestId::from_bytes(id), room, action, content: Bytes::new() }
+}

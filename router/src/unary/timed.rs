@@ -1,0 +1,68 @@
+//! Messages with a time: those that are sent later, and those that are to be confirmed until then.
+
+use bytes::Bytes;
+use hansard_domain::limits::MAX_DAYS_AHEAD;
+use hansard_domain::{Action, Content};
+use hansard_proto::{audit_fields, fields, v1};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::requests::proposals;
+
+use super::Cx;
+use super::changes::change;
+
+pub(super) async fn schedule(
+    cx: &Cx<'_>,
+    asked: v1::ScheduleMessageRequest,
+) -> Result<v1::ScheduleMessageResponse, Fault> {
+    let content = proposals::said(&asked.text, &asked.mentions, asked.mention_all, &asked.mention_groups)?;
+    let due = Some(due(cx, "send_at", audit_fields::time_us("send_at", asked.send_at)?)?);
+    let content = Content { confirmed: asked.confirmed.then(String::new), due, ..content }.encode();
+    let action = |room| Action::Schedule { room, target: asked.thread_seq };
+    let proposal = change(&asked.request_id, &asked.room, action, content)?;
+    Ok(v1::ScheduleMessageResponse { commit: commit(cx, proposal, v1::OwnState::Scheduled).await? })
+}
+
+pub(super) async fn cancel(
+    cx: &Cx<'_>,
+    asked: v1::CancelScheduledRequest,
+) -> Result<v1::CancelScheduledResponse, Fault> {
+    let seq = fields::seq("seq", asked.seq)?;
+    let proposal = change(&asked.request_id, &asked.room, |room| Action::CancelScheduled { room, seq }, Bytes::new())?;
+    Ok(v1::CancelScheduledResponse { commit: commit(cx, proposal, v1::OwnState::Scheduled).await? })
+}
+
+pub(super) async fn ask_acknowledgement(
+    cx: &Cx<'_>,
+    asked: v1::AskAcknowledgementRequest,
+) -> Result<v1::AskAcknowledgementResponse, Fault> {
+    let target = fields::seq("seq", asked.seq)?;
+    let due = Some(due(cx, "due", audit_fields::time_us("due", asked.due)?)?);
+    let content = Content { due, ..Content::default() }.encode();
+    let proposal = change(&asked.request_id, &asked.room, |room| Action::AskAcknowledgement { room, target }, content)?;
+    Ok(v1::AskAcknowledgementResponse { commit: cx.commit(proposal).await? })
+}
+
+pub(super) async fn acknowledge(cx: &Cx<'_>, asked: v1::AcknowledgeRequest) -> Result<v1::AcknowledgeResponse, Fault> {
+    let target = fields::seq("seq", asked.seq)?;
+    let proposal = change(&asked.request_id, &asked.room, |room| Action::Acknowledge { room, target }, Bytes::new())?;
+    // A reminder to confirm it leaves the saved messages.
+    Ok(v1::AcknowledgeResponse { commit: commit(cx, proposal, v1::OwnState::Saved).await? })
+}
+
+/// Commits what also changes something of the caller's own, and tells their other devices.
+async fn commit(cx: &Cx<'_>, proposal: Proposal, state: v1::OwnState) -> Result<Option<v1::Commit>, Fault> {
+    let room = proposal.room;
+    let commit = cx.commit(proposal).await?;
+    cx.changed(state, Some(room));
+    Ok(commit)
+}
+
+/// A time as contents have it. One that has passed is taken, or a late retry could be refused what was committed.
+fn due(cx: &Cx<'_>, name: &str, due_us: i64) -> Result<String, Fault> {
+    if (1..=cx.edge.clock.now_us() + MAX_DAYS_AHEAD * 86_400 * 1_000_000).contains(&due_us) {
+        return Ok(due_us.to_string());
+    }
+    Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be a time, at most {MAX_DAYS_AHEAD} days ahead")))
+}
