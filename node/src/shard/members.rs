@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, InitializeError, RaftError};
+use openraft::raft::ClientWriteResponse;
 use openraft::{ChangeMembers, RaftMetrics};
 
 use super::error::MembershipError;
@@ -164,9 +165,26 @@ impl Replica {
         what: &'static str,
         change: ChangeMembers<u64, Member>,
     ) -> Result<(), MembershipError> {
+        self.published(what, self.inner.group.change_membership(change, false)).await
+    }
+
+    /// Waits for a change of the membership, and then until the metrics show it. openraft answers before it updates
+    /// them, so whoever looked at once could find the voters of before, or half way.
+    pub(super) async fn published(
+        &self,
+        what: &'static str,
+        change: impl Future<Output = Result<ClientWriteResponse<Types>, WriteError>>,
+    ) -> Result<(), MembershipError> {
+        let shown = async {
+            let committed = Some(change.await.map_err(membership_error)?.log_id);
+            let mut server = self.inner.group.server_metrics();
+            while *server.borrow_watched().membership_config.log_id() < committed {
+                server.changed().await.map_err(|error| MembershipError::Stopped(error.to_string()))?;
+            }
+            Ok(())
+        };
         let within = self.inner.tuning.propose_timeout;
-        let changed = tokio::time::timeout(within, self.inner.group.change_membership(change, false)).await;
-        changed.map_err(|_| MembershipError::Late { what, after: within })?.map(drop).map_err(membership_error)
+        tokio::time::timeout(within, shown).await.map_err(|_| MembershipError::Late { what, after: within })?
     }
 
     /// Checks that leadership can be transferred to `to`, or that this node is `to` and already leads.

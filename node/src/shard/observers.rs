@@ -49,9 +49,6 @@ impl Replica {
     }
 
     async fn change_votes(&self, change: ChangeMembers<u64, Member>) -> Result<(), MembershipError> {
-        let within = self.inner.tuning.propose_timeout;
-        let changed = tokio::time::timeout(within, self.inner.group.change_membership(change, true)).await;
-        let late = |_| MembershipError::Late { what: "changing the voters", after: within };
-        changed.map_err(late)?.map(drop).map_err(membership_error)
+        self.published("changing the voters", self.inner.group.change_membership(change, true)).await
     }
 }
