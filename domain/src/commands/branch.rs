@@ -46,7 +46,7 @@ pub(super) fn create(
     stage.put(Table::Branch, &keys::branch(false, at.id()), Some(vec![1]));
     let draft = Draft { role: Some(role), visibility: Some(Visibility::Private), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::RoomCreated, at, draft);
-    join::seat(stage, at, actor, role, true);
+    join::seat(stage, at, actor, role, Some(1));
     Ok(done)
 }
 

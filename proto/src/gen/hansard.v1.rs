@@ -13,7 +13,9 @@ pub struct Event {
     pub time: ::core::option::Option<::prost_types::Timestamp>,
     /// What happened. An open set, clients show kinds that they do not know in a general form: room_created, message,
     /// edit, redaction, joined, left, invited, removed, role, owner_named, topic, reaction, reaction_ended, pinned, unpinned, erased,
-    /// expired, file_judged, file_released, closed, room_restored, branch_linked, branch_rejoined.
+    /// expired, file_judged, file_released, closed, room_restored, branch_linked, branch_rejoined, renamed, archived, unarchived,
+    /// made_private, history_shared, history_unshared, acknowledgement_asked, acknowledged, acknowledgement_reminded. Auditors also see
+    /// scheduled, schedule_cancelled and schedule_failed.
     #[prost(string, tag = "4")]
     pub kind: ::prost::alloc::string::String,
     /// The id of the person who did it; empty for the system.
@@ -23,6 +25,7 @@ pub struct Event {
     #[prost(string, tag = "6")]
     pub text: ::prost::alloc::string::String,
     /// edit, redaction, reaction, reaction_ended, pinned, unpinned, file_judged, file_released: the seq of the message that it is about.
+    /// So it is of the kinds of acknowledgements. schedule_cancelled, schedule_failed: that of the entry `scheduled`.
     /// room_restored: the last seq before those that were lost.
     #[prost(uint64, tag = "7")]
     pub target_seq: u64,
@@ -32,7 +35,7 @@ pub struct Event {
     /// room_created, joined, invited, role: the person's role from now on.
     #[prost(enumeration = "Role", tag = "9")]
     pub role: i32,
-    /// room_created: the room's name. branch_linked: the branch's.
+    /// room_created, renamed: the room's name; a group talk has none. branch_linked: the branch's.
     #[prost(string, tag = "10")]
     pub name: ::prost::alloc::string::String,
     /// room_created, topic: the room's topic.
@@ -86,6 +89,9 @@ pub struct Event {
     /// branch_linked: the id of the branch, which members of this room enter by BranchRoom.
     #[prost(string, tag = "54")]
     pub branch: ::prost::alloc::string::String,
+    /// acknowledgement_asked: until when. scheduled: when it is to be sent.
+    #[prost(message, optional, tag = "55")]
+    pub due: ::core::option::Option<::prost_types::Timestamp>,
 }
 impl ::prost::Name for Event {
     const NAME: &'static str = "Event";
@@ -1083,6 +1089,10 @@ pub enum OwnState {
     RoomNotify = 2,
     /// The saved messages: see ListSaved.
     Saved = 3,
+    /// The mark "unread from here" in a room: see ListUnread.
+    UnreadMark = 4,
+    /// The scheduled messages: see ListScheduled.
+    Scheduled = 5,
 }
 impl OwnState {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1095,6 +1105,8 @@ impl OwnState {
             Self::Settings => "OWN_STATE_SETTINGS",
             Self::RoomNotify => "OWN_STATE_ROOM_NOTIFY",
             Self::Saved => "OWN_STATE_SAVED",
+            Self::UnreadMark => "OWN_STATE_UNREAD_MARK",
+            Self::Scheduled => "OWN_STATE_SCHEDULED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1104,6 +1116,8 @@ impl OwnState {
             "OWN_STATE_SETTINGS" => Some(Self::Settings),
             "OWN_STATE_ROOM_NOTIFY" => Some(Self::RoomNotify),
             "OWN_STATE_SAVED" => Some(Self::Saved),
+            "OWN_STATE_UNREAD_MARK" => Some(Self::UnreadMark),
+            "OWN_STATE_SCHEDULED" => Some(Self::Scheduled),
             _ => None,
         }
     }
@@ -1838,7 +1852,7 @@ pub struct Room {
     /// The room's id.
     #[prost(string, tag = "1")]
     pub id: ::prost::alloc::string::String,
-    /// Its name; empty for a direct room.
+    /// Its name; empty for a direct room. Of a group talk, the names of the others.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
     /// Its topic.
@@ -1886,6 +1900,18 @@ pub struct Room {
     /// Only by ReadAsOf: the room can't be reached, and this is how it stood then.
     #[prost(message, optional, tag = "47")]
     pub as_of: ::core::option::Option<::prost_types::Timestamp>,
+    /// It is a group talk: see OpenGroupTalk.
+    #[prost(bool, tag = "48")]
+    pub group_talk: bool,
+    /// Of a group talk: the ids of its members but for the caller.
+    #[prost(string, repeated, tag = "49")]
+    pub peers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// An owner has archived it.
+    #[prost(bool, tag = "50")]
+    pub archived: bool,
+    /// It is private, and new members read what was said before they came.
+    #[prost(bool, tag = "51")]
+    pub history_shared: bool,
 }
 impl ::prost::Name for Room {
     const NAME: &'static str = "Room";
@@ -2558,6 +2584,229 @@ impl ::prost::Name for SetRoomNotifyResponse {
         "/hansard.v1.SetRoomNotifyResponse".into()
     }
 }
+/// See OpenGroupTalk.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OpenGroupTalkRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The ids of two to six others.
+    #[prost(string, repeated, tag = "2")]
+    pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for OpenGroupTalkRequest {
+    const NAME: &'static str = "OpenGroupTalkRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OpenGroupTalkRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OpenGroupTalkRequest".into()
+    }
+}
+/// See OpenGroupTalk.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OpenGroupTalkResponse {
+    /// The talk.
+    #[prost(message, optional, tag = "1")]
+    pub room: ::core::option::Option<Room>,
+    /// Those who could not be added, such as by the rule book.
+    #[prost(message, repeated, tag = "2")]
+    pub left_out: ::prost::alloc::vec::Vec<LeftOut>,
+}
+impl ::prost::Name for OpenGroupTalkResponse {
+    const NAME: &'static str = "OpenGroupTalkResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OpenGroupTalkResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OpenGroupTalkResponse".into()
+    }
+}
+/// Somebody who could not be added to a group talk.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LeftOut {
+    /// The person's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// Why, as InviteMember says it, such as KEPT_APART.
+    #[prost(string, tag = "2")]
+    pub reason: ::prost::alloc::string::String,
+    /// The same for people.
+    #[prost(string, tag = "3")]
+    pub message: ::prost::alloc::string::String,
+}
+impl ::prost::Name for LeftOut {
+    const NAME: &'static str = "LeftOut";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.LeftOut".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.LeftOut".into()
+    }
+}
+/// See RenameRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RenameRoomRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// 1 to 128 bytes, no control characters.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// As of CreateRoomRequest.
+    #[prost(bool, tag = "4")]
+    pub confirmed: bool,
+}
+impl ::prost::Name for RenameRoomRequest {
+    const NAME: &'static str = "RenameRoomRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RenameRoomRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RenameRoomRequest".into()
+    }
+}
+/// See RenameRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RenameRoomResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for RenameRoomResponse {
+    const NAME: &'static str = "RenameRoomResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RenameRoomResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RenameRoomResponse".into()
+    }
+}
+/// See ArchiveRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ArchiveRoomRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// Brings an archived room back instead.
+    #[prost(bool, tag = "3")]
+    pub unarchive: bool,
+}
+impl ::prost::Name for ArchiveRoomRequest {
+    const NAME: &'static str = "ArchiveRoomRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ArchiveRoomRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ArchiveRoomRequest".into()
+    }
+}
+/// See ArchiveRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ArchiveRoomResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for ArchiveRoomResponse {
+    const NAME: &'static str = "ArchiveRoomResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ArchiveRoomResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ArchiveRoomResponse".into()
+    }
+}
+/// See MakeRoomPrivate.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MakeRoomPrivateRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+}
+impl ::prost::Name for MakeRoomPrivateRequest {
+    const NAME: &'static str = "MakeRoomPrivateRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MakeRoomPrivateRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MakeRoomPrivateRequest".into()
+    }
+}
+/// See MakeRoomPrivate.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MakeRoomPrivateResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for MakeRoomPrivateResponse {
+    const NAME: &'static str = "MakeRoomPrivateResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MakeRoomPrivateResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MakeRoomPrivateResponse".into()
+    }
+}
+/// See ShareRoomHistory.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShareRoomHistoryRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// Ends it instead. Nobody loses sight of what they see.
+    #[prost(bool, tag = "3")]
+    pub stop: bool,
+}
+impl ::prost::Name for ShareRoomHistoryRequest {
+    const NAME: &'static str = "ShareRoomHistoryRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ShareRoomHistoryRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ShareRoomHistoryRequest".into()
+    }
+}
+/// See ShareRoomHistory.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShareRoomHistoryResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for ShareRoomHistoryResponse {
+    const NAME: &'static str = "ShareRoomHistoryResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ShareRoomHistoryResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ShareRoomHistoryResponse".into()
+    }
+}
 /// Of what in a room somebody wants to be notified. Clients heed it; counts of what is unread do not depend on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -3091,6 +3340,132 @@ pub mod room_service_client {
                 .insert(GrpcMethod::new("hansard.v1.RoomService", "SetRoomNotify"));
             self.inner.unary(req, path, codec).await
         }
+        /// A private room of three to seven people, without a name or an owner. If the caller has one with just these people, it is that one.
+        /// Each of them adds others by InviteMember, who see what is said from then on.
+        pub async fn open_group_talk(
+            &mut self,
+            request: impl tonic::IntoRequest<super::OpenGroupTalkRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::OpenGroupTalkResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/OpenGroupTalk",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "OpenGroupTalk"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For owners: gives a room another name. Any member names a group talk, which becomes a private room that they own.
+        pub async fn rename_room(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RenameRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RenameRoomResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/RenameRoom",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "RenameRoom"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For owners: a room takes no more messages, changes or members, and is still read and searched. Or it does again.
+        pub async fn archive_room(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ArchiveRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ArchiveRoomResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/ArchiveRoom",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "ArchiveRoom"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For owners: only its members know of a public room from now on. There is no way back.
+        pub async fn make_room_private(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MakeRoomPrivateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MakeRoomPrivateResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/MakeRoomPrivate",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "MakeRoomPrivate"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For owners of a private room: those who come in from now on read what was said before. Or they no longer do.
+        pub async fn share_room_history(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ShareRoomHistoryRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ShareRoomHistoryResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/ShareRoomHistory",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "ShareRoomHistory"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -3224,6 +3599,47 @@ pub mod room_service_server {
             request: tonic::Request<super::SetRoomNotifyRequest>,
         ) -> std::result::Result<
             tonic::Response<super::SetRoomNotifyResponse>,
+            tonic::Status,
+        >;
+        /// A private room of three to seven people, without a name or an owner. If the caller has one with just these people, it is that one.
+        /// Each of them adds others by InviteMember, who see what is said from then on.
+        async fn open_group_talk(
+            &self,
+            request: tonic::Request<super::OpenGroupTalkRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::OpenGroupTalkResponse>,
+            tonic::Status,
+        >;
+        /// For owners: gives a room another name. Any member names a group talk, which becomes a private room that they own.
+        async fn rename_room(
+            &self,
+            request: tonic::Request<super::RenameRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RenameRoomResponse>,
+            tonic::Status,
+        >;
+        /// For owners: a room takes no more messages, changes or members, and is still read and searched. Or it does again.
+        async fn archive_room(
+            &self,
+            request: tonic::Request<super::ArchiveRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ArchiveRoomResponse>,
+            tonic::Status,
+        >;
+        /// For owners: only its members know of a public room from now on. There is no way back.
+        async fn make_room_private(
+            &self,
+            request: tonic::Request<super::MakeRoomPrivateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MakeRoomPrivateResponse>,
+            tonic::Status,
+        >;
+        /// For owners of a private room: those who come in from now on read what was said before. Or they no longer do.
+        async fn share_room_history(
+            &self,
+            request: tonic::Request<super::ShareRoomHistoryRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ShareRoomHistoryResponse>,
             tonic::Status,
         >;
     }
@@ -3979,6 +4395,232 @@ pub mod room_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.v1.RoomService/OpenGroupTalk" => {
+                    #[allow(non_camel_case_types)]
+                    struct OpenGroupTalkSvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::OpenGroupTalkRequest>
+                    for OpenGroupTalkSvc<T> {
+                        type Response = super::OpenGroupTalkResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::OpenGroupTalkRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::open_group_talk(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = OpenGroupTalkSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.RoomService/RenameRoom" => {
+                    #[allow(non_camel_case_types)]
+                    struct RenameRoomSvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::RenameRoomRequest>
+                    for RenameRoomSvc<T> {
+                        type Response = super::RenameRoomResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RenameRoomRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::rename_room(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RenameRoomSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.RoomService/ArchiveRoom" => {
+                    #[allow(non_camel_case_types)]
+                    struct ArchiveRoomSvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::ArchiveRoomRequest>
+                    for ArchiveRoomSvc<T> {
+                        type Response = super::ArchiveRoomResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ArchiveRoomRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::archive_room(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ArchiveRoomSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.RoomService/MakeRoomPrivate" => {
+                    #[allow(non_camel_case_types)]
+                    struct MakeRoomPrivateSvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::MakeRoomPrivateRequest>
+                    for MakeRoomPrivateSvc<T> {
+                        type Response = super::MakeRoomPrivateResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MakeRoomPrivateRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::make_room_private(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MakeRoomPrivateSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.RoomService/ShareRoomHistory" => {
+                    #[allow(non_camel_case_types)]
+                    struct ShareRoomHistorySvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::ShareRoomHistoryRequest>
+                    for ShareRoomHistorySvc<T> {
+                        type Response = super::ShareRoomHistoryResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ShareRoomHistoryRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::share_room_history(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ShareRoomHistorySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -4017,6 +4659,460 @@ pub mod room_service_server {
     pub const SERVICE_NAME: &str = "hansard.v1.RoomService";
     impl<T> tonic::server::NamedService for RoomServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// See AskAcknowledgement.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AskAcknowledgementRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// Until when, at most a year ahead. Who has not confirmed a day before (or half way, if that is later) gets a reminder among
+    /// their saved messages, and again at this time.
+    #[prost(message, optional, tag = "4")]
+    pub due: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for AskAcknowledgementRequest {
+    const NAME: &'static str = "AskAcknowledgementRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AskAcknowledgementRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AskAcknowledgementRequest".into()
+    }
+}
+/// See AskAcknowledgement.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AskAcknowledgementResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for AskAcknowledgementResponse {
+    const NAME: &'static str = "AskAcknowledgementResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AskAcknowledgementResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AskAcknowledgementResponse".into()
+    }
+}
+/// See Acknowledge.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AcknowledgeRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for AcknowledgeRequest {
+    const NAME: &'static str = "AcknowledgeRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AcknowledgeRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AcknowledgeRequest".into()
+    }
+}
+/// See Acknowledge.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AcknowledgeResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for AcknowledgeResponse {
+    const NAME: &'static str = "AcknowledgeResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AcknowledgeResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AcknowledgeResponse".into()
+    }
+}
+/// See ListAcknowledgementRequests.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListAcknowledgementRequestsRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "2")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListAcknowledgementRequestsRequest {
+    const NAME: &'static str = "ListAcknowledgementRequestsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListAcknowledgementRequestsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListAcknowledgementRequestsRequest".into()
+    }
+}
+/// See ListAcknowledgementRequests.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListAcknowledgementRequestsResponse {
+    /// A page of them, without `event`.
+    #[prost(message, repeated, tag = "1")]
+    pub requests: ::prost::alloc::vec::Vec<AcknowledgementRequest>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListAcknowledgementRequestsResponse {
+    const NAME: &'static str = "ListAcknowledgementRequestsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListAcknowledgementRequestsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListAcknowledgementRequestsResponse".into()
+    }
+}
+/// See ListAcknowledgements.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListAcknowledgementsRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "2")]
+    pub seq: u64,
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "3")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListAcknowledgementsRequest {
+    const NAME: &'static str = "ListAcknowledgementsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListAcknowledgementsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListAcknowledgementsRequest".into()
+    }
+}
+/// See ListAcknowledgements.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListAcknowledgementsResponse {
+    /// A page, ordered by id, of those who have confirmed and of the members who see the message and have not. Its author, bots and
+    /// inactive people are not asked.
+    #[prost(message, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<Acknowledgement>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListAcknowledgementsResponse {
+    const NAME: &'static str = "ListAcknowledgementsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListAcknowledgementsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListAcknowledgementsResponse".into()
+    }
+}
+/// See ListUnacknowledged.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListUnacknowledgedRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListUnacknowledgedRequest {
+    const NAME: &'static str = "ListUnacknowledgedRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListUnacknowledgedRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListUnacknowledgedRequest".into()
+    }
+}
+/// See ListUnacknowledged.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListUnacknowledgedResponse {
+    /// A page of them. Of each room the newest 100 requests are looked at.
+    #[prost(message, repeated, tag = "1")]
+    pub requests: ::prost::alloc::vec::Vec<AcknowledgementRequest>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for ListUnacknowledgedResponse {
+    const NAME: &'static str = "ListUnacknowledgedResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListUnacknowledgedResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListUnacknowledgedResponse".into()
+    }
+}
+/// A message that asks to be confirmed. Once it is redacted or erased it asks no more.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AcknowledgementRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "2")]
+    pub seq: u64,
+    /// The message.
+    #[prost(message, optional, tag = "3")]
+    pub event: ::core::option::Option<Event>,
+    /// When that was first asked for.
+    #[prost(message, optional, tag = "4")]
+    pub asked: ::core::option::Option<::prost_types::Timestamp>,
+    /// Until when. Later answers are taken, too.
+    #[prost(message, optional, tag = "5")]
+    pub due: ::core::option::Option<::prost_types::Timestamp>,
+    /// How many have confirmed it.
+    #[prost(uint64, tag = "6")]
+    pub acknowledgements: u64,
+    /// When the caller did; absent if not.
+    #[prost(message, optional, tag = "7")]
+    pub acknowledged: ::core::option::Option<::prost_types::Timestamp>,
+    /// The room's newest seq that these numbers include.
+    #[prost(uint64, tag = "8")]
+    pub head_seq: u64,
+}
+impl ::prost::Name for AcknowledgementRequest {
+    const NAME: &'static str = "AcknowledgementRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AcknowledgementRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AcknowledgementRequest".into()
+    }
+}
+/// Whether somebody has confirmed a message.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Acknowledgement {
+    /// The person's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// When; absent if not yet.
+    #[prost(message, optional, tag = "2")]
+    pub time: ::core::option::Option<::prost_types::Timestamp>,
+    /// The entry that says so; 0 if there is none.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for Acknowledgement {
+    const NAME: &'static str = "Acknowledgement";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Acknowledgement".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Acknowledgement".into()
+    }
+}
+/// See ScheduleMessage.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleMessageRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// What is to be said, 1 to 16,384 bytes. It can have no files.
+    #[prost(string, tag = "3")]
+    pub text: ::prost::alloc::string::String,
+    /// When, at most a year ahead. A time that has passed means now.
+    #[prost(message, optional, tag = "4")]
+    pub send_at: ::core::option::Option<::prost_types::Timestamp>,
+    /// As of SendMessageRequest, like the following fields.
+    #[prost(uint64, tag = "5")]
+    pub thread_seq: u64,
+    /// The ids of the people whom it mentions.
+    #[prost(string, repeated, tag = "6")]
+    pub mentions: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Mentions everybody in the room.
+    #[prost(bool, tag = "7")]
+    pub mention_all: bool,
+    /// The ids of the groups that it mentions.
+    #[prost(string, repeated, tag = "8")]
+    pub mention_groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// A content rule has asked whether it is meant so (CONFIRM), and the writer says yes.
+    #[prost(bool, tag = "9")]
+    pub confirmed: bool,
+}
+impl ::prost::Name for ScheduleMessageRequest {
+    const NAME: &'static str = "ScheduleMessageRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ScheduleMessageRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ScheduleMessageRequest".into()
+    }
+}
+/// See ScheduleMessage.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleMessageResponse {
+    /// The entry, whose seq names the scheduled message. A person has at most 50 in a room.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for ScheduleMessageResponse {
+    const NAME: &'static str = "ScheduleMessageResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ScheduleMessageResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ScheduleMessageResponse".into()
+    }
+}
+/// See CancelScheduled.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelScheduledRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The seq that ScheduleMessage gave.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for CancelScheduledRequest {
+    const NAME: &'static str = "CancelScheduledRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CancelScheduledRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CancelScheduledRequest".into()
+    }
+}
+/// See CancelScheduled.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CancelScheduledResponse {
+    /// The scheduled message's seq, and the time at which it was cancelled.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for CancelScheduledResponse {
+    const NAME: &'static str = "CancelScheduledResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CancelScheduledResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CancelScheduledResponse".into()
+    }
+}
+/// See ListScheduled.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListScheduledRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListScheduledRequest {
+    const NAME: &'static str = "ListScheduledRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListScheduledRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListScheduledRequest".into()
+    }
+}
+/// See ListScheduled.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListScheduledResponse {
+    /// A page of them.
+    #[prost(message, repeated, tag = "1")]
+    pub messages: ::prost::alloc::vec::Vec<ScheduledMessage>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for ListScheduledResponse {
+    const NAME: &'static str = "ListScheduledResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListScheduledResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListScheduledResponse".into()
+    }
+}
+/// A message that is not sent yet, or was refused when its time came.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ScheduledMessage {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The seq that ScheduleMessage gave.
+    #[prost(uint64, tag = "2")]
+    pub seq: u64,
+    /// Its text, mentions and thread; absent once it is erased.
+    #[prost(message, optional, tag = "3")]
+    pub event: ::core::option::Option<Event>,
+    /// When it was scheduled.
+    #[prost(message, optional, tag = "4")]
+    pub scheduled: ::core::option::Option<::prost_types::Timestamp>,
+    /// When it is, or was, to be sent.
+    #[prost(message, optional, tag = "5")]
+    pub send_at: ::core::option::Option<::prost_types::Timestamp>,
+    /// Why it was not sent, such as KEPT_APART; empty while it waits. With HELD_FOR_REVIEW it is sent once a reviewer lets it pass.
+    #[prost(string, tag = "6")]
+    pub refusal: ::prost::alloc::string::String,
+    /// The same for people.
+    #[prost(string, tag = "7")]
+    pub refusal_message: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ScheduledMessage {
+    const NAME: &'static str = "ScheduledMessage";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ScheduledMessage".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ScheduledMessage".into()
     }
 }
 /// See SendMessage.
@@ -4569,6 +5665,9 @@ pub struct Mention {
     /// When it came to mention the caller, which may have been by an edit.
     #[prost(message, optional, tag = "4")]
     pub time: ::core::option::Option<::prost_types::Timestamp>,
+    /// Only by ListInbox: it does not mention the caller, but replies in a thread of theirs.
+    #[prost(bool, tag = "5")]
+    pub reply: bool,
 }
 impl ::prost::Name for Mention {
     const NAME: &'static str = "Mention";
@@ -4804,6 +5903,12 @@ pub struct Unread {
     /// The messages that `mentions` counts, ascending.
     #[prost(uint64, repeated, tag = "22")]
     pub mention_seqs: ::prost::alloc::vec::Vec<u64>,
+    /// The replies above the mark in threads that the caller has begun or written in, but for those of `mention_seqs`; ascending, at most 100.
+    #[prost(uint64, repeated, tag = "23")]
+    pub reply_seqs: ::prost::alloc::vec::Vec<u64>,
+    /// The message from which on the caller has marked the room as unread; 0 if none. No count depends on it.
+    #[prost(uint64, tag = "24")]
+    pub marked_seq: u64,
 }
 impl ::prost::Name for Unread {
     const NAME: &'static str = "Unread";
@@ -4819,7 +5924,7 @@ impl ::prost::Name for Unread {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadAsOfRequest {
     /// The read.
-    #[prost(oneof = "read_as_of_request::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "read_as_of_request::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10")]
     pub read: ::core::option::Option<read_as_of_request::Read>,
 }
 /// Nested message and enum types in `ReadAsOfRequest`.
@@ -4854,6 +5959,9 @@ pub mod read_as_of_request {
         /// Of ListSaved.
         #[prost(message, tag = "9")]
         ListSaved(super::ListSavedRequest),
+        /// Of ListInbox.
+        #[prost(message, tag = "10")]
+        ListInbox(super::ListInboxRequest),
     }
 }
 impl ::prost::Name for ReadAsOfRequest {
@@ -4873,7 +5981,7 @@ pub struct ReadAsOfResponse {
     #[prost(message, optional, tag = "20")]
     pub as_of: ::core::option::Option<::prost_types::Timestamp>,
     /// The answer to the read.
-    #[prost(oneof = "read_as_of_response::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "read_as_of_response::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10")]
     pub read: ::core::option::Option<read_as_of_response::Read>,
 }
 /// Nested message and enum types in `ReadAsOfResponse`.
@@ -4908,6 +6016,9 @@ pub mod read_as_of_response {
         /// Of ListSaved.
         #[prost(message, tag = "9")]
         ListSaved(super::ListSavedResponse),
+        /// Of ListInbox.
+        #[prost(message, tag = "10")]
+        ListInbox(super::ListInboxResponse),
     }
 }
 impl ::prost::Name for ReadAsOfResponse {
@@ -4918,6 +6029,194 @@ impl ::prost::Name for ReadAsOfResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.ReadAsOfResponse".into()
+    }
+}
+/// See ListReactions.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListReactionsRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "2")]
+    pub seq: u64,
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "3")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListReactionsRequest {
+    const NAME: &'static str = "ListReactionsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListReactionsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListReactionsRequest".into()
+    }
+}
+/// See ListReactions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListReactionsResponse {
+    /// A page of people, ordered by id. It may have none though more follow.
+    #[prost(message, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<PersonReactions>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListReactionsResponse {
+    const NAME: &'static str = "ListReactionsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListReactionsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListReactionsResponse".into()
+    }
+}
+/// What somebody reacts to a message with.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PersonReactions {
+    /// The person's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// Emoji or words.
+    #[prost(string, repeated, tag = "2")]
+    pub reactions: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for PersonReactions {
+    const NAME: &'static str = "PersonReactions";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.PersonReactions".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.PersonReactions".into()
+    }
+}
+/// See MarkUnread.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkUnreadRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The first message that is to count as unread; 0 clears the mark.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for MarkUnreadRequest {
+    const NAME: &'static str = "MarkUnreadRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MarkUnreadRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MarkUnreadRequest".into()
+    }
+}
+/// See MarkUnread.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkUnreadResponse {}
+impl ::prost::Name for MarkUnreadResponse {
+    const NAME: &'static str = "MarkUnreadResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MarkUnreadResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MarkUnreadResponse".into()
+    }
+}
+/// See ListInbox.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListInboxRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListInboxRequest {
+    const NAME: &'static str = "ListInboxRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListInboxRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListInboxRequest".into()
+    }
+}
+/// See ListInbox.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListInboxResponse {
+    /// A page of mentions and replies, newest first. Of each room the newest 100 replies are kept.
+    #[prost(message, repeated, tag = "1")]
+    pub mentions: ::prost::alloc::vec::Vec<Mention>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for ListInboxResponse {
+    const NAME: &'static str = "ListInboxResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListInboxResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListInboxResponse".into()
+    }
+}
+/// See ListFiles.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListFilesRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "2")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListFilesRequest {
+    const NAME: &'static str = "ListFilesRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListFilesRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListFilesRequest".into()
+    }
+}
+/// See ListFiles.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListFilesResponse {
+    /// A page of messages. It may have none though more follow.
+    #[prost(message, repeated, tag = "1")]
+    pub events: ::prost::alloc::vec::Vec<Event>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListFilesResponse {
+    const NAME: &'static str = "ListFilesResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListFilesResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListFilesResponse".into()
     }
 }
 /// Generated client implementations.
@@ -5349,6 +6648,317 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "ReadAsOf"));
             self.inner.unary(req, path, codec).await
         }
+        /// Who reacts to a message, and with what.
+        pub async fn list_reactions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListReactionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListReactionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListReactions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ListReactions"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sets or clears the caller's mark "unread from here" in a room. The read mark stays where it is, and moving it clears nothing.
+        pub async fn mark_unread(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MarkUnreadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MarkUnreadResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/MarkUnread",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "MarkUnread"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// As ListMentions, and also the replies in threads that the caller has begun or written in.
+        pub async fn list_inbox(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListInboxRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListInboxResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListInbox",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ListInbox"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The messages of a room that have files, newest first.
+        pub async fn list_files(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListFilesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListFilesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListFiles",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ListFiles"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Has a message sent later, by the rules of that moment. The record has it at once; for the room's members that entry is a gap.
+        pub async fn schedule_message(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ScheduleMessageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ScheduleMessageResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ScheduleMessage",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ScheduleMessage"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Takes a scheduled message back, or takes one off the list that was refused.
+        pub async fn cancel_scheduled(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CancelScheduledRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CancelScheduledResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/CancelScheduled",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "CancelScheduled"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The caller's messages that are not sent yet or were refused, over all rooms, the one that was scheduled last first.
+        pub async fn list_scheduled(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListScheduledRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListScheduledResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListScheduled",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ListScheduled"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Asks the members who see an own message to confirm that they have read it. It can't be edited from then on. Asking again moves the time.
+        pub async fn ask_acknowledgement(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AskAcknowledgementRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AskAcknowledgementResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/AskAcknowledgement",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.MessageService", "AskAcknowledgement"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Confirms that the caller has read a message that asks for it. It can't be taken back.
+        pub async fn acknowledge(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AcknowledgeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AcknowledgeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/Acknowledge",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "Acknowledge"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The messages of a room that ask to be confirmed, newest first.
+        pub async fn list_acknowledgement_requests(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListAcknowledgementRequestsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListAcknowledgementRequestsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListAcknowledgementRequests",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "hansard.v1.MessageService",
+                        "ListAcknowledgementRequests",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// For a message's author and the room's owners: who has confirmed it when, and who has not.
+        pub async fn list_acknowledgements(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListAcknowledgementsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListAcknowledgementsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListAcknowledgements",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.MessageService", "ListAcknowledgements"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// The messages that the caller has yet to confirm, over all rooms, newest first.
+        pub async fn list_unacknowledged(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListUnacknowledgedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListUnacknowledgedResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListUnacknowledged",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.MessageService", "ListUnacknowledged"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -5472,6 +7082,102 @@ pub mod message_service_server {
             request: tonic::Request<super::ReadAsOfRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ReadAsOfResponse>,
+            tonic::Status,
+        >;
+        /// Who reacts to a message, and with what.
+        async fn list_reactions(
+            &self,
+            request: tonic::Request<super::ListReactionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListReactionsResponse>,
+            tonic::Status,
+        >;
+        /// Sets or clears the caller's mark "unread from here" in a room. The read mark stays where it is, and moving it clears nothing.
+        async fn mark_unread(
+            &self,
+            request: tonic::Request<super::MarkUnreadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MarkUnreadResponse>,
+            tonic::Status,
+        >;
+        /// As ListMentions, and also the replies in threads that the caller has begun or written in.
+        async fn list_inbox(
+            &self,
+            request: tonic::Request<super::ListInboxRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListInboxResponse>,
+            tonic::Status,
+        >;
+        /// The messages of a room that have files, newest first.
+        async fn list_files(
+            &self,
+            request: tonic::Request<super::ListFilesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListFilesResponse>,
+            tonic::Status,
+        >;
+        /// Has a message sent later, by the rules of that moment. The record has it at once; for the room's members that entry is a gap.
+        async fn schedule_message(
+            &self,
+            request: tonic::Request<super::ScheduleMessageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ScheduleMessageResponse>,
+            tonic::Status,
+        >;
+        /// Takes a scheduled message back, or takes one off the list that was refused.
+        async fn cancel_scheduled(
+            &self,
+            request: tonic::Request<super::CancelScheduledRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CancelScheduledResponse>,
+            tonic::Status,
+        >;
+        /// The caller's messages that are not sent yet or were refused, over all rooms, the one that was scheduled last first.
+        async fn list_scheduled(
+            &self,
+            request: tonic::Request<super::ListScheduledRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListScheduledResponse>,
+            tonic::Status,
+        >;
+        /// Asks the members who see an own message to confirm that they have read it. It can't be edited from then on. Asking again moves the time.
+        async fn ask_acknowledgement(
+            &self,
+            request: tonic::Request<super::AskAcknowledgementRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AskAcknowledgementResponse>,
+            tonic::Status,
+        >;
+        /// Confirms that the caller has read a message that asks for it. It can't be taken back.
+        async fn acknowledge(
+            &self,
+            request: tonic::Request<super::AcknowledgeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AcknowledgeResponse>,
+            tonic::Status,
+        >;
+        /// The messages of a room that ask to be confirmed, newest first.
+        async fn list_acknowledgement_requests(
+            &self,
+            request: tonic::Request<super::ListAcknowledgementRequestsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListAcknowledgementRequestsResponse>,
+            tonic::Status,
+        >;
+        /// For a message's author and the room's owners: who has confirmed it when, and who has not.
+        async fn list_acknowledgements(
+            &self,
+            request: tonic::Request<super::ListAcknowledgementsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListAcknowledgementsResponse>,
+            tonic::Status,
+        >;
+        /// The messages that the caller has yet to confirm, over all rooms, newest first.
+        async fn list_unacknowledged(
+            &self,
+            request: tonic::Request<super::ListUnacknowledgedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListUnacknowledgedResponse>,
             tonic::Status,
         >;
     }
@@ -6181,6 +7887,561 @@ pub mod message_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.v1.MessageService/ListReactions" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListReactionsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListReactionsRequest>
+                    for ListReactionsSvc<T> {
+                        type Response = super::ListReactionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListReactionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_reactions(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListReactionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/MarkUnread" => {
+                    #[allow(non_camel_case_types)]
+                    struct MarkUnreadSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::MarkUnreadRequest>
+                    for MarkUnreadSvc<T> {
+                        type Response = super::MarkUnreadResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MarkUnreadRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::mark_unread(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MarkUnreadSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListInbox" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListInboxSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListInboxRequest>
+                    for ListInboxSvc<T> {
+                        type Response = super::ListInboxResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListInboxRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_inbox(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListInboxSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListFiles" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListFilesSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListFilesRequest>
+                    for ListFilesSvc<T> {
+                        type Response = super::ListFilesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListFilesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_files(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListFilesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ScheduleMessage" => {
+                    #[allow(non_camel_case_types)]
+                    struct ScheduleMessageSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ScheduleMessageRequest>
+                    for ScheduleMessageSvc<T> {
+                        type Response = super::ScheduleMessageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ScheduleMessageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::schedule_message(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ScheduleMessageSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/CancelScheduled" => {
+                    #[allow(non_camel_case_types)]
+                    struct CancelScheduledSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::CancelScheduledRequest>
+                    for CancelScheduledSvc<T> {
+                        type Response = super::CancelScheduledResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CancelScheduledRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::cancel_scheduled(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CancelScheduledSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListScheduled" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListScheduledSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListScheduledRequest>
+                    for ListScheduledSvc<T> {
+                        type Response = super::ListScheduledResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListScheduledRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_scheduled(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListScheduledSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/AskAcknowledgement" => {
+                    #[allow(non_camel_case_types)]
+                    struct AskAcknowledgementSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::AskAcknowledgementRequest>
+                    for AskAcknowledgementSvc<T> {
+                        type Response = super::AskAcknowledgementResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AskAcknowledgementRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::ask_acknowledgement(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AskAcknowledgementSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/Acknowledge" => {
+                    #[allow(non_camel_case_types)]
+                    struct AcknowledgeSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::AcknowledgeRequest>
+                    for AcknowledgeSvc<T> {
+                        type Response = super::AcknowledgeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AcknowledgeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::acknowledge(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AcknowledgeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListAcknowledgementRequests" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListAcknowledgementRequestsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<
+                        super::ListAcknowledgementRequestsRequest,
+                    > for ListAcknowledgementRequestsSvc<T> {
+                        type Response = super::ListAcknowledgementRequestsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                super::ListAcknowledgementRequestsRequest,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_acknowledgement_requests(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListAcknowledgementRequestsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListAcknowledgements" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListAcknowledgementsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListAcknowledgementsRequest>
+                    for ListAcknowledgementsSvc<T> {
+                        type Response = super::ListAcknowledgementsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListAcknowledgementsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_acknowledgements(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListAcknowledgementsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListUnacknowledged" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListUnacknowledgedSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListUnacknowledgedRequest>
+                    for ListUnacknowledgedSvc<T> {
+                        type Response = super::ListUnacknowledgedResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListUnacknowledgedRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_unacknowledged(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListUnacknowledgedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -6278,6 +8539,9 @@ pub struct Person {
     /// When the account ends, or has ended; absent if it has no end.
     #[prost(message, optional, tag = "55")]
     pub ends: ::core::option::Option<::prost_types::Timestamp>,
+    /// The digest of the person's picture, which GetPictures gives; empty if there is none.
+    #[prost(string, tag = "80")]
+    pub face: ::prost::alloc::string::String,
 }
 impl ::prost::Name for Person {
     const NAME: &'static str = "Person";
@@ -6339,6 +8603,87 @@ impl ::prost::Name for Group {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.Group".into()
+    }
+}
+/// A group that somebody made for mentions. No rule, scope, hold or retention goes by it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CustomGroup {
+    /// The group's id.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// Its name, unique among custom groups.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// How many members it has.
+    #[prost(uint32, tag = "3")]
+    pub members: u32,
+    /// The id of the person who made it.
+    #[prost(string, tag = "4")]
+    pub creator: ::prost::alloc::string::String,
+    /// The caller is a member.
+    #[prost(bool, tag = "5")]
+    pub joined: bool,
+    /// A person or a group of the company has got this name since. Clients do not offer the group until it is renamed.
+    #[prost(bool, tag = "6")]
+    pub shadowed: bool,
+}
+impl ::prost::Name for CustomGroup {
+    const NAME: &'static str = "CustomGroup";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CustomGroup".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CustomGroup".into()
+    }
+}
+/// An emoji that somebody added.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CustomEmoji {
+    /// Its name, without colons.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The id of the person who made it.
+    #[prost(string, tag = "2")]
+    pub creator: ::prost::alloc::string::String,
+    /// The digest of its picture, which GetPictures gives.
+    #[prost(string, tag = "3")]
+    pub digest: ::prost::alloc::string::String,
+}
+impl ::prost::Name for CustomEmoji {
+    const NAME: &'static str = "CustomEmoji";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CustomEmoji".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CustomEmoji".into()
+    }
+}
+/// A face or a custom emoji.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Picture {
+    /// The person's id, or the emoji's name.
+    #[prost(string, tag = "1")]
+    pub of: ::prost::alloc::string::String,
+    /// The SHA-256 of `data` in hex, as the record has it.
+    #[prost(string, tag = "2")]
+    pub digest: ::prost::alloc::string::String,
+    /// "image/jpeg" or "image/png".
+    #[prost(string, tag = "3")]
+    pub media_type: ::prost::alloc::string::String,
+    /// At most 16 KiB.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub data: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for Picture {
+    const NAME: &'static str = "Picture";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Picture".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Picture".into()
     }
 }
 /// See GetPeople.
@@ -6667,6 +9012,463 @@ impl ::prost::Name for ListGroupMembersResponse {
         "/hansard.v1.ListGroupMembersResponse".into()
     }
 }
+/// See ListDirectory.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListDirectoryRequest {
+    /// Beginnings of words of name, user name, title, office or department; all must fit. At most 128 bytes. Empty: everybody.
+    #[prost(string, tag = "1")]
+    pub query: ::prost::alloc::string::String,
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "2")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListDirectoryRequest {
+    const NAME: &'static str = "ListDirectoryRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListDirectoryRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListDirectoryRequest".into()
+    }
+}
+/// See ListDirectory.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListDirectoryResponse {
+    /// A page of people.
+    #[prost(message, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<Person>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// The cluster has more than 50,000 people. Those beyond are found only by words of their names.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for ListDirectoryResponse {
+    const NAME: &'static str = "ListDirectoryResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListDirectoryResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListDirectoryResponse".into()
+    }
+}
+/// See SetFace.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetFaceRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// PNG, JPEG, GIF or WebP. The request may have 1 MiB by gRPC or HTTP, and 64 KiB in a session.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub picture: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for SetFaceRequest {
+    const NAME: &'static str = "SetFaceRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetFaceRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetFaceRequest".into()
+    }
+}
+/// See SetFace.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetFaceResponse {
+    /// The person as all see them now.
+    #[prost(message, optional, tag = "1")]
+    pub person: ::core::option::Option<Person>,
+}
+impl ::prost::Name for SetFaceResponse {
+    const NAME: &'static str = "SetFaceResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetFaceResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetFaceResponse".into()
+    }
+}
+/// See RemoveFace.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveFaceRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The person's id. Empty: the caller.
+    #[prost(string, tag = "2")]
+    pub person: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RemoveFaceRequest {
+    const NAME: &'static str = "RemoveFaceRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemoveFaceRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemoveFaceRequest".into()
+    }
+}
+/// See RemoveFace.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveFaceResponse {
+    /// The person as all see them now.
+    #[prost(message, optional, tag = "1")]
+    pub person: ::core::option::Option<Person>,
+}
+impl ::prost::Name for RemoveFaceResponse {
+    const NAME: &'static str = "RemoveFaceResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemoveFaceResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemoveFaceResponse".into()
+    }
+}
+/// See GetPictures.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetPicturesRequest {
+    /// Ids of people. At most 50 together with `emoji`.
+    #[prost(string, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Names of custom emoji.
+    #[prost(string, repeated, tag = "2")]
+    pub emoji: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for GetPicturesRequest {
+    const NAME: &'static str = "GetPicturesRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetPicturesRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetPicturesRequest".into()
+    }
+}
+/// See GetPictures.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetPicturesResponse {
+    /// In the order of the request, people first.
+    #[prost(message, repeated, tag = "1")]
+    pub pictures: ::prost::alloc::vec::Vec<Picture>,
+}
+impl ::prost::Name for GetPicturesResponse {
+    const NAME: &'static str = "GetPicturesResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetPicturesResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetPicturesResponse".into()
+    }
+}
+/// See CreateCustomGroup.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateCustomGroupRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// 2 to 32 of a-z, 0-9, "-" and "_", with a letter among them. The content rules apply to it.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// Ids of people, at most 256. The caller is a member only if named here.
+    #[prost(string, repeated, tag = "3")]
+    pub members: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for CreateCustomGroupRequest {
+    const NAME: &'static str = "CreateCustomGroupRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CreateCustomGroupRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CreateCustomGroupRequest".into()
+    }
+}
+/// See CreateCustomGroup.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateCustomGroupResponse {
+    /// The group's id, as `mention_groups` takes it.
+    #[prost(string, tag = "1")]
+    pub group: ::prost::alloc::string::String,
+}
+impl ::prost::Name for CreateCustomGroupResponse {
+    const NAME: &'static str = "CreateCustomGroupResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CreateCustomGroupResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CreateCustomGroupResponse".into()
+    }
+}
+/// See RenameCustomGroup.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RenameCustomGroupRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The group's id.
+    #[prost(string, tag = "2")]
+    pub group: ::prost::alloc::string::String,
+    /// 2 to 32 of a-z, 0-9, "-" and "_", with a letter among them. The content rules apply to it.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RenameCustomGroupRequest {
+    const NAME: &'static str = "RenameCustomGroupRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RenameCustomGroupRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RenameCustomGroupRequest".into()
+    }
+}
+/// See RenameCustomGroup.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RenameCustomGroupResponse {}
+impl ::prost::Name for RenameCustomGroupResponse {
+    const NAME: &'static str = "RenameCustomGroupResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RenameCustomGroupResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RenameCustomGroupResponse".into()
+    }
+}
+/// See ChangeCustomGroupMembers.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangeCustomGroupMembersRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The group's id.
+    #[prost(string, tag = "2")]
+    pub group: ::prost::alloc::string::String,
+    /// Ids of people whom both the caller and the creator may find, and who are not from outside.
+    #[prost(string, repeated, tag = "3")]
+    pub add: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Ids of people.
+    #[prost(string, repeated, tag = "4")]
+    pub remove: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for ChangeCustomGroupMembersRequest {
+    const NAME: &'static str = "ChangeCustomGroupMembersRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ChangeCustomGroupMembersRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ChangeCustomGroupMembersRequest".into()
+    }
+}
+/// See ChangeCustomGroupMembers.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangeCustomGroupMembersResponse {}
+impl ::prost::Name for ChangeCustomGroupMembersResponse {
+    const NAME: &'static str = "ChangeCustomGroupMembersResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ChangeCustomGroupMembersResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ChangeCustomGroupMembersResponse".into()
+    }
+}
+/// See EndCustomGroup.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndCustomGroupRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The group's id.
+    #[prost(string, tag = "2")]
+    pub group: ::prost::alloc::string::String,
+}
+impl ::prost::Name for EndCustomGroupRequest {
+    const NAME: &'static str = "EndCustomGroupRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndCustomGroupRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndCustomGroupRequest".into()
+    }
+}
+/// See EndCustomGroup.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndCustomGroupResponse {}
+impl ::prost::Name for EndCustomGroupResponse {
+    const NAME: &'static str = "EndCustomGroupResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndCustomGroupResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndCustomGroupResponse".into()
+    }
+}
+/// See ListCustomGroups.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListCustomGroupsRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+    /// A person's id: only the groups that they are in. Empty: all.
+    #[prost(string, tag = "3")]
+    pub member: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListCustomGroupsRequest {
+    const NAME: &'static str = "ListCustomGroupsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListCustomGroupsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListCustomGroupsRequest".into()
+    }
+}
+/// See ListCustomGroups.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListCustomGroupsResponse {
+    /// A page of groups, ordered by id.
+    #[prost(message, repeated, tag = "1")]
+    pub groups: ::prost::alloc::vec::Vec<CustomGroup>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListCustomGroupsResponse {
+    const NAME: &'static str = "ListCustomGroupsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListCustomGroupsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListCustomGroupsResponse".into()
+    }
+}
+/// See AddEmoji.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddEmojiRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// 2 to 32 of a-z, 0-9, "-" and "_", with a letter among them. The content rules apply to it.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// PNG, JPEG, GIF or WebP. The request may have 1 MiB by gRPC or HTTP, and 64 KiB in a session.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub picture: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for AddEmojiRequest {
+    const NAME: &'static str = "AddEmojiRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AddEmojiRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AddEmojiRequest".into()
+    }
+}
+/// See AddEmoji.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddEmojiResponse {}
+impl ::prost::Name for AddEmojiResponse {
+    const NAME: &'static str = "AddEmojiResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AddEmojiResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AddEmojiResponse".into()
+    }
+}
+/// See RemoveEmoji.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveEmojiRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// Its name, without colons.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RemoveEmojiRequest {
+    const NAME: &'static str = "RemoveEmojiRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemoveEmojiRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemoveEmojiRequest".into()
+    }
+}
+/// See RemoveEmoji.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveEmojiResponse {}
+impl ::prost::Name for RemoveEmojiResponse {
+    const NAME: &'static str = "RemoveEmojiResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemoveEmojiResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemoveEmojiResponse".into()
+    }
+}
+/// See ListEmoji.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListEmojiRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListEmojiRequest {
+    const NAME: &'static str = "ListEmojiRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListEmojiRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListEmojiRequest".into()
+    }
+}
+/// See ListEmoji.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListEmojiResponse {
+    /// A page of emoji, in no useful order.
+    #[prost(message, repeated, tag = "1")]
+    pub emoji: ::prost::alloc::vec::Vec<CustomEmoji>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListEmojiResponse {
+    const NAME: &'static str = "ListEmojiResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListEmojiResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListEmojiResponse".into()
+    }
+}
 /// Where somebody belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -6986,6 +9788,315 @@ pub mod person_service_client {
                 .insert(GrpcMethod::new("hansard.v1.PersonService", "ListGroupMembers"));
             self.inner.unary(req, path, codec).await
         }
+        /// The active people whom the caller may find, without bots, ordered by name.
+        pub async fn list_directory(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListDirectoryRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListDirectoryResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/ListDirectory",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "ListDirectory"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sets the caller's picture. Its middle square is kept, encoded anew at up to 192 pixels.
+        pub async fn set_face(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetFaceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetFaceResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/SetFace",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "SetFace"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Removes the caller's picture; an operator removes anybody's.
+        pub async fn remove_face(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RemoveFaceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemoveFaceResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/RemoveFace",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "RemoveFace"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The pictures of people and of custom emoji. Those that do not exist, or that the caller may not see, are left out.
+        pub async fn get_pictures(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetPicturesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetPicturesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/GetPictures",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "GetPictures"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Makes a group that serves for mentions and nothing else. ListGroupMembers lists its members; ListGroups does not have it.
+        pub async fn create_custom_group(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CreateCustomGroupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateCustomGroupResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/CreateCustomGroup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.PersonService", "CreateCustomGroup"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// For its creator and operators: gives a custom group another name.
+        pub async fn rename_custom_group(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RenameCustomGroupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RenameCustomGroupResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/RenameCustomGroup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.PersonService", "RenameCustomGroup"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// For its creator, its members and operators: adds and removes members. Who removes themselves leaves.
+        pub async fn change_custom_group_members(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ChangeCustomGroupMembersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeCustomGroupMembersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/ChangeCustomGroupMembers",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "hansard.v1.PersonService",
+                        "ChangeCustomGroupMembers",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// For its creator and operators: ends a custom group.
+        pub async fn end_custom_group(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EndCustomGroupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndCustomGroupResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/EndCustomGroup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "EndCustomGroup"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The custom groups whose creators the caller may find, by page. People from outside get none.
+        pub async fn list_custom_groups(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListCustomGroupsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListCustomGroupsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/ListCustomGroups",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "ListCustomGroups"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Adds a custom emoji, which texts and reactions name as `:name:`. Its picture is encoded anew at up to 96 pixels.
+        pub async fn add_emoji(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AddEmojiRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AddEmojiResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/AddEmoji",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "AddEmoji"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For its creator and operators: removes a custom emoji.
+        pub async fn remove_emoji(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RemoveEmojiRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemoveEmojiResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/RemoveEmoji",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "RemoveEmoji"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The custom emoji whose creators the caller may find, by page. People from outside get none.
+        pub async fn list_emoji(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListEmojiRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListEmojiResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PersonService/ListEmoji",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PersonService", "ListEmoji"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -7064,6 +10175,99 @@ pub mod person_service_server {
             request: tonic::Request<super::ListGroupMembersRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListGroupMembersResponse>,
+            tonic::Status,
+        >;
+        /// The active people whom the caller may find, without bots, ordered by name.
+        async fn list_directory(
+            &self,
+            request: tonic::Request<super::ListDirectoryRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListDirectoryResponse>,
+            tonic::Status,
+        >;
+        /// Sets the caller's picture. Its middle square is kept, encoded anew at up to 192 pixels.
+        async fn set_face(
+            &self,
+            request: tonic::Request<super::SetFaceRequest>,
+        ) -> std::result::Result<tonic::Response<super::SetFaceResponse>, tonic::Status>;
+        /// Removes the caller's picture; an operator removes anybody's.
+        async fn remove_face(
+            &self,
+            request: tonic::Request<super::RemoveFaceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemoveFaceResponse>,
+            tonic::Status,
+        >;
+        /// The pictures of people and of custom emoji. Those that do not exist, or that the caller may not see, are left out.
+        async fn get_pictures(
+            &self,
+            request: tonic::Request<super::GetPicturesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetPicturesResponse>,
+            tonic::Status,
+        >;
+        /// Makes a group that serves for mentions and nothing else. ListGroupMembers lists its members; ListGroups does not have it.
+        async fn create_custom_group(
+            &self,
+            request: tonic::Request<super::CreateCustomGroupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateCustomGroupResponse>,
+            tonic::Status,
+        >;
+        /// For its creator and operators: gives a custom group another name.
+        async fn rename_custom_group(
+            &self,
+            request: tonic::Request<super::RenameCustomGroupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RenameCustomGroupResponse>,
+            tonic::Status,
+        >;
+        /// For its creator, its members and operators: adds and removes members. Who removes themselves leaves.
+        async fn change_custom_group_members(
+            &self,
+            request: tonic::Request<super::ChangeCustomGroupMembersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeCustomGroupMembersResponse>,
+            tonic::Status,
+        >;
+        /// For its creator and operators: ends a custom group.
+        async fn end_custom_group(
+            &self,
+            request: tonic::Request<super::EndCustomGroupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndCustomGroupResponse>,
+            tonic::Status,
+        >;
+        /// The custom groups whose creators the caller may find, by page. People from outside get none.
+        async fn list_custom_groups(
+            &self,
+            request: tonic::Request<super::ListCustomGroupsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListCustomGroupsResponse>,
+            tonic::Status,
+        >;
+        /// Adds a custom emoji, which texts and reactions name as `:name:`. Its picture is encoded anew at up to 96 pixels.
+        async fn add_emoji(
+            &self,
+            request: tonic::Request<super::AddEmojiRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AddEmojiResponse>,
+            tonic::Status,
+        >;
+        /// For its creator and operators: removes a custom emoji.
+        async fn remove_emoji(
+            &self,
+            request: tonic::Request<super::RemoveEmojiRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemoveEmojiResponse>,
+            tonic::Status,
+        >;
+        /// The custom emoji whose creators the caller may find, by page. People from outside get none.
+        async fn list_emoji(
+            &self,
+            request: tonic::Request<super::ListEmojiRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListEmojiResponse>,
             tonic::Status,
         >;
     }
@@ -7490,6 +10694,556 @@ pub mod person_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListGroupMembersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/ListDirectory" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListDirectorySvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::ListDirectoryRequest>
+                    for ListDirectorySvc<T> {
+                        type Response = super::ListDirectoryResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListDirectoryRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::list_directory(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListDirectorySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/SetFace" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetFaceSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::SetFaceRequest>
+                    for SetFaceSvc<T> {
+                        type Response = super::SetFaceResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetFaceRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::set_face(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetFaceSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/RemoveFace" => {
+                    #[allow(non_camel_case_types)]
+                    struct RemoveFaceSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::RemoveFaceRequest>
+                    for RemoveFaceSvc<T> {
+                        type Response = super::RemoveFaceResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RemoveFaceRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::remove_face(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RemoveFaceSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/GetPictures" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetPicturesSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::GetPicturesRequest>
+                    for GetPicturesSvc<T> {
+                        type Response = super::GetPicturesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetPicturesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::get_pictures(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetPicturesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/CreateCustomGroup" => {
+                    #[allow(non_camel_case_types)]
+                    struct CreateCustomGroupSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::CreateCustomGroupRequest>
+                    for CreateCustomGroupSvc<T> {
+                        type Response = super::CreateCustomGroupResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CreateCustomGroupRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::create_custom_group(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CreateCustomGroupSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/RenameCustomGroup" => {
+                    #[allow(non_camel_case_types)]
+                    struct RenameCustomGroupSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::RenameCustomGroupRequest>
+                    for RenameCustomGroupSvc<T> {
+                        type Response = super::RenameCustomGroupResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RenameCustomGroupRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::rename_custom_group(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RenameCustomGroupSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/ChangeCustomGroupMembers" => {
+                    #[allow(non_camel_case_types)]
+                    struct ChangeCustomGroupMembersSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::ChangeCustomGroupMembersRequest>
+                    for ChangeCustomGroupMembersSvc<T> {
+                        type Response = super::ChangeCustomGroupMembersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                super::ChangeCustomGroupMembersRequest,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::change_custom_group_members(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ChangeCustomGroupMembersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/EndCustomGroup" => {
+                    #[allow(non_camel_case_types)]
+                    struct EndCustomGroupSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::EndCustomGroupRequest>
+                    for EndCustomGroupSvc<T> {
+                        type Response = super::EndCustomGroupResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EndCustomGroupRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::end_custom_group(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EndCustomGroupSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/ListCustomGroups" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListCustomGroupsSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::ListCustomGroupsRequest>
+                    for ListCustomGroupsSvc<T> {
+                        type Response = super::ListCustomGroupsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListCustomGroupsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::list_custom_groups(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListCustomGroupsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/AddEmoji" => {
+                    #[allow(non_camel_case_types)]
+                    struct AddEmojiSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::AddEmojiRequest>
+                    for AddEmojiSvc<T> {
+                        type Response = super::AddEmojiResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AddEmojiRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::add_emoji(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AddEmojiSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/RemoveEmoji" => {
+                    #[allow(non_camel_case_types)]
+                    struct RemoveEmojiSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::RemoveEmojiRequest>
+                    for RemoveEmojiSvc<T> {
+                        type Response = super::RemoveEmojiResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RemoveEmojiRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::remove_emoji(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RemoveEmojiSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PersonService/ListEmoji" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListEmojiSvc<T: PersonService>(pub Arc<T>);
+                    impl<
+                        T: PersonService,
+                    > tonic::server::UnaryService<super::ListEmojiRequest>
+                    for ListEmojiSvc<T> {
+                        type Response = super::ListEmojiResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListEmojiRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PersonService>::list_emoji(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListEmojiSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -10817,7 +14571,7 @@ pub struct ScopedRoom {
     /// The room's id.
     #[prost(string, tag = "1")]
     pub room: ::prost::alloc::string::String,
-    /// Its name; empty for a direct talk.
+    /// Its name; empty for a direct talk. Of a group talk, the names of its members.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
     /// Who may find and enter it.
@@ -11017,6 +14771,58 @@ impl ::prost::Name for ListVersionsResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.ListVersionsResponse".into()
+    }
+}
+/// See AuditAcknowledgements.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AuditAcknowledgementsRequest {
+    /// Why.
+    #[prost(message, optional, tag = "1")]
+    pub look: ::core::option::Option<Look>,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "4")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "5")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for AuditAcknowledgementsRequest {
+    const NAME: &'static str = "AuditAcknowledgementsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AuditAcknowledgementsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AuditAcknowledgementsRequest".into()
+    }
+}
+/// See AuditAcknowledgements.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AuditAcknowledgementsResponse {
+    /// As of ListAcknowledgementsResponse.
+    #[prost(message, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<Acknowledgement>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Until when they were asked to.
+    #[prost(message, optional, tag = "3")]
+    pub due: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for AuditAcknowledgementsResponse {
+    const NAME: &'static str = "AuditAcknowledgementsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AuditAcknowledgementsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AuditAcknowledgementsResponse".into()
     }
 }
 /// See ListDeeds. What is said must fit.
@@ -12609,6 +16415,9 @@ pub struct ErasePersonResponse {
     /// For the next step; empty when all is done.
     #[prost(string, tag = "3")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// In the last step, which erases the person's picture: a hold keeps that.
+    #[prost(bool, tag = "4")]
+    pub face_held: bool,
 }
 impl ::prost::Name for ErasePersonResponse {
     const NAME: &'static str = "ErasePersonResponse";
@@ -13111,6 +16920,33 @@ pub mod audit_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("hansard.v1.AuditService", "ListVersions"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Who has confirmed a message since when, and which members have not, as far as the scope reaches. It is recorded as a look.
+        pub async fn audit_acknowledgements(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AuditAcknowledgementsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AuditAcknowledgementsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AuditService/AuditAcknowledgements",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.AuditService", "AuditAcknowledgements"),
+                );
             self.inner.unary(req, path, codec).await
         }
         /// For records officers: looks, exports, holds, erasures and all else that was done with the record, the newest first.
@@ -13870,6 +17706,14 @@ pub mod audit_service_server {
             tonic::Response<super::ListVersionsResponse>,
             tonic::Status,
         >;
+        /// Who has confirmed a message since when, and which members have not, as far as the scope reaches. It is recorded as a look.
+        async fn audit_acknowledgements(
+            &self,
+            request: tonic::Request<super::AuditAcknowledgementsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AuditAcknowledgementsResponse>,
+            tonic::Status,
+        >;
         /// For records officers: looks, exports, holds, erasures and all else that was done with the record, the newest first.
         async fn list_deeds(
             &self,
@@ -14514,6 +18358,52 @@ pub mod audit_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListVersionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AuditService/AuditAcknowledgements" => {
+                    #[allow(non_camel_case_types)]
+                    struct AuditAcknowledgementsSvc<T: AuditService>(pub Arc<T>);
+                    impl<
+                        T: AuditService,
+                    > tonic::server::UnaryService<super::AuditAcknowledgementsRequest>
+                    for AuditAcknowledgementsSvc<T> {
+                        type Response = super::AuditAcknowledgementsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AuditAcknowledgementsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AuditService>::audit_acknowledgements(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AuditAcknowledgementsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

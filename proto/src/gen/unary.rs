@@ -59,6 +59,26 @@ impl Unary for v1::SetRoomNotifyRequest {
     type Response = v1::SetRoomNotifyResponse;
     const PATH: &'static str = "hansard.v1.RoomService/SetRoomNotify";
 }
+impl Unary for v1::OpenGroupTalkRequest {
+    type Response = v1::OpenGroupTalkResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/OpenGroupTalk";
+}
+impl Unary for v1::RenameRoomRequest {
+    type Response = v1::RenameRoomResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/RenameRoom";
+}
+impl Unary for v1::ArchiveRoomRequest {
+    type Response = v1::ArchiveRoomResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/ArchiveRoom";
+}
+impl Unary for v1::MakeRoomPrivateRequest {
+    type Response = v1::MakeRoomPrivateResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/MakeRoomPrivate";
+}
+impl Unary for v1::ShareRoomHistoryRequest {
+    type Response = v1::ShareRoomHistoryResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/ShareRoomHistory";
+}
 impl Unary for v1::SendMessageRequest {
     type Response = v1::SendMessageResponse;
     const PATH: &'static str = "hansard.v1.MessageService/SendMessage";
@@ -115,6 +135,54 @@ impl Unary for v1::ReadAsOfRequest {
     type Response = v1::ReadAsOfResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ReadAsOf";
 }
+impl Unary for v1::ListReactionsRequest {
+    type Response = v1::ListReactionsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListReactions";
+}
+impl Unary for v1::MarkUnreadRequest {
+    type Response = v1::MarkUnreadResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/MarkUnread";
+}
+impl Unary for v1::ListInboxRequest {
+    type Response = v1::ListInboxResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListInbox";
+}
+impl Unary for v1::ListFilesRequest {
+    type Response = v1::ListFilesResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListFiles";
+}
+impl Unary for v1::ScheduleMessageRequest {
+    type Response = v1::ScheduleMessageResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ScheduleMessage";
+}
+impl Unary for v1::CancelScheduledRequest {
+    type Response = v1::CancelScheduledResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/CancelScheduled";
+}
+impl Unary for v1::ListScheduledRequest {
+    type Response = v1::ListScheduledResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListScheduled";
+}
+impl Unary for v1::AskAcknowledgementRequest {
+    type Response = v1::AskAcknowledgementResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/AskAcknowledgement";
+}
+impl Unary for v1::AcknowledgeRequest {
+    type Response = v1::AcknowledgeResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/Acknowledge";
+}
+impl Unary for v1::ListAcknowledgementRequestsRequest {
+    type Response = v1::ListAcknowledgementRequestsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListAcknowledgementRequests";
+}
+impl Unary for v1::ListAcknowledgementsRequest {
+    type Response = v1::ListAcknowledgementsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListAcknowledgements";
+}
+impl Unary for v1::ListUnacknowledgedRequest {
+    type Response = v1::ListUnacknowledgedResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListUnacknowledged";
+}
 impl Unary for v1::GetPeopleRequest {
     type Response = v1::GetPeopleResponse;
     const PATH: &'static str = "hansard.v1.PersonService/GetPeople";
@@ -146,6 +214,54 @@ impl Unary for v1::ListGroupsRequest {
 impl Unary for v1::ListGroupMembersRequest {
     type Response = v1::ListGroupMembersResponse;
     const PATH: &'static str = "hansard.v1.PersonService/ListGroupMembers";
+}
+impl Unary for v1::ListDirectoryRequest {
+    type Response = v1::ListDirectoryResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/ListDirectory";
+}
+impl Unary for v1::SetFaceRequest {
+    type Response = v1::SetFaceResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/SetFace";
+}
+impl Unary for v1::RemoveFaceRequest {
+    type Response = v1::RemoveFaceResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/RemoveFace";
+}
+impl Unary for v1::GetPicturesRequest {
+    type Response = v1::GetPicturesResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/GetPictures";
+}
+impl Unary for v1::CreateCustomGroupRequest {
+    type Response = v1::CreateCustomGroupResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/CreateCustomGroup";
+}
+impl Unary for v1::RenameCustomGroupRequest {
+    type Response = v1::RenameCustomGroupResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/RenameCustomGroup";
+}
+impl Unary for v1::ChangeCustomGroupMembersRequest {
+    type Response = v1::ChangeCustomGroupMembersResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/ChangeCustomGroupMembers";
+}
+impl Unary for v1::EndCustomGroupRequest {
+    type Response = v1::EndCustomGroupResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/EndCustomGroup";
+}
+impl Unary for v1::ListCustomGroupsRequest {
+    type Response = v1::ListCustomGroupsResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/ListCustomGroups";
+}
+impl Unary for v1::AddEmojiRequest {
+    type Response = v1::AddEmojiResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/AddEmoji";
+}
+impl Unary for v1::RemoveEmojiRequest {
+    type Response = v1::RemoveEmojiResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/RemoveEmoji";
+}
+impl Unary for v1::ListEmojiRequest {
+    type Response = v1::ListEmojiResponse;
+    const PATH: &'static str = "hansard.v1.PersonService/ListEmoji";
 }
 impl Unary for v1::GetAccountRequest {
     type Response = v1::GetAccountResponse;
@@ -242,6 +358,10 @@ impl Unary for v1::ListTalkRequest {
 impl Unary for v1::ListVersionsRequest {
     type Response = v1::ListVersionsResponse;
     const PATH: &'static str = "hansard.v1.AuditService/ListVersions";
+}
+impl Unary for v1::AuditAcknowledgementsRequest {
+    type Response = v1::AuditAcknowledgementsResponse;
+    const PATH: &'static str = "hansard.v1.AuditService/AuditAcknowledgements";
 }
 impl Unary for v1::ListDeedsRequest {
     type Response = v1::ListDeedsResponse;
