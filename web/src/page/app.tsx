@@ -25,6 +25,7 @@ import { lazy } from './ui/lazy.tsx';
 import { Empty, Loading } from './ui/states.tsx';
 import { Toast } from './ui/toast.tsx';
 import { t } from './words.ts';
+import { DraftsPage } from './writing/lazy.ts';
 
 const Browse = lazy(async () => (await import('./more.ts')).Browse);
 const OrganiseDialog = lazy(async () => (await import('./more.ts')).OrganiseDialog, true);
@@ -32,6 +33,7 @@ const Inbox = lazy(async () => (await import('./more.ts')).Inbox);
 const SavedPage = lazy(async () => (await import('./more.ts')).SavedPage);
 const Search = lazy(async () => (await import('./more.ts')).Search);
 const Settings = lazy(async () => (await import('./more.ts')).Settings);
+const Colleagues = lazy(async () => (await import('./colleagues/colleagues.tsx')).Colleagues);
 const Cluster = lazy(async () => (await import('./operate/operate.tsx')).Cluster);
 const Contacts = lazy(async () => (await import('./operate/operate.tsx')).Contacts);
 const AbsenceDialog = lazy(async () => (await import('./more.ts')).AbsenceDialog, true);
@@ -92,7 +94,10 @@ function Content(): VNode {
       return <RoomPage id={id} at={Number(at)} />;
     case 'browse':
       return <Browse />;
-    case 'inbox':
+    case 'drafts':
+      return <DraftsPage />;
+    case 'directory':
+      return <Colleagues />;
     case 'mentions':
       return <Inbox />;
     case 'saved':

@@ -11,6 +11,7 @@ import { call, erased, isErased, roomOf, unreadInInbox } from './session.ts';
 import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
 import { t } from './words.ts';
+import { Unacknowledged } from './writing/lazy.ts';
 
 const PAGE = 50;
 
@@ -41,26 +42,30 @@ export function Inbox(): VNode {
   return (
     <Page title={t('inbox')}>
       {isIncomplete && <p class="quiet">{t('inbox-incomplete')}</p>}
+      {hasLevel3.value && <Unacknowledged />}
       {!found ? (
         <Loading />
       ) : found.length ? (
-        <ul class="excerpts">
-          {found.map(({ room = '', event, unread, reply }) => {
-            const known = roomOf(room).value;
-            return (
-              event && (
-                <Excerpt
-                  key={`${room}/${event.seq}`}
-                  event={{ ...event, room }}
-                  where={t(reply ? 'inbox-reply' : 'inbox-mention', {
-                    room: known?.peer ? t('direct-talk') : RoomTitle.text(room),
-                  })}
-                  isNew={unread}
-                />
-              )
-            );
-          })}
-        </ul>
+        <section>
+          <h2>{t('inbox-messages')}</h2>
+          <ul class="excerpts">
+            {found.map(({ room = '', event, unread, reply }) => {
+              const known = roomOf(room).value;
+              return (
+                event && (
+                  <Excerpt
+                    key={`${room}/${event.seq}`}
+                    event={{ ...event, room }}
+                    where={t(reply ? 'inbox-reply' : 'inbox-mention', {
+                      room: known?.peer ? t('direct-talk') : RoomTitle.text(room),
+                    })}
+                    isNew={unread}
+                  />
+                )
+              );
+            })}
+          </ul>
+        </section>
       ) : (
         <Empty title={t('no-mentions')} text={t('no-mentions-text')} />
       )}

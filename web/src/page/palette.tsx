@@ -8,6 +8,7 @@ import {
   BookText,
   BookUser,
   Compass,
+  Files,
   Gavel,
   Handshake,
   Hash,
@@ -29,10 +30,11 @@ import type { Room } from '../shared/news.ts';
 import { creating } from './creating.ts';
 import { publicRooms, useFoundPeople } from './directory.ts';
 import { organise } from './organise/open.ts';
+import { panel } from './panel/open.ts';
 import { tellOf } from './parted.ts';
 import { RoomIcon, titleOf } from './room/title.tsx';
-import { go } from './route.ts';
-import { canSearch, canTalk, hasContacts, hasRecord, isOfficer, isOperator, readRoles } from './server.ts';
+import { go, route } from './route.ts';
+import { canSearch, canTalk, hasContacts, hasLevel3, hasRecord, isOfficer, isOperator, readRoles } from './server.ts';
 import { me, personOf, refresh, request, roomOf, rooms } from './session.ts';
 import { Avatar } from './ui/avatar.tsx';
 import { Choice, type ChoiceItem } from './ui/choice.tsx';
@@ -180,7 +182,10 @@ function pages(): { title: string; icon: typeof Hash; act: () => void }[] {
         ]
       : []),
     { title: t('drafts-link'), icon: Pencil, act: () => go('/drafts') },
-    { title: t('directory-link'), icon: BookUser, act: () => go('/directory') },
+    ...(hasLevel3.value && roomOf(route()[1] ?? '').value
+      ? [{ title: t('files-here'), icon: Files, act: () => (panel.value = { kind: 'files' }) }]
+      : []),
+    { title: t('directory'), icon: BookUser, act: () => go('/directory') },
     { title: t('browse'), icon: Compass, act: () => go('/browse') },
     { title: t('create-room'), icon: Plus, act: () => (creating.value = true) },
     { title: t('archived-rooms'), icon: Archive, act: () => go('/browse/archived') },

@@ -1,5 +1,5 @@
 // A room's topic and people, and what one may do about them.
-import { LogOut, UserPlus } from 'lucide';
+import { Files, LogOut, UserPlus } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoleJson } from '../../gen/hansard/v1/event_pb.ts';
@@ -27,39 +27,51 @@ import { panel } from './open.ts';
 import { RoomChanges } from './room-changes.tsx';
 
 const PAGE = 200;
+/** A longer list stands last, as nobody would find what stood below it. */
+const FEW_MEMBERS = 8;
 const ROLES: RoleJson[] = ['ROLE_OWNER', 'ROLE_MEMBER', 'ROLE_GUEST'];
 
 export function Details({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
   const [isInviting, setInviting] = useState((roomOf(id).peek()?.members ?? 0) < 2);
+  const [isFew] = useState((room?.members ?? 0) <= FEW_MEMBERS);
   if (!room) return null;
   const isOwner = room.role === 'ROLE_OWNER' && !room.closed && !room.peer;
   const isFull = (room.peers?.length ?? 0) >= MOST_PEERS;
   const mayAdd = mayInvite(room) && !room.peer && !isFull;
+  const people = (
+    <section>
+      <header class="section-head">
+        <h3>{t('members', { members: room.members })}</h3>
+        {room.peer && hasLevel3.value && (
+          <button type="button" class="link" onClick={() => organise({ kind: 'new-message', people: [room.peer] })}>
+            <Icon of={UserPlus} size={16} /> {t('add-people')}
+          </button>
+        )}
+        {mayAdd && (
+          <button type="button" class="link" aria-expanded={isInviting} onClick={() => setInviting(!isInviting)}>
+            <Icon of={UserPlus} size={16} /> {t(room.peers ? 'add-people' : 'invite')}
+          </button>
+        )}
+      </header>
+      {!room.peer && !room.closed && !room.origin && <small>{t(isFull ? 'talk-full' : accessOf(room))}</small>}
+      <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting && mayAdd} />
+    </section>
+  );
   return (
     <>
       <Topic id={id} mayChange={isOwner} />
       {office.value && <Home room={room} />}
-      <section>
-        <header class="section-head">
-          <h3>{t('members', { members: room.members })}</h3>
-          {room.peer && hasLevel3.value && (
-            <button type="button" class="link" onClick={() => organise({ kind: 'new-message', people: [room.peer] })}>
-              <Icon of={UserPlus} size={16} /> {t('add-people')}
-            </button>
-          )}
-          {mayAdd && (
-            <button type="button" class="link" aria-expanded={isInviting} onClick={() => setInviting(!isInviting)}>
-              <Icon of={UserPlus} size={16} /> {t(room.peers ? 'add-people' : 'invite')}
-            </button>
-          )}
-        </header>
-        {!room.peer && !room.closed && !room.origin && <small>{t(isFull ? 'talk-full' : accessOf(room))}</small>}
-        <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting && mayAdd} />
-      </section>
+      {isFew && people}
+      {hasLevel3.value && (
+        <button type="button" class="link" onClick={() => (panel.value = { kind: 'files' })}>
+          <Icon of={Files} size={16} /> {t('files-here')}
+        </button>
+      )}
       {canTalk.value && <Notify id={id} />}
       {!room.archived && <SectionChoice room={room} />}
       {hasLevel3.value && <RoomChanges room={room} />}
+      {!isFew && people}
       {!room.peer && <Leave room={room} />}
     </>
   );

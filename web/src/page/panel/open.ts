@@ -7,6 +7,7 @@ export type Panel =
   | { kind: 'versions'; seq: number }
   | { kind: 'thread'; seq: number }
   | { kind: 'pins' }
+  | { kind: 'files' }
   | { kind: 'person'; id: string };
 
 export const panel = signal<Panel | undefined>(undefined);

@@ -10,6 +10,7 @@ import { roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { t } from '../words.ts';
+import { RoomFiles } from '../writing/lazy.ts';
 import { coversRoom, type Panel as Open, panel } from './open.ts';
 import { PersonCard } from './person.tsx';
 import { Pins } from './pins.tsx';
@@ -71,6 +72,8 @@ function contentOf(what: Open, open: OpenRoom): [string, ComponentChildren] {
     }
     case 'versions':
       return [t('versions'), <Versions key={what.seq} open={open} seq={what.seq} />];
+    case 'files':
+      return [t('files-here'), <RoomFiles room={open.id} />];
     case 'pins':
       return [t('pins'), <Pins open={open} />];
     case 'person':

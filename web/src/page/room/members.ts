@@ -3,7 +3,7 @@ import type { ListMembersResponseJson } from '../../gen/hansard/v1/room_pb.ts';
 import { type Chosen, EVERYBODY, findMentions, meantBy, type Named } from '../../model/mentions.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { groupsOf, namedGroups, readGroups } from '../groups.ts';
-import { canTalk, hasLevel3 } from '../server.ts';
+import { canTalk } from '../server.ts';
 import { call, me, meet, personOf, roomOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
@@ -41,8 +41,7 @@ export function mentionsIn(
   const groups = namedGroups();
   const isGroup = new Set(groups.map(({ id }) => id));
   const found = meantBy(text, [...membersOf(room), everybody, ...groups], chosen);
-  // Without an inbox a reply reaches whoever began its thread only as a mention.
-  const people = [...new Set([hasLevel3.peek() ? '' : answered, ...found])]
+  const people = [...new Set([answered, ...found])]
     .filter(id => id && id !== EVERYBODY && id !== me.peek() && !isGroup.has(id))
     .slice(0, MOST_PEOPLE);
   const mentionGroups = [...found].filter(id => isGroup.has(id)).slice(0, MOST_GROUPS);

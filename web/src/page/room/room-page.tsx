@@ -1,5 +1,5 @@
 // One room: its head, its messages, and where one writes.
-import { ArrowLeft, Building2, Pin, Search, Star, UserPlus, Users } from 'lucide';
+import { ArrowLeft, Building2, Files, Pin, Search, Star, UserPlus, Users } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { mayInvite, type Room } from '../../shared/news.ts';
@@ -11,7 +11,7 @@ import { Panel } from '../panel/panel.tsx';
 import { Absent, PersonSummary } from '../people.tsx';
 import { preferences, toggle as toggleList } from '../preferences.ts';
 import { revisits } from '../route.ts';
-import { canSearch, canTalk } from '../server.ts';
+import { canSearch, canTalk, hasLevel3 } from '../server.ts';
 import { link, personOf, request, roomOf, roomsKnown, typing } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -133,6 +133,18 @@ function Head({ id }: { id: string }): VNode | null {
           <Icon of={Search} />
         </a>
       )}
+      {hasLevel3.value && (
+        <button
+          type="button"
+          class="icon-button also-in-details"
+          aria-label={t('files-here')}
+          title={t('files-here')}
+          aria-expanded={panel.value?.kind === 'files'}
+          onClick={() => toggle('files')}
+        >
+          <Icon of={Files} />
+        </button>
+      )}
       {canTalk.value && (
         <button
           type="button"
@@ -159,7 +171,7 @@ function Head({ id }: { id: string }): VNode | null {
   );
 }
 
-function toggle(kind: 'details' | 'pins'): void {
+function toggle(kind: 'details' | 'files' | 'pins'): void {
   panel.value = panel.value?.kind === kind ? undefined : { kind };
 }
 

@@ -15,6 +15,7 @@ import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { memo } from '../ui/memo.ts';
 import { t } from '../words.ts';
+import { refusedCount, unacknowledgedCount } from '../writing/lazy.ts';
 
 const MOST_SHOWN = 99;
 /** The type under which a drag carries a room's id. */
@@ -51,10 +52,10 @@ export function PageLinks(): VNode {
   );
   return (
     <nav class="page-links" aria-label={t('pages')} onKeyDown={event => focusNext(event, event.currentTarget, 'a')}>
-      {canTalk.value && link('mentions', 'inbox', AtSign, unreadInInbox())}
+      {canTalk.value && link('mentions', 'inbox', AtSign, unreadInInbox() + unacknowledgedCount.value)}
       {canTalk.value && link('saved', 'saved-messages', Bookmark, due.value.length, 'due')}
-      {link('drafts', 'drafts-link', Pencil)}
-      {link('directory', 'directory-link', BookUser)}
+      {link('drafts', 'drafts-link', Pencil, refusedCount.value, 'drafts-refused')}
+      {link('directory', 'directory', BookUser)}
     </nav>
   );
 }

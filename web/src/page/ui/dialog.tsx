@@ -31,7 +31,8 @@ export function Dialog({ title, bare, onClose, children, class: kind = '' }: Pro
       ref={dialog}
       class={kind}
       aria-label={title}
-      onClose={onClose}
+      // One that has made way for the next must not close that.
+      onClose={event => event.currentTarget.isConnected && onClose()}
       onClick={event => event.target === event.currentTarget && onClose()}
     >
       <div class="dialog-box">

@@ -81,8 +81,9 @@ function show(opener: HTMLElement | null, popover: HTMLElement | null): void {
   const { offsetWidth: width, offsetHeight: height } = popover;
   const isBelow = near.bottom + height + MARGIN < innerHeight || near.top < innerHeight / 3;
   const left = near.left + width + MARGIN < innerWidth ? near.left : near.right - width;
-  popover.style.top = isBelow ? `${near.bottom + 4}px` : 'auto';
-  popover.style.bottom = isBelow ? 'auto' : `${innerHeight - near.top + 4}px`;
+  const onScreen = (offset: number): string => `${Math.max(MARGIN, Math.min(offset, innerHeight - height - MARGIN))}px`;
+  popover.style.top = isBelow ? onScreen(near.bottom + 4) : 'auto';
+  popover.style.bottom = isBelow ? 'auto' : onScreen(innerHeight - near.top + 4);
   popover.style.left = `${Math.max(MARGIN, Math.min(left, innerWidth - width - MARGIN))}px`;
   popover.classList.add('placed');
   popover.querySelector<HTMLElement>('[autofocus], [role=menuitem], [role=menuitemradio], input, button')?.focus();

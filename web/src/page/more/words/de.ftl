@@ -83,6 +83,7 @@ go-on = Weiter
 inbox-reply = hat geantwortet · { $room }
 inbox-mention = hat Sie erwähnt · { $room }
 inbox-incomplete = Manche Räume sind gerade nicht erreichbar. Was dort gesagt wurde, fehlt hier.
+inbox-messages = Erwähnungen und Antworten
 no-mentions = Noch keine Erwähnungen oder Antworten
 no-mentions-text = Hier steht, wo jemand Sie mit @ erwähnt, und was dort geantwortet wird, wo Sie gefragt oder mitgeschrieben haben.
 notify-of = Benachrichtigen über

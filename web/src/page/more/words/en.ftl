@@ -83,6 +83,7 @@ go-on = Go on
 inbox-reply = replied · { $room }
 inbox-mention = mentioned you · { $room }
 inbox-incomplete = Some rooms can't be reached now. What was said there is missing here.
+inbox-messages = Mentions and replies
 no-mentions = No mentions or replies yet
 no-mentions-text = What somebody says to @you is listed here, and so are replies in threads that you have begun or written in.
 notify-of = Notify me of
