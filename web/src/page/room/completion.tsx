@@ -5,10 +5,11 @@ import { useId, useState } from 'preact/hooks';
 import { findEmoji } from '../../model/emoji.ts';
 import { fold, matches } from '../../model/find.ts';
 import { EVERYBODY, wordBefore } from '../../model/mentions.ts';
-import { readGroups } from '../groups.ts';
+import { readMentionableGroups } from '../groups.ts';
 import { canTalk } from '../server.ts';
 import { me, personOf } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
+import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { readEmoji } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
@@ -122,15 +123,19 @@ async function people(room: string, word: string): Promise<Offer[]> {
       </>
     ),
   }));
-  const groups = (await readGroups().catch(() => []))
+  const groups = (await readMentionableGroups().catch(() => []))
     .filter(({ name = '' }) => matches(name, word))
     .slice(0, MOST_GROUPS)
-    .map(({ id = '', name = '', members = 0 }) => ({
+    .map(({ id = '', name = '', members = 0, creator }) => ({
       key: id,
       text: `@${name}`,
       content: (
         <>
-          <Icon of={UsersRound} size={20} /> {name} <small>{t('members', { members })}</small>
+          <Icon of={UsersRound} size={20} /> {name}{' '}
+          <small>
+            {t('members', { members })}
+            {creator && ` · ${t('custom-group')}`}
+          </small>
         </>
       ),
     }));
@@ -156,7 +161,7 @@ async function emoji(word: string): Promise<Offer[]> {
     text: emoji,
     content: (
       <>
-        {emoji} <span>{name}</span>
+        <EmojiOf text={emoji} /> <span>{name}</span>
       </>
     ),
   }));

@@ -9,6 +9,7 @@ import { Files } from '../files/lazy.ts';
 import { panel } from '../panel/open.ts';
 import { personOf } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
+import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { memo } from '../ui/memo.ts';
 import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
@@ -174,7 +175,10 @@ function Reactions({ entry }: { entry: Entry }): VNode {
               extras?.showReactors(entry);
             }}
           >
-            <span>{reaction}</span> {people}
+            <span>
+              <EmojiOf text={reaction} />
+            </span>{' '}
+            {people}
           </button>
           {pointedAt === reaction && extras && <extras.ReactorsTip id={tip} entry={entry} reaction={reaction} />}
         </li>

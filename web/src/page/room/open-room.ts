@@ -46,10 +46,12 @@ export class OpenRoom implements Watcher {
   private readonly seenInThreads = new Map<number, number>();
   /** The replies that the reader has not seen, by the seq of their thread. */
   readonly newReplies = signal<ReadonlyMap<number, readonly Entry[]>>(new Map());
+  /** The replies that have been in the reader's inbox. The room's counts forget them once the read mark has passed. */
+  readonly inboxReplies = signal<ReadonlySet<number>>(new Set());
   /** The reply that somebody came for, until its thread has led to it. */
   readonly soughtReply = signal(0);
   private readonly heedErasures: () => void;
-  private readonly heedReach: () => void;
+  private readonly heedRoom: () => void;
   /** Messages above this seq are new to the reader, who has the room open; absent if none was. */
   readonly newAbove = signal<number | undefined>(undefined);
   /** Where the list stood when one left the room. */
@@ -73,7 +75,9 @@ export class OpenRoom implements Watcher {
       if (here.length) this.showRows();
     });
     let wasAway = false;
-    this.heedReach = effect(() => {
+    this.heedRoom = effect(() => {
+      const replies = roomOf(id).value?.replies;
+      if (replies?.length) this.inboxReplies.value = new Set([...this.inboxReplies.peek(), ...replies]);
       const isAway = Boolean(roomOf(id).value?.asOf);
       // What was read in the meantime is of an earlier time.
       if (wasAway && !isAway) queueMicrotask(() => this.reset());
@@ -364,7 +368,7 @@ export class OpenRoom implements Watcher {
   close(): void {
     this.generation++;
     this.heedErasures();
-    this.heedReach();
+    this.heedRoom();
     unwatch(this.id, this);
   }
 }

@@ -6,6 +6,7 @@ import { findMentions, type Named } from '../../model/mentions.ts';
 import { type Block, blocksOf, type Cell, isEmojiOnly } from '../../model/text.ts';
 import { isOwn, roomOf } from '../session.ts';
 import { writingExtras } from '../writing/lazy.ts';
+import { withEmoji } from './custom-emoji.tsx';
 
 /** Whom the text mentions: their names are marked where they stand after an @. */
 type Names = readonly Named[];
@@ -114,17 +115,17 @@ function inline(of: Inline, names: Names): ComponentChildren {
 }
 
 function plain(text: string, names: Names): ComponentChildren {
-  if (!names.length || !text.includes('@')) return text;
+  if (!names.length || !text.includes('@')) return withEmoji(text);
   const parts: ComponentChildren[] = [];
   let at = 0;
   for (const { from, to, named } of findMentions(text, names)) {
     parts.push(
-      text.slice(at, from),
+      withEmoji(text.slice(at, from)),
       <span class={named.isOwn ? 'mention own' : 'mention'}>{text.slice(from, to)}</span>,
     );
     at = to;
   }
-  return [...parts, text.slice(at)];
+  return [...parts, withEmoji(text.slice(at))];
 }
 
 /** The room that an address leads to, if it is one of this company's, and the message in it. */

@@ -6,6 +6,7 @@ import type { Entry } from '../../model/timeline.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { personOf } from '../session.ts';
+import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { ListState, PeopleList, showDialog } from './dialogs.tsx';
@@ -39,7 +40,7 @@ export function ReactorsTip({ id, entry, reaction }: { id: string; entry: Entry;
   if (others > 0) names.push(t('reactors-others', { others }));
   return (
     <p id={id} class="reactors-tip" role="tooltip">
-      {reaction} {new Intl.ListFormat(language()).format(names)}
+      <EmojiOf text={reaction} /> {new Intl.ListFormat(language()).format(names)}
     </p>
   );
 }
@@ -61,7 +62,7 @@ function Reactors({ entry }: { entry: Entry }): VNode {
       {groups.map(({ reaction, people }) => (
         <section key={reaction}>
           <h3>
-            {reaction} {people.length}
+            <EmojiOf text={reaction} /> {people.length}
           </h3>
           <PeopleList people={people.map(id => ({ id }))} />
         </section>

@@ -50,11 +50,12 @@ export function NewReplyCount({ entry }: { entry: Entry }): VNode | null {
   return replies && !isBeside(entry.seq) ? <span class="new-replies">{t('replies-new', { replies })}</span> : null;
 }
 
-/** Threads with new replies that the reader takes part in, or whose first message is too far up to show them. */
+/** Threads with new replies that the reader takes part in. Their first message may stand too far up to show that. */
 export function NewReplies({ open }: { open: OpenRoom }): VNode {
-  const threads = [...open.newReplies.value].filter(([root]) => {
+  const threads = [...open.newReplies.value].filter(([root, replies]) => {
     const first = open.find(root);
-    return !isBeside(root) && (!first || first.event.sender === me.value || first.thread?.people.includes(me.value));
+    const isOwn = first?.event.sender === me.value || first?.thread?.people.includes(me.value);
+    return !isBeside(root) && (isOwn || replies.some(({ seq }) => open.inboxReplies.value.has(seq)));
   });
   return (
     <div role="status">
