@@ -166,6 +166,8 @@ export function FormatBar(props: FieldProps): VNode | null {
 }
 
 function LinkForm({ field }: { field: HTMLTextAreaElement }): VNode {
+  // The field loses its selection behind a dialog.
+  const [{ from, to }] = useState({ from: field.selectionStart, to: field.selectionEnd });
   const [words, setWords] = useState(selectedIn(field));
   const [typed, setTyped] = useState('');
   const submit = (): string | undefined => {
@@ -173,6 +175,7 @@ function LinkForm({ field }: { field: HTMLTextAreaElement }): VNode {
     if (!address) return t('format-bad-address');
     // Behind a dialog the field can't take the focus.
     closeDialog();
+    field.setSelectionRange(from, to);
     insert(field, linkTo(address, words) + (selectedIn(field).endsWith(' ') ? ' ' : ''));
     return undefined;
   };
