@@ -132,6 +132,17 @@ impl World {
         }
     }
 
+    /// The same at the third level, without content.
+    pub(crate) fn act_third(&mut self, actor: PersonId, action: Action) -> Result<u64, Refusal> {
+        self.run_at(3, actor, action, &Content::default())
+    }
+
+    /// Lets time pass for the commands that follow, and says the time.
+    pub(crate) fn pass_hours(&mut self, hours: u64) -> i64 {
+        self.drawn += hours * 360_000_000;
+        command(self.drawn, ANN, Action::ForgetMarks {}, &Content::default()).stamp_us
+    }
+
     pub(crate) fn act(&mut self, actor: PersonId, action: Action) -> Result<u64, Refusal> {
         self.run(actor, action, &Content::default())
     }

@@ -133,3 +133,85 @@ fn store(stage: &mut Stage<'_>, room: RoomAt, seq: u64, asked: AckRequest, remin
 fn about(seq: u64) -> Draft {
     Draft { target: Some(seq), ..Draft::default() }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::meta::accounts::audit::Reach;
+    use crate::read::acknowledgements::{audited, to_remind, unacknowledged};
+    use crate::read::{saved::saved, scheduled::due_timers};
+    use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
+    use crate::{Action, Command, Content, PersonId, Role};
+
+    const ASK: Action = Action::AskAcknowledgement { room: ROOM, target: 4 };
+    const CONFIRM: Action = Action::Acknowledge { room: ROOM, target: 4 };
+
+    /// Ann has asked Bob and Cid to confirm message 4 within three days.
+    fn world() -> World {
+        let mut world = World::with_bob(Role::Member);
+        world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }).unwrap();
+        world.say(ANN, "the new policy").unwrap();
+        let due = Content { due: Some((world.pass_hours(0) + 3 * DAY_US).to_string()), ..Content::default() };
+        assert_eq!(world.run_at(3, ANN, ASK, &due), Ok(5));
+        world
+    }
+
+    /// Does what a leader does after some hours, and says whom it has reminded.
+    fn remind_after(world: &mut World, hours: u64) -> Vec<PersonId> {
+        let stamp_us = world.pass_hours(hours);
+        if due_timers(&world.rows, stamp_us, 9).unwrap().is_empty() {
+            return Vec::new();
+        }
+        let people: Vec<_> = to_remind(&world.rows, (ROOM, 4), None, 9).unwrap().items.iter().map(|it| it.0).collect();
+        let remind = command(90, PersonId::SYSTEM, Action::Remind { room: ROOM, target: 4 }, &Content::default());
+        world.apply(vec![Command { stamp_us, mentioned: people.clone(), ..remind }]);
+        world.act_third(PersonId::SYSTEM, Action::EndReminding { room: ROOM, target: 4, anybody: true }).unwrap();
+        people
+    }
+
+    #[test]
+    fn who_has_not_confirmed_is_reminded_a_day_before_and_on_the_day() {
+        let mut world = world();
+        world.act_third(CID, Action::Save { room: ROOM, target: 4, remind_us: 0 }).unwrap();
+        let kept = |world: &World| [BOB, CID].map(|person| saved(&world.rows, person, None, 9).unwrap().items.len());
+        assert_eq!(remind_after(&mut world, 47), []);
+        assert_eq!(remind_after(&mut world, 1), [BOB, CID]);
+        assert_eq!(kept(&world), [1, 1]);
+        world.act_third(CID, CONFIRM).unwrap();
+        assert_eq!(remind_after(&mut world, 24), [BOB]);
+        assert_eq!(remind_after(&mut world, 999), []);
+        world.act_third(BOB, CONFIRM).unwrap();
+        assert_eq!(kept(&world), [0, 1], "a reminder goes, and what somebody has saved stays");
+    }
+
+    #[test]
+    fn a_yes_is_given_once_to_a_text_that_stays_and_asking_is_bounded() {
+        let mut world = world();
+        let edit = Action::EditMessage { room: ROOM, target: 4 };
+        assert_eq!(world.run(ANN, edit, &Content::text("another")), Err(Refusal::TextFixed));
+        assert_eq!(
+            [BOB, BOB, ANN].map(|person| world.act_third(person, CONFIRM)),
+            [Ok(6), Err(Refusal::HasAcknowledged), Err(Refusal::NotAsked)]
+        );
+        assert_eq!([ANN, BOB, CID].map(|it| unacknowledged(&world.rows, it, None, 9).unwrap().items.len()), [0, 0, 1]);
+        for _ in 1..MAX_ACK_REQUESTS_A_DAY {
+            world.act_third(ANN, ASK).unwrap();
+        }
+        assert_eq!(world.act_third(ANN, ASK), Err(Refusal::TooManyAsked));
+        assert_eq!(due_timers(&world.rows, i64::MAX, 9).unwrap().len(), 1);
+    }
+
+    #[test]
+    fn an_auditor_sees_the_answers_of_the_time_in_scope_also_of_who_has_left() {
+        let mut world = world();
+        world.act_third(BOB, CONFIRM).unwrap();
+        world.act_third(BOB, Action::Leave { room: ROOM }).unwrap();
+        let end_us = world.pass_hours(1);
+        world.act_third(CID, CONFIRM).unwrap();
+        for (until_us, expected) in [(end_us, vec![BOB]), (i64::MAX, vec![BOB, CID])] {
+            let reach = Reach { until_us, ..Reach::default() };
+            let (answers, _) = audited(&world.rows, &[reach], (ROOM, 4), None, 9).unwrap().unwrap();
+            assert_eq!(answers.items.iter().map(|it| it.0).collect::<Vec<_>>(), expected);
+        }
+    }
+}

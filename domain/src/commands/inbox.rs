@@ -51,3 +51,33 @@ fn participants(stage: &Stage<'_>, room: RoomAt, root: u64) -> Result<Vec<Person
     let row = stage.get(Table::Participants, &keys::event(room.id(), root))?;
     Ok(row.map(|row| expect_intact(decode_people(&row), Table::Participants)).unwrap_or_default())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::read::{inbox, mentions, unread};
+    use crate::testkit::{ANN, BOB, CID, ROOM, World};
+    use crate::{Action, Content, Role};
+
+    fn replies(world: &World, person: PersonId) -> Vec<u64> {
+        inbox(&world.rows, person, None, 9, true).unwrap().items.iter().map(|reply| reply.entry.seq).collect()
+    }
+
+    #[test]
+    fn a_reply_reaches_who_began_the_thread_and_who_wrote_there_until_it_is_redacted() {
+        let mut world = World::with_bob(Role::Member);
+        world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }).unwrap();
+        let target = world.say(ANN, "when?").unwrap();
+        for author in [BOB, CID] {
+            world.run_at(3, author, Action::Reply { room: ROOM, target }, &Content::text("now")).unwrap();
+        }
+        assert_eq!([ANN, BOB, CID].map(|person| replies(&world, person)), [vec![6, 5], vec![6], vec![]]);
+        assert_eq!(mentions(&world.rows, ANN, None, 9).unwrap().items, []);
+        world.act_third(ANN, Action::MarkRead { room: ROOM, seq: 5 }).unwrap();
+        world.act_third(ANN, Action::MarkUnread { room: ROOM, seq: 4 }).unwrap();
+        let counts = unread(&world.rows, ANN, &[ROOM]).unwrap().remove(0);
+        assert_eq!((counts.replies, counts.read, counts.marked), (vec![6], 5, 4));
+        world.act_third(CID, Action::RedactMessage { room: ROOM, target: 6 }).unwrap();
+        assert_eq!([ANN, BOB].map(|person| replies(&world, person)), [vec![5], vec![]]);
+    }
+}

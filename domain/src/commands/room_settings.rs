@@ -44,3 +44,73 @@ pub(super) fn unshare_history(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: 
     stage.room_mut(at).settings.shared_from = None;
     add_entry(stage, allowed, Kind::HistoryUnshared, at, Draft::default())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::read::{RoomFilter, list_rooms, room_view};
+    use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
+    use crate::{Action, Command, Content, PersonId, Refusal, RuleId};
+
+    fn invite(person: PersonId) -> Action {
+        Action::Invite { room: ROOM, person, role: Role::Member }
+    }
+
+    #[test]
+    fn a_group_talk_has_seven_people_until_one_of_them_names_it() {
+        let mut world = World::empty();
+        let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Group, peer: None };
+        assert_eq!(world.run_at(2, ANN, create, &Content::default()), Err(Refusal::LevelTooLow));
+        world.act_third(ANN, create).unwrap();
+        world.act_third(ANN, invite(BOB)).unwrap();
+        for number in 1..=5 {
+            world.act_third(BOB, invite(PersonId::from_bytes([number; 16]))).unwrap();
+        }
+        assert_eq!(world.act_third(ANN, invite(CID)), Err(Refusal::GroupTalkFull));
+        assert_eq!(world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }), Err(Refusal::NotAllowed));
+        let talk = room_view(&world.rows, BOB, ROOM).unwrap().unwrap();
+        assert_eq!((talk.visibility, talk.group.map(|others| others.len())), (Visibility::Private, Some(6)));
+        world.run_at(3, BOB, Action::Rename { room: ROOM }, &named("launch")).unwrap();
+        world.reload();
+        let room = room_view(&world.rows, BOB, ROOM).unwrap().unwrap();
+        assert_eq!((room.name.as_str(), room.role, room.group), ("launch", Some(Role::Owner), None));
+        assert!(world.act_third(ANN, invite(CID)).is_ok());
+    }
+
+    #[test]
+    fn who_was_removed_learns_no_later_name_and_nobody_finds_what_was_made_private() {
+        let mut world = World::with_room(Visibility::Public);
+        world.act_third(ANN, invite(BOB)).unwrap();
+        world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
+        world.run_at(3, ANN, Action::Rename { room: ROOM }, &named("merger")).unwrap();
+        assert_eq!(room_view(&world.rows, BOB, ROOM).unwrap().unwrap().name, "room");
+        world.act_third(ANN, Action::MakePrivate { room: ROOM }).unwrap();
+        assert_eq!(list_rooms(&world.rows, CID, RoomFilter::Public, None, 9).unwrap().items, []);
+        assert_eq!(world.act_third(CID, Action::Join { room: ROOM }), Err(Refusal::RoomUnknown));
+    }
+
+    #[test]
+    fn history_is_shared_as_far_back_as_the_owner_sees() {
+        let mut world = World::with_room(Visibility::Private);
+        world.say(ANN, "before Bob").unwrap();
+        assert_eq!(world.act_third(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Owner }), Ok(3));
+        world.act_third(BOB, Action::ShareHistory { room: ROOM }).unwrap();
+        world.act_third(BOB, invite(CID)).unwrap();
+        assert_eq!(world.seqs(CID), [3, 4, 5]);
+        world.act_third(BOB, Action::Remove { room: ROOM, person: ANN }).unwrap();
+        world.say(BOB, "meanwhile").unwrap();
+        world.act_third(BOB, invite(ANN)).unwrap();
+        assert_eq!(world.page(ANN, 0).unwrap().sight, crate::Sight::whole());
+    }
+
+    #[test]
+    fn under_a_rule_book_history_is_read_only_if_the_proposer_has_judged_that() {
+        for (rule, seen) in [(RuleId::OwnersInvite, vec![3]), (RuleId::ReadsSharedHistory, vec![1, 2, 3])] {
+            let mut world = World::with_room(Visibility::Private);
+            world.act_third(ANN, Action::ShareHistory { room: ROOM }).unwrap();
+            let invitation = command(90, ANN, invite(BOB), &Content::default());
+            world.apply(vec![Command { level: 3, book: 1, rule: rule.number(), ..invitation }]);
+            assert_eq!(world.seqs(BOB), seen);
+        }
+    }
+}

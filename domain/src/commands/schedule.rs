@@ -128,3 +128,77 @@ impl ScheduleList {
         stage.put(Table::Scheduled, &keys::person_room(self.author, room), row);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::meta::accounts::audit::Reach;
+    use crate::read::scheduled::{due_timers, scheduled, sending};
+    use crate::read::{audit, feed, keeping};
+    use crate::testkit::{ANN, BOB, ROOM, World, command};
+    use crate::{Action, Command, Content, Gap, GapReason, Role};
+
+    const CANCEL: Action = Action::CancelScheduled { room: ROOM, seq: 3 };
+
+    /// Ann has scheduled entry 3.
+    fn world() -> World {
+        let mut world = World::with_bob(Role::Member);
+        let content = Content { due: Some("1800000000000000".into()), ..Content::text("good morning") };
+        assert_eq!(world.run_at(3, ANN, Action::Schedule { room: ROOM, target: 0 }, &content), Ok(3));
+        world
+    }
+
+    fn send(world: &mut World) -> Outcome {
+        let due = sending(&world.rows, ROOM, 3).unwrap().unwrap();
+        let message = command(90, due.author, due.action, &due.content.unwrap());
+        world.apply(vec![Command { request: due.request, ..message }])[0]
+    }
+
+    fn settle(world: &mut World, refusal: Refusal) {
+        let action = Action::SettleScheduled { room: ROOM, person: ANN, seq: 3, refusal: refusal.number() };
+        world.act_third(PersonId::SYSTEM, action).unwrap();
+        assert_eq!(due_timers(&world.rows, i64::MAX, 9).unwrap(), []);
+    }
+
+    #[test]
+    fn nothing_of_it_leaves_for_members_and_auditors_find_it_with_its_author_alone() {
+        let world = world();
+        assert_eq!(world.page(BOB, 2).unwrap().gaps, [Gap { from: 3, to: 3, reason: GapReason::Withheld }]);
+        for entry in [&world.events[2].entry, &feed(&world.rows, ROOM, 2, 9, 999).unwrap()[0]] {
+            assert_eq!((entry.seq, entry.actor, entry.content.len()), (3, PersonId::SYSTEM, 0));
+        }
+        let of = |person| Reach { people: Some(vec![person]), until_us: i64::MAX, ..Reach::default() };
+        assert_eq!(audit::written(&world.rows, ROOM, &[of(BOB)], &[3]).unwrap(), []);
+        let (entry, _) = audit::written(&world.rows, ROOM, &[of(ANN)], &[3]).unwrap().remove(0);
+        assert_eq!((entry.actor, Content::text_in(&entry.content)), (ANN, Some("good morning")));
+    }
+
+    #[test]
+    fn what_was_sent_stays_sent_once_and_is_erased_with_its_first_version() {
+        let mut world = world();
+        assert_eq!(due_timers(&world.rows, 1_799_999_999_999_999, 9).unwrap(), []);
+        assert!(matches!(send(&mut world), Outcome::Committed { seq: 4, repeated: false, .. }));
+        assert!(matches!(send(&mut world), Outcome::Committed { seq: 4, repeated: true, .. }));
+        assert_eq!(world.act_third(ANN, CANCEL), Err(Refusal::NotScheduled));
+        // The next leader does not know of the sending, and finds the author locked out.
+        settle(&mut world, Refusal::PersonInactive);
+        assert_eq!(scheduled(&world.rows, ANN, None, 9).unwrap().items, []);
+        assert_eq!(keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[4]).unwrap().seqs, [3, 4]);
+    }
+
+    #[test]
+    fn a_sending_that_comes_after_a_cancellation_or_a_refusal_is_refused() {
+        let mut cancelled = world();
+        assert_eq!(cancelled.act_third(BOB, CANCEL), Err(Refusal::NotScheduled));
+        let same_id = Command { request: RequestId::of_scheduled(3), ..command(80, ANN, CANCEL, &Content::default()) };
+        assert_eq!(cancelled.apply(vec![same_id]), [Outcome::Refused(Refusal::RequestReused)]);
+        assert_eq!(cancelled.act_third(ANN, CANCEL), Ok(3));
+        assert_eq!(send(&mut cancelled), Outcome::Refused(Refusal::NotScheduled));
+
+        let mut refused = world();
+        settle(&mut refused, Refusal::ScheduleRevoked);
+        assert_eq!(send(&mut refused), Outcome::Refused(Refusal::ScheduleRevoked));
+        let kept = scheduled(&refused.rows, ANN, None, 9).unwrap().items.remove(0);
+        assert!(kept.schedule.refusal == Refusal::ScheduleRevoked.number() && kept.entry.is_some());
+    }
+}

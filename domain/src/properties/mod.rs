@@ -6,6 +6,7 @@ mod cuts;
 mod determinism;
 pub(crate) mod golden;
 mod homes;
+mod messaging;
 mod requests;
 mod rescue;
 mod rules;

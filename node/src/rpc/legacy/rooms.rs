@@ -119,7 +119,7 @@ pub(super) async fn mentions(cx: &ReadContext<'_>, wanted: &wire::ReadMentions) 
     let room: Option<RoomId> = optional_id_of_bytes("before_room", &wanted.before_room)?;
     let (person, before, limit) = (cx.who.person, room.map(|room| (wanted.before_us, room)), limit(wanted.limit));
     let page = cx.rows(move |rows| read::mentions(rows, person, before, limit)).await?;
-    let view = |read::MentionView { room, entry, told_us, unread }| wire::MentionView {
+    let view = |read::MentionView { room, entry, told_us, unread, .. }| wire::MentionView {
         room: bytes(room),
         entry: Some(entry.into()),
         told_us,

@@ -85,6 +85,8 @@ pub(super) async fn unread(
     });
     let Outcome::Unread(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
     let unread = page.unread.into_iter().map(|unread| v1::Unread {
+        marked_seq: 0,
+        reply_seqs: Vec::new(),
         room: convert::room_text(&unread.room),
         read_seq: unread.read_seq,
         head_seq: unread.head_seq,
@@ -146,6 +148,7 @@ pub(super) async fn mentions(
     let mentions = page.mentions.iter().filter_map(|mention| {
         let room = convert::room(&mention.room)?;
         Some(v1::Mention {
+            reply: false,
             room: room.to_string(),
             event: Some(convert::event(room, mention.entry.as_ref()?)),
             unread: mention.unread,

@@ -1,0 +1,86 @@
+//! Group talks, rooms that change, scheduled messages and confirmations: their golden file, and what holds for every
+//! sequence of their commands.
+
+// Promise rolling-upgrades.
+
+use proptest::prelude::*;
+
+use super::golden::{golden, rows_of};
+use crate::read::{present, room_state};
+use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
+use crate::{Action, Batch, Command, Content, Outcome, PersonId, RequestId, Role, Visibility};
+
+/// Commands that are all committed in this order, but for the last.
+fn story() -> Vec<Command> {
+    let (room, none, system) = (ROOM, Content::default, PersonId::SYSTEM);
+    let due = |content| Content { due: Some("9".into()), ..content };
+    let invite = |person| Action::Invite { room, person, role: Role::Member };
+    let steps = [
+        (ANN, Action::CreateRoom { room, visibility: Visibility::Group, peer: None }, none()),
+        (ANN, invite(BOB), none()),
+        (ANN, Action::SendMessage { room }, Content::text("hello")),
+        (BOB, Action::Schedule { room, target: 3 }, due(Content::text("one"))),
+        (BOB, Action::Schedule { room, target: 0 }, due(Content::text("two"))),
+        (BOB, Action::Schedule { room, target: 0 }, due(Content::text("three"))),
+        (BOB, Action::CancelScheduled { room, seq: 4 }, none()),
+        (system, Action::SettleScheduled { room, person: BOB, seq: 5, refusal: 45 }, none()),
+        (BOB, Action::Reply { room, target: 3 }, Content::text("hi")),
+        (BOB, Action::MarkUnread { room, seq: 3 }, none()),
+        (ANN, Action::Rename { room }, named("room")),
+        (ANN, Action::ShareHistory { room }, none()),
+        (ANN, invite(CID), none()),
+        (ANN, Action::UnshareHistory { room }, none()),
+        (ANN, Action::ShareHistory { room }, none()),
+        (ANN, Action::AskAcknowledgement { room, target: 3 }, due(none())),
+        (BOB, Action::Acknowledge { room, target: 3 }, none()),
+        (system, Action::Remind { room, target: 3 }, none()),
+        (system, Action::EndReminding { room, target: 3, anybody: true }, none()),
+        (ANN, Action::Archive { room }, none()),
+        (ANN, Action::Unarchive { room }, none()),
+        (ANN, Action::Archive { room }, none()),
+        (BOB, Action::Leave { room }, none()),
+        (ANN, Action::MakePrivate { room }, none()),
+    ];
+    let made = |(number, (actor, action, content))| {
+        let mentioned = if matches!(action, Action::Remind { .. }) { vec![CID] } else { Vec::new() };
+        Command { level: 3, mentioned, ..command(number, actor, action, &content) }
+    };
+    (1..).zip(steps).map(made).collect()
+}
+
+#[test]
+fn their_commands_and_rows() {
+    let (mut world, mut lines) = (World::empty(), Vec::new());
+    for command in story() {
+        let (action, commands) = (command.action, vec![command]);
+        lines.push((action.number().to_string(), Batch { commands: commands.clone() }.encode().to_vec()));
+        let is_committed = matches!(world.apply(commands)[0], Outcome::Committed { .. });
+        assert_eq!(is_committed, !matches!(action, Action::MakePrivate { .. }), "{action:?}");
+    }
+    lines.extend(rows_of(&world.rows));
+    golden("level3_messaging.hex", &lines);
+}
+
+proptest! {
+    /// The story's commands in any order, by anybody, and also by the request ids of scheduled messages.
+    #[test]
+    fn batches_change_no_outcome_and_nobody_sees_what_is_scheduled(dice in prop::collection::vec((1..24usize, 0..6usize, 0..24u64), 1..80)) {
+        let story = story();
+        let mut commands = story[..6].to_vec();
+        for (number, (step, actor, id)) in (100..).zip(dice) {
+            let Command { request, stamp_us, .. } = command(number, ANN, story[step].action, &Content::default());
+            let request = if (4..=6).contains(&id) { RequestId::of_scheduled(id) } else { request };
+            let actor = [ANN, BOB, CID].get(actor).copied().unwrap_or(story[step].actor);
+            commands.push(Command { request, actor, stamp_us, ..story[step].clone() });
+        }
+        let (mut together, mut singly) = (World::empty(), World::empty());
+        let outcomes: Vec<_> = commands.iter().flat_map(|command| singly.apply(vec![command.clone()])).collect();
+        prop_assert_eq!(together.apply(commands), outcomes);
+        prop_assert_eq!(together.shard.record_root(), singly.shard.record_root());
+        let owners = present(&singly.rows, ROOM).unwrap().iter().filter(|member| member.role == Role::Owner).count();
+        prop_assert_eq!(room_state(&singly.rows, ROOM).unwrap().unwrap().owners, owners as u64);
+        for page in [ANN, BOB, CID].into_iter().filter_map(|person| singly.page(person, 0).ok()) {
+            prop_assert!(page.entries.iter().all(|entry| !entry.kind.is_concealed()));
+        }
+    }
+}
