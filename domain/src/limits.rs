@@ -135,6 +135,26 @@ pub const DERIVED_TOKEN_LIFE_S: i64 = 3_600;
 pub const MAX_HELD_A_DAY: u64 = 100;
 /// People in a group: a large company's staff.
 pub const MAX_GROUP_MEMBERS: u64 = 100_000;
+/// Members of a custom group: as many as one message mentions one by one.
+pub const MAX_CUSTOM_GROUP_MEMBERS: usize = MAX_MENTIONED;
+/// Custom groups of a cluster: clients load them all to complete names.
+pub const MAX_CUSTOM_GROUPS: u64 = 2_000;
+/// Custom groups of one creator, so that nobody takes all.
+pub const MAX_CUSTOM_GROUPS_A_PERSON: u64 = 20;
+/// Custom emoji of a cluster: clients load all their names.
+pub const MAX_EMOJI: u64 = 2_000;
+/// Custom emoji of one creator, so that nobody takes all.
+pub const MAX_EMOJI_A_PERSON: u64 = 100;
+/// Bytes of the name of a custom group or emoji: between colons it fits into a reaction.
+pub const MAX_HANDLE_BYTES: usize = 32;
+/// Bytes of a face or an emoji as it is kept: every node has them all.
+pub const MAX_PICTURE_BYTES: usize = 16 * 1_024;
+/// Pictures of one answer, which stays below the size of a page.
+pub const MAX_PICTURES_AT_ONCE: usize = 50;
+/// Faces, names and additions to custom groups by one person in a day: each goes to every node.
+pub const MAX_SOCIAL_CHANGES_A_DAY: u64 = 200;
+/// People that one request of the directory looks through, so that it ends in a fraction of a second.
+pub const MAX_DIRECTORY_SCAN: usize = 50_000;
 /// Acts of two people that wait: more than anybody decides about.
 pub const MAX_OPEN_ACTS: usize = 100;
 /// People who are operators by an act.

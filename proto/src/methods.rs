@@ -72,6 +72,18 @@ macro_rules! with_methods {
             SetProfileRequest: Chat, Small, Router;
             ListGroupsRequest: Chat, List, Meta;
             ListGroupMembersRequest: Chat, LongList, Meta;
+            ListDirectoryRequest: Chat, LongList, Meta;
+            GetPicturesRequest: Chat, LongList, Meta;
+            ListCustomGroupsRequest: Chat, List, Meta;
+            ListEmojiRequest: Chat, List, Meta;
+            SetFaceRequest: Chat, Small, Router, picture;
+            RemoveFaceRequest: ChatOrOperate, Small, Router;
+            CreateCustomGroupRequest: Chat, Small, Router;
+            RenameCustomGroupRequest: Chat, Small, Router;
+            ChangeCustomGroupMembersRequest: Chat, Small, Router;
+            EndCustomGroupRequest: ChatOrOperate, Small, Router;
+            AddEmojiRequest: Chat, Small, Router, picture;
+            RemoveEmojiRequest: ChatOrOperate, Small, Router;
 
             // AccountService
             GetAccountRequest: Any, Small, Router, before_notice;
@@ -177,8 +189,8 @@ macro_rules! with_methods {
 /// The version of the link's messages from which nodes answer public requests.
 pub const PUBLIC_READS: u32 = 4;
 
-/// Maximum bytes of a gRPC or HTTP request with a rule book: enough for 10,000 groups with 100-letter names.
-const RULE_BOOK_BYTES: usize = 1 << 20;
+/// Maximum bytes of a gRPC or HTTP request with a picture or a rule book: enough for 10,000 groups with 100-letter names.
+const LARGE_REQUEST_BYTES: usize = 1 << 20;
 
 /// The request of a unary method, as the `.proto` files declare it.
 pub trait Unary: Message + Name + Default + Clone + 'static {
@@ -246,11 +258,13 @@ pub struct Flags {
     pub before_notice: bool,
     /// Its request carries a rule book, and may be larger than a frame.
     pub rule_book: bool,
+    /// Its request carries a picture, and may be as large.
+    pub picture: bool,
     /// A node's answer has what people wrote, which a bot without an owner may not read.
     pub texts: bool,
 }
 
-const NO_FLAGS: Flags = Flags { before_notice: false, rule_book: false, texts: false };
+const NO_FLAGS: Flags = Flags { before_notice: false, rule_book: false, picture: false, texts: false };
 
 macro_rules! rows {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
@@ -276,7 +290,7 @@ impl Method {
 
     /// How many bytes a request may have.
     pub const fn request_bytes(&self) -> usize {
-        if self.flags.rule_book { RULE_BOOK_BYTES } else { MAX_FRAME_BYTES }
+        if self.flags.rule_book || self.flags.picture { LARGE_REQUEST_BYTES } else { MAX_FRAME_BYTES }
     }
 }
 

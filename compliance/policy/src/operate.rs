@@ -2,6 +2,7 @@
 
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::audit::AuditAction;
+use hansard_domain::meta::accounts::social::SocialAction;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, CredentialKind, NotesKind};
 use hansard_domain::meta::book::BookAction;
 use hansard_domain::meta::brake::BrakeAction;
@@ -156,7 +157,13 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
             | AuditAction::Collect { .. },
         ) => Ok(RuleId::AuditorsLook),
         AccountAction::Audit(AuditAction::AcceptNotice { .. }) => Ok(RuleId::PeopleAccept),
-        AccountAction::Audit(_) => operate.or(Ok(RuleId::OfficersKeepRecords)),
+        AccountAction::Audit(_) | AccountAction::Social(SocialAction::EraseFace { .. }) => {
+            operate.or(Ok(RuleId::OfficersKeepRecords))
+        }
+        AccountAction::Social(action) if action.person().is_some_and(own) => Ok(RuleId::PeopleKeepAccounts),
+        AccountAction::Social(SocialAction::SetFace { .. }) => Err(Refusal::NotAllowed),
+        AccountAction::Social(SocialAction::RemoveFace { .. }) => operate,
+        AccountAction::Social(_) => operate.or(Ok(RuleId::PeopleKeepAccounts)),
         AccountAction::UseCredential(_)
         | AccountAction::LinkSubject { .. }
         | AccountAction::MailReset { .. }
@@ -166,6 +173,7 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
 
 #[cfg(test)]
 mod tests {
+    use hansard_domain::meta::accounts::social::Picture;
     use hansard_domain::meta::accounts::{Attributes, Deed};
     use hansard_domain::{CredentialId, GroupId, HoldId};
 
@@ -216,6 +224,12 @@ mod tests {
             (officer, [no, operate, no]),
             (hold, [keeps, operate, keeps]),
             (look, [looks; 3]),
+            (AccountAction::Social(SocialAction::RemoveFace { person: ANN }), [own; 3]),
+            (AccountAction::Social(SocialAction::RemoveFace { person: BEN }), [no, operate, no]),
+            (
+                AccountAction::Social(SocialAction::SetFace { person: BEN, picture: Picture::default() }),
+                [Err(Refusal::NotAllowed); 3],
+            ),
             (token("chat"), [own, own, own]),
             (token("chat provision"), [no, own, no]),
             (AccountAction::EndCredential(CredentialId::default()), [own, operate, own]),

@@ -219,6 +219,11 @@ impl ShardId {
 }
 
 impl GroupId {
+    /// The id of the custom group that `actor` makes by `request`. No group of the company has such an id.
+    pub fn derive_custom(actor: PersonId, request: RequestId) -> Self {
+        Self(digest(b"hansard custom group", &[&actor.0, &request.0]))
+    }
+
     /// The id of the group that `actor` makes by `request`, so that a retry makes the same one.
     pub fn derive(actor: PersonId, request: RequestId) -> Self {
         Self(digest(b"hansard group", &[&actor.0, &request.0]))

@@ -234,6 +234,24 @@ kinds! {
     ContactsIndexed = 118, "contacts_indexed";
     /// A link for another password went to the person's own e-mail address.
     ResetMailed = 131, "reset_mailed";
+    /// Somebody has a new picture.
+    FaceSet = 190, "face_set";
+    /// A person or an operator removes the picture.
+    FaceRemoved = 191, "face_removed";
+    /// A records officer erases a person's picture, if there is one.
+    FaceErased = 192, "face_erased";
+    /// There is a new custom group.
+    CustomGroupCreated = 193, "custom_group_created";
+    /// A custom group has another name.
+    CustomGroupRenamed = 194, "custom_group_renamed";
+    /// A custom group has other members.
+    CustomGroupMembersChanged = 195, "custom_group_members_changed";
+    /// A custom group is no more.
+    CustomGroupEnded = 196, "custom_group_ended";
+    /// There is a new custom emoji.
+    EmojiAdded = 197, "emoji_added";
+    /// A custom emoji is no more.
+    EmojiRemoved = 198, "emoji_removed";
     /// Somebody was approved for a room, whoever is there.
     RoomAllowed = 130, "room_allowed";
     /// An office that is cut off has taken a revocation or a browser's session, which waits for `meta`.

@@ -226,6 +226,20 @@ refusals! {
     SendingSlowed = 119, "SENDING_SLOWED", PermissionDenied, "something that your account sent to many people was stopped, and until an operator has looked at it you can write in a few talks only: ask one to let you go on";
     /// meta: the brake holds nothing of this person's.
     NotStopped = 120, "NOT_STOPPED", FailedPrecondition, "nothing that this person sends is stopped: see `hansard operator stopped`";
+    /// meta: the custom group or emoji is somebody else's.
+    NotCreator = 190, "NOT_CREATOR", PermissionDenied, "somebody else made this: ask them, or an operator";
+    /// meta: no custom emoji has this name.
+    EmojiUnknown = 191, "EMOJI_UNKNOWN", NotFound, "there is no custom emoji of this name";
+    /// meta: people from outside have no custom groups or emoji.
+    InsideOnly = 192, "INSIDE_ONLY", PermissionDenied, "custom groups and emoji are for the company's own people";
+    /// meta: the limit of custom groups is reached.
+    TooManyGroups = 193, "TOO_MANY_GROUPS", ResourceExhausted, "a person can have made 20 groups, and all together 2,000: end one that is not used";
+    /// meta: the custom group has as many members as it can.
+    GroupFull = 194, "GROUP_FULL", ResourceExhausted, "a custom group can have 256 members: ask for a larger one in the company's directory";
+    /// meta: the limit of custom emoji is reached.
+    TooManyEmoji = 195, "TOO_MANY_EMOJI", ResourceExhausted, "a person can have added 100 emoji, and all together 2,000: remove one that is not used";
+    /// meta: the daily limit of changes to faces, custom groups and emoji is reached.
+    TooManyChanges = 196, "TOO_MANY_CHANGES", ResourceExhausted, "you have made 200 changes to pictures, groups and emoji today: ask anew after midnight UTC";
     /// meta: no such collection in the case.
     CollectionUnknown = 122, "COLLECTION_UNKNOWN", NotFound, "there is no such collection in this case: see `hansard audit collection list`";
     /// The room's shard can't be reached, and no replica nearby may answer for it.

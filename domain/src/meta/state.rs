@@ -20,7 +20,7 @@ use crate::lookup::head::load_head;
 use crate::stage::{Stage, WarmState};
 use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::keys;
-use crate::store::rows::{Change, Rows, Table, expect_intact};
+use crate::store::rows::{Change, Key, Rows, Table, expect_intact};
 
 /// The meta group's state: its view in memory, its people in rows.
 pub struct Meta {
@@ -37,6 +37,8 @@ pub struct MetaApplied {
     pub outcomes: Vec<MetaOutcome>,
     /// To be committed, all at once, before the next batch is applied.
     pub changes: Vec<Change>,
+    /// The rows whose former values must leave the disk.
+    pub erased: Vec<(Table, Key)>,
 }
 
 impl Meta {
@@ -95,8 +97,8 @@ impl Meta {
                 outcomes.push(apply::apply(&mut stage, &mut self.view, command)?);
             }
         }
-        let (changes, ..) = stage.finish();
-        Ok(MetaApplied { outcomes, changes })
+        let (changes, _, erased) = stage.finish();
+        Ok(MetaApplied { outcomes, changes, erased })
     }
 }
 

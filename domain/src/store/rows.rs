@@ -224,6 +224,18 @@ tables! {
     Acknowledgement = 107,
     /// person -> a day, and how often the person asked for confirmations on it.
     AckQuota = 108,
+    /// meta: person -> their picture.
+    Face = 110,
+    /// meta: custom group -> name, creator, members.
+    CustomGroup = 111,
+    /// meta: hash of a custom group's name -> the group.
+    CustomGroupName = 112,
+    /// meta: hash of a custom emoji's name -> name, creator, digest.
+    Emoji = 113,
+    /// meta: hash of a custom emoji's name -> its picture.
+    EmojiPicture = 114,
+    /// meta: person -> how many custom groups and emoji are theirs, and their changes of a day.
+    Usage = 115,
     /// meta: shard -> how often it was rescued, and whether it still waits for voters.
     RescueCount = 136,
 }

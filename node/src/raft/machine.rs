@@ -100,7 +100,7 @@ impl Machine {
                 let counts: Vec<usize> = parts.iter().map(|batch| batch.commands.len()).collect();
                 let applied = meta.apply(rows, &parts.iter().map(Arc::as_ref).collect::<Vec<_>>())?;
                 let outcomes = split(applied.outcomes, &counts).into_iter().map(Outcomes::Meta).collect();
-                Ok(Effects { changes: applied.changes, applied: Applied::default(), outcomes, erased: Vec::new() })
+                Ok(Effects { changes: applied.changes, applied: Applied::default(), outcomes, erased: applied.erased })
             }
         }
     }

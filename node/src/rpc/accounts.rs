@@ -26,7 +26,7 @@ use super::{
     calls::{Principal, limit, nobody},
     deferrals,
     people::{read_inside, read_meta, replica, view},
-    refusals, reply,
+    refusals, reply, social,
     visibility::Visibility,
 };
 use crate::{error::invalid, meta, office, placement::rescue, state::Node};
@@ -72,6 +72,9 @@ pub(super) async fn change(
     let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
     if let Some(office) = office::standing_in(&node.member) {
         return deferrals::take(node, office, command).await;
+    }
+    if let (Some(who), MetaAction::Account(AccountAction::Social(action))) = (principal, &command.action) {
+        social::check(node, who, action).await?;
     }
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),

@@ -38,6 +38,7 @@ mod reviews;
 mod search;
 pub(crate) mod server;
 mod shard_size;
+mod social;
 mod status_view;
 mod views;
 mod visibility;

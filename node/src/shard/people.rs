@@ -3,7 +3,7 @@
 
 use hansard_domain::content::ids;
 use hansard_domain::limits::{MAX_MENTIONED, MAX_NAME_BYTES, MAX_PAGE};
-use hansard_domain::meta::accounts::{Attribute, members_of};
+use hansard_domain::meta::accounts::{Attribute, members_of, social};
 use hansard_domain::meta::{PersonView, brake, person};
 use hansard_domain::read::acknowledgements::Answers;
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
@@ -55,7 +55,10 @@ impl People {
         for group in ids(content.groups.as_deref()).filter_map(|id| id.parse::<GroupId>().ok()) {
             let mut after = None;
             loop {
-                let page = members_of(&meta, group, after.as_ref(), MAX_PAGE)?;
+                let page = match social::group(&meta, group)? {
+                    Some(custom) => custom.members_after(after.as_ref(), MAX_PAGE),
+                    None => members_of(&meta, group, after.as_ref(), MAX_PAGE)?,
+                };
                 after = page.items.last().copied();
                 if page.items.len() > left {
                     return everybody();

@@ -74,7 +74,7 @@ impl Rules {
     }
 
     /// The rule book's compiled content rules, if it has any.
-    pub(super) fn screen(&self) -> Option<Arc<Screen>> {
+    pub(crate) fn screen(&self) -> Option<Arc<Screen>> {
         if !self.screens.load(Ordering::Acquire) {
             return None;
         }

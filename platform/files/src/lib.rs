@@ -18,6 +18,7 @@
 mod about;
 mod claims;
 mod error;
+mod icon;
 mod preview;
 mod reader;
 mod seal;
@@ -35,6 +36,7 @@ pub use about::{About, Info};
 pub use claims::{Abandoned, Claimed};
 pub use error::FilesError;
 pub use hansard_objects::{ObjectsError, Size};
+pub use icon::{Icon, icon};
 pub use preview::{has_preview, preview_type};
 pub use reader::Opened;
 pub use ticket::Ticket;

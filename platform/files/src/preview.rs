@@ -32,7 +32,7 @@ const QUALITY: u8 = 80;
 const PREVIEW: &str = "preview";
 
 /// One picture at a time is looked at, in the whole process.
-static TURN: Semaphore = Semaphore::const_new(1);
+pub(crate) static TURN: Semaphore = Semaphore::const_new(1);
 
 /// Whether files of this type have previews.
 pub fn has_preview(media_type: &str) -> bool {
@@ -71,6 +71,11 @@ impl Files {
 
 /// The picture, small, upright, and without anything besides. None if it is none, or too large.
 fn small(picture: &[u8]) -> Option<Vec<u8>> {
+    encode(decode(picture)?)
+}
+
+/// The pixels of a picture, upright and no larger than a preview.
+pub(crate) fn decode(picture: &[u8]) -> Option<DynamicImage> {
     let mut limits = Limits::default();
     (limits.max_image_width, limits.max_image_height) = (Some(LONGEST), Some(LONGEST));
     limits.max_alloc = Some(MEMORY);
@@ -88,6 +93,11 @@ fn small(picture: &[u8]) -> Option<Vec<u8>> {
         image = image.thumbnail(SIDE, SIDE);
     }
     image.apply_orientation(orientation);
+    Some(image)
+}
+
+/// PNG if the picture has an alpha channel, and JPEG otherwise.
+pub(crate) fn encode(image: DynamicImage) -> Option<Vec<u8>> {
     let mut out = Vec::new();
     let written = match image.color().has_alpha() {
         true => DynamicImage::from(image.into_rgba8()).write_with_encoder(PngEncoder::new(&mut out)),

@@ -2,6 +2,7 @@
 
 use hansard_domain::meta::PersonView;
 use hansard_domain::meta::accounts::audit::RetentionTarget;
+use hansard_domain::meta::accounts::social::Digest;
 use hansard_domain::meta::accounts::{
     Act, ActState, Attribute, Credential, CredentialKind, DIRECTORY_SUBJECT, Deed, Group, OWN_ISSUER,
 };
@@ -61,6 +62,7 @@ pub fn oneself(person: &PersonView, now_us: i64) -> v1::Person {
         zone: known.number(Attribute::Zone).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
         records_officer: known.has(Attribute::Officer),
         ends: known.number(Attribute::Ends).map(clamped_timestamp),
+        face: Digest::of_face(known).map(|digest| digest.to_string()).unwrap_or_default(),
     }
 }
 

@@ -9,7 +9,7 @@ use super::{Body, Cx, EncodedResponse, Serve, answer, read};
 use super::{
     account, as_of, audit, audit_reads, backlog, branches, changes, checkpoints, cluster, collect, erasure,
     group_talks, lists, messages, operators, people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews,
-    rooms, search, timed,
+    rooms, search, social, timed,
 };
 
 macro_rules! serve {
@@ -120,6 +120,14 @@ handlers! {
     ResolvePersonRequest => people::resolve,
     SetAbsenceRequest => people::set_absence,
     SetProfileRequest => people::set_profile,
+    SetFaceRequest => social::set_face,
+    RemoveFaceRequest => social::remove_face,
+    CreateCustomGroupRequest => social::create_group,
+    RenameCustomGroupRequest => social::rename_group,
+    ChangeCustomGroupMembersRequest => social::change_members,
+    EndCustomGroupRequest => social::end_group,
+    AddEmojiRequest => social::add_emoji,
+    RemoveEmojiRequest => social::remove_emoji,
     GetAccountRequest => account::get,
     SetSettingsRequest => account::set_settings,
     SetDigestRequest => account::set_digest,

@@ -1,6 +1,7 @@
-//! `AuditService.ErasePerson`: erases all that a person has said, room by room and shard by shard.
+//! `AuditService.ErasePerson`: erases all that a person has said, room by room and shard by shard, and last their picture.
 
-use hansard_domain::{PersonId, RequestId, RoomId};
+use hansard_domain::meta::accounts::social::SocialAction;
+use hansard_domain::{PersonId, Refusal, RequestId, RoomId};
 use hansard_proto::cluster::v1::FindNextRoom;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -12,7 +13,7 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::{convert, reason};
 
 use super::page::PageCursor;
-use super::{Cx, audit};
+use super::{Cx, audit, social};
 
 /// Erases part of one room. The page token holds the previous room, and the seq after which this room continues.
 pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
@@ -24,7 +25,16 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
     let wrong = |_| Fault::from(fields::bad_page_token());
     let (place, after_seq) = (PageCursor::read(place)?, after_seq.parse().map_err(wrong)?);
     let Some((place, room)) = next_room(cx, person, place).await? else {
-        return Ok(v1::ErasePersonResponse::default());
+        let erase = SocialAction::EraseFace { person, case: asked.case, ground: asked.ground };
+        let request = RequestId::derive_answer(&[b"erasure of a face", request.as_bytes()]);
+        let face_held = match social::change(cx, request, erase).await {
+            Ok(_) => false,
+            Err(fault) if fault.has_reason(Refusal::Held.reason()) => true,
+            // Before their feature level there are no faces.
+            Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
+            Err(fault) => return Err(fault),
+        };
+        return Ok(v1::ErasePersonResponse { face_held, ..v1::ErasePersonResponse::default() });
     };
     let in_room = v1::EraseMessagesRequest {
         // Derive a separate request id for each room, which stays the same across retries.
@@ -41,7 +51,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
         0 => PageCursor { after: Some(room), ..place }.write(),
         next_seq => format!("{}/{next_seq}", place.write()),
     };
-    Ok(v1::ErasePersonResponse { room: room.to_string(), done: Some(done), next_page_token })
+    Ok(v1::ErasePersonResponse { room: room.to_string(), done: Some(done), next_page_token, face_held: false })
 }
 
 /// The next room in which the person has done something, and the place just before it.

@@ -29,6 +29,7 @@ mod reviews;
 mod room_ids;
 mod rooms;
 mod search;
+mod social;
 mod timed;
 mod views;
 mod walk;

@@ -8,10 +8,11 @@ use super::attributes::{Attribute, Attributes};
 use super::audit::{AuditAction, Grant};
 use super::credentials::{CredentialKind, OWN_ISSUER};
 use super::deed::Deed;
+use super::social::SocialAction;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, REVIEWS_ALONE, SECOND_PEOPLE};
+use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, REVIEWS_ALONE, SECOND_PEOPLE, SOCIAL};
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
 /// What a text is that is kept with an account.
@@ -151,6 +152,8 @@ pub enum AccountAction {
     },
     /// Who answers for the record changes something, or somebody looks at it.
     Audit(AuditAction),
+    /// Since the third feature level: a face, a custom group or a custom emoji changes.
+    Social(SocialAction),
 }
 
 impl AccountAction {
@@ -174,6 +177,7 @@ impl AccountAction {
             Self::RefuseAct(_) => Kind::ActRefused,
             Self::MailReset { .. } => Kind::ResetMailed,
             Self::Audit(action) => action.kind(),
+            Self::Social(action) => action.kind(),
         }
     }
 
@@ -193,6 +197,7 @@ impl AccountAction {
                 | Deed::LockOut(person),
             ) => Some(*person),
             Self::Audit(action) => action.person(),
+            Self::Social(action) => action.person(),
             _ => None,
         }
     }
@@ -212,6 +217,7 @@ impl AccountAction {
             Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,
             Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Figures, .. }) => REVIEWS_ALONE,
+            Self::Social(_) => SOCIAL,
             _ => ACCOUNTS,
         }
     }
@@ -258,11 +264,15 @@ impl AccountAction {
     }
 
     /// What the record keeps, and knows a repeated request by: all but what nobody shall ever read, which may differ
-    /// from try to try.
+    /// from try to try, and the bytes of pictures, which must stay erasable.
     pub(crate) fn recorded(&self) -> Self {
         let mut kept = self.clone();
         if let Self::MakeCredential { data, .. } | Self::AcceptInvitation { data, .. } = &mut kept {
             *data = Bytes::new();
+        }
+        if let Self::Social(SocialAction::SetFace { picture, .. } | SocialAction::AddEmoji { picture, .. }) = &mut kept
+        {
+            picture.data.clear();
         }
         kept
     }
@@ -325,6 +335,7 @@ impl AccountAction {
                 out.put_array(hash);
             }
             Self::Audit(action) => action.encode_to(&mut out),
+            Self::Social(action) => action.encode_to(&mut out),
         }
         out.into()
     }
@@ -385,6 +396,7 @@ impl AccountAction {
             Kind::ActRefused => Self::RefuseAct(r.varint()?),
             Kind::ResetMailed => Self::MailReset { act: r.varint()?, hash: r.array()? },
             kind if AuditAction::makes(kind) => Self::Audit(AuditAction::read(kind, r)?),
+            kind if SocialAction::makes(kind) => Self::Social(SocialAction::read(kind, r)?),
             _ => return Err(r.malformed()),
         })
     }

@@ -137,6 +137,8 @@ attributes! {
     Awaited = 72, Form::Bytes(32);
     /// Until when a directory may change by what names people sign in, microseconds UTC.
     SignInsOpenUntil = 73, Form::Number;
+    /// The SHA-256 of the person's picture.
+    Face = 80, Form::Bytes(32);
 }
 
 impl Attribute {

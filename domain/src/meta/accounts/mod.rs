@@ -21,7 +21,9 @@ mod mailed_reset;
 mod names;
 mod people;
 mod read;
+mod roster;
 mod rows;
+pub mod social;
 #[cfg(test)]
 mod tests;
 mod two_person;
@@ -41,6 +43,7 @@ pub use read::{
     find_group, find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts,
     person_by_external_id, person_by_user_name,
 };
+pub use roster::{Roster, RosterQuery, roster};
 pub use rows::Account;
 
 pub(super) use acts::{enter as enter_act, voice};
@@ -126,5 +129,6 @@ pub(super) fn apply(
         AccountAction::RefuseAct(act) => acts::end(cx, *act, false),
         AccountAction::MailReset { act, hash } => mailed_reset::reset(cx, *act, hash),
         AccountAction::Audit(action) => audit::apply(cx, action),
+        AccountAction::Social(action) => social::apply(cx, action),
     }
 }

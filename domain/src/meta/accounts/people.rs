@@ -3,7 +3,7 @@
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
-use super::{Checked, Cx, NotesKind, acts, directory, expiry, two_person};
+use super::{Checked, Cx, NotesKind, acts, directory, expiry, social, two_person};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
@@ -268,6 +268,8 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
         }
     }
     if let Some(other) = other {
+        // No erasure would find a picture under the id that is given up.
+        social::remove_face(cx, other)?;
         let (theirs, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
         if !theirs.attributes.has(Attribute::Joined) {
             // What is unique in it must be free before it is somebody else's. What was done by it stays this person's

@@ -14,6 +14,7 @@ mod people;
 mod policy;
 mod proofs;
 mod rooms;
+mod social;
 
 use std::sync::Arc;
 

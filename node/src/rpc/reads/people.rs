@@ -2,7 +2,11 @@
 
 use hansard_domain::{
     GroupId, PersonId,
-    meta::{PersonView, accounts},
+    limits::MAX_DIRECTORY_SCAN,
+    meta::{
+        PersonView,
+        accounts::{self, RosterQuery, social},
+    },
     read::Listing,
 };
 use hansard_proto::{
@@ -55,6 +59,20 @@ impl Read for v1::FindPeopleRequest {
     }
 }
 
+impl Read for v1::ListDirectoryRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListDirectoryResponse, Status> {
+        let (words, limit) = (fields::query(&self.query)?.to_owned(), fields::page_size(self.page_size)? as usize);
+        let after = fields::page_token(&self.page_token)?;
+        let look = move |rows: &ShardRows, sight: &Visibility| {
+            let query = RosterQuery { words: &words, after, limit, scanned: MAX_DIRECTORY_SCAN };
+            accounts::roster(rows, query, |person| sight.sees(person))
+        };
+        let page = read_as(cx.node, cx.who, look).await?;
+        let next_page_token = next_token(&page.people, page.more, |last| last.person.to_string());
+        Ok(v1::ListDirectoryResponse { people: listed(cx, &page.people), next_page_token, incomplete: page.incomplete })
+    }
+}
+
 impl Read for v1::ListGroupsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListGroupsResponse, Status> {
         let (query, size) = (fields::query(&self.query)?.to_owned(), fields::page_size(self.page_size)? as usize);
@@ -77,7 +95,11 @@ impl Read for v1::ListGroupMembersRequest {
         let group = GroupId::from_bytes(*fields::person("group", &self.group)?.as_bytes());
         let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
         let look = move |rows: &ShardRows, sight: &Visibility| {
-            let ids = accounts::members_of(rows, group, after.as_ref().map(PersonId::as_bytes), size)?;
+            let after = after.as_ref().map(PersonId::as_bytes);
+            let ids = match social::group(rows, group)? {
+                Some(custom) if sight.sees(custom.creator)? => custom.members_after(after, size),
+                _ => accounts::members_of(rows, group, after, size)?,
+            };
             let last = ids.items.last().filter(|_| ids.more).copied().map(PersonId::from_bytes);
             Ok((sight.found(by_ids(rows, ids.items.into_iter().map(PersonId::from_bytes))?)?, last))
         };

@@ -229,6 +229,13 @@ async fn mentions(cx: &Cx<'_>) -> Result<Vec<PersonId>, Fault> {
     let Outcome::Memberships(page) = cx.ask(Target::Meta, Call::ScanMemberships(groups)).await? else {
         return Err(wrong_answer());
     };
-    let groups = page.ids.iter().filter_map(convert::person);
+    let (member, page_size) = (cx.who.person.to_string(), MAX_PAGE as i32);
+    let custom = v1::ListCustomGroupsRequest { member, page_size, page_token: String::new() };
+    let custom = match custom.serve(cx).await {
+        Err(fault) if fault.has_reason(hansard_domain::Refusal::LevelTooLow.reason()) => Vec::new(),
+        listed => listed?.groups,
+    };
+    let groups =
+        page.ids.iter().filter_map(convert::person).chain(custom.iter().filter_map(|group| group.id.parse().ok()));
     Ok([cx.who.person, PersonId::SYSTEM].into_iter().chain(groups).collect())
 }

@@ -6,18 +6,19 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::model::field::Field;
 
+/// An enum of actions whose fields follow each other in their bytes.
 macro_rules! wanted {
-    ($(
+    ($(#[$enum_doc:meta])* enum $enum:ident; $(
         $(#[$doc:meta])*
         $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* } makes $kind:ident;
     )*) => {
-        /// An action of a records officer or an auditor.
+        $(#[$enum_doc])*
         #[derive(Clone, PartialEq, Eq, Debug)]
-        pub enum AuditAction {
+        pub enum $enum {
             $($(#[$doc])* $name { $($(#[$field_doc])* $field: $type,)* },)*
         }
 
-        impl AuditAction {
+        impl $enum {
             /// One of each.
             pub const EXAMPLES: &'static [Self] = &[$(Self::$name { $($field: Field::EXAMPLE,)* },)*];
 
@@ -26,6 +27,11 @@ macro_rules! wanted {
                 match self {
                     $(Self::$name { .. } => Kind::$kind,)*
                 }
+            }
+
+            /// Whether it makes entries of this kind.
+            pub(in crate::meta::accounts) fn makes(kind: Kind) -> bool {
+                Self::EXAMPLES.iter().any(|action| action.kind() == kind)
             }
 
             /// All fields, canonical.
@@ -45,8 +51,12 @@ macro_rules! wanted {
         }
     };
 }
+pub(in crate::meta::accounts) use wanted;
 
 wanted! {
+    /// An action of a records officer or an auditor.
+    enum AuditAction;
+
     /// Opens a case, gives it another title, or closes it.
     SaveCase {
         /// The company's own number of it.
@@ -207,11 +217,6 @@ wanted! {
 }
 
 impl AuditAction {
-    /// Whether it makes entries of this kind.
-    pub(in crate::meta::accounts) fn makes(kind: Kind) -> bool {
-        Self::EXAMPLES.iter().any(|action| action.kind() == kind)
-    }
-
     /// Whom it is about.
     pub const fn person(&self) -> Option<PersonId> {
         match self {

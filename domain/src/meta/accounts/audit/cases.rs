@@ -27,7 +27,11 @@ pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {
 }
 
 /// A row of the record's keepers.
-pub(super) fn get<T: Field>(stage: &Stage<'_>, table: Table, key: &[u8]) -> Result<Option<T>, ReadFailed> {
+pub(in crate::meta::accounts) fn get<T: Field>(
+    stage: &Stage<'_>,
+    table: Table,
+    key: &[u8],
+) -> Result<Option<T>, ReadFailed> {
     Ok(stage.get(table, key)?.map(|row| expect_intact(decode(&row), table)))
 }
 

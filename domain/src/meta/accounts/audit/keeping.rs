@@ -13,7 +13,8 @@ use crate::meta::accounts::{Checked, Cx, Deed, acts};
 use crate::meta::view::NoticeHead;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
-use crate::store::rows::Table;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// The kinds of rows.
 pub(crate) mod what {
@@ -139,6 +140,22 @@ fn in_force(stage: &Stage<'_>, id: HoldId) -> Result<Option<Hold>, ReadFailed> {
     Ok(get::<Hold>(stage, Table::Hold, id.as_bytes())?.filter(|hold| hold.lifted_us == 0))
 }
 
+/// Whether a hold in force names this person, or is about everybody and everything.
+pub(in crate::meta::accounts) fn holds_person(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
+    let mut ids: Vec<HoldId> = stage.changed(Table::Hold).filter_map(|key| HoldId::from_slice(key).ok()).collect();
+    stage.rows.scan(Table::Hold, &[], &keys::end_of(&[]), false, &mut |key, _| {
+        ids.extend(HoldId::from_slice(key));
+        true
+    })?;
+    for id in ids {
+        let Some(Hold { extent: Extent { people, rooms, words, .. }, .. }) = in_force(stage, id)? else { continue };
+        if people.contains(&person) || (people.is_empty() && rooms.is_empty() && words.is_empty()) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 pub(super) fn check_lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {
     Ok(in_force(cx.stage, id)?.map(drop).ok_or(Refusal::HoldUnknown))
 }
@@ -174,7 +191,7 @@ pub(super) fn set(stage: &mut Stage<'_>, of: RetentionTarget, rule: Option<u64>)
 }
 
 /// An erasure has a legal ground. Whether a hold keeps what it is about, the shard knows.
-pub(super) fn erase(cx: &mut Cx<'_, '_>, case: &str, ground: &str) -> Checked {
+pub(in crate::meta::accounts) fn check_erasure(cx: &mut Cx<'_, '_>, case: &str, ground: &str) -> Checked {
     if !case.is_empty()
         && let Err(refusal) = check_open(cx.stage, case)?
     {

@@ -30,13 +30,15 @@ pub use read::{
 pub use rows::{Acceptance, Case, Grant, Hold, Notice, Scope, ScopeState};
 pub use time::{BelievedTime, believed};
 
-pub(super) use cases::{holds_of_actor, is_about_actor, is_auditor};
+pub(super) use action::wanted;
+pub(super) use cases::{get, holds_of_actor, is_about_actor, is_auditor};
 pub(super) use deeds::note;
+pub(super) use keeping::{check_erasure, holds_person};
 pub(crate) use keeping::{count_erasure, holds_row, marks_key, put_expired, put_holds_row};
 pub(super) use min_retention::left;
 pub(in crate::meta) use read::accepted;
 pub(crate) use read::{erasures, expired, heeded};
-pub(super) use rows::row;
+pub(super) use rows::{coded, decode, encode, row};
 pub(super) use time::believe;
 pub(in crate::meta) use time::{at_least, note as note_time, surely};
 
@@ -83,7 +85,7 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
         AuditAction::AskErasure { case, ground, room, person, what } => {
             min_retention::ask(cx, (case, ground), *room, *person, what)
         }
-        AuditAction::NoteErasure { case, ground, .. } => keeping::erase(cx, case, ground),
+        AuditAction::NoteErasure { case, ground, .. } => check_erasure(cx, case, ground),
         AuditAction::PublishNotice { text, address, programs_until_us } => {
             keeping::publish(cx, text, address, *programs_until_us)
         }

@@ -36,7 +36,7 @@ macro_rules! coded {
         )*
     };
 }
-pub(super) use coded;
+pub(in crate::meta::accounts) use coded;
 
 coded! {
     /// A case. Its number is its key.
@@ -191,14 +191,14 @@ impl Field for ScopeState {
 }
 
 /// A row's bytes.
-pub(super) fn encode<T: Field>(value: &T) -> Vec<u8> {
+pub(in crate::meta::accounts) fn encode<T: Field>(value: &T) -> Vec<u8> {
     let mut content = Vec::new();
     value.put(&mut content);
     seal(content.into())
 }
 
 /// Reads what `encode` wrote.
-pub(super) fn decode<T: Field>(bytes: &[u8]) -> Result<T, CodecError> {
+pub(in crate::meta::accounts) fn decode<T: Field>(bytes: &[u8]) -> Result<T, CodecError> {
     let content = unsealed(bytes)?;
     let mut r = Reader::new(&content, "row of the record's keepers");
     let value = T::read(&mut r)?;

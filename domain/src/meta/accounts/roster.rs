@@ -1,0 +1,173 @@
+//! Lists people by name, for the directory that everybody sees. No index has titles, offices or this order, so accounts
+//! are scanned, up to a bound.
+
+use std::collections::{BTreeSet, HashMap};
+
+use super::names::words;
+use super::{Account, Attribute, Attributes, DIRECTORY_SUBJECT, find_people};
+use crate::base::ids::PersonId;
+use crate::limits::MAX_PAGE;
+use crate::meta::read::{PersonView, person};
+use crate::meta::rows::decode_person;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+/// What people are found by, besides the name that is shown.
+const SEARCHED: [Attribute; 4] = [Attribute::UserName, Attribute::Title, Attribute::Office, Attribute::Department];
+
+/// A request for a page of people.
+#[derive(Clone, Copy, Debug)]
+pub struct RosterQuery<'a> {
+    /// Beginnings of words; all must fit.
+    pub words: &'a str,
+    /// The last person of the page before.
+    pub after: Option<PersonId>,
+    /// The most people on the page.
+    pub limit: usize,
+    /// The most people that are scanned. Those beyond are found by the index of names alone.
+    pub scanned: usize,
+}
+
+/// A page of people, by name.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Roster {
+    /// The people.
+    pub people: Vec<PersonView>,
+    /// There is another page.
+    pub more: bool,
+    /// Not everybody was scanned.
+    pub incomplete: bool,
+}
+
+/// The active people who fit the query and whom the caller `sees`, without bots.
+pub fn roster<R: Rows>(
+    rows: &R,
+    query: RosterQuery<'_>,
+    sees: impl Fn(PersonId) -> Result<bool, R::Error>,
+) -> Result<Roster, R::Error> {
+    let wanted: Vec<String> = words(query.words).collect();
+    let after = query.after.map(|id| person(rows, id)).transpose()?.flatten();
+    let after = after.map(|last| (name_words(&last.subject, &last.account.attributes), last.person));
+    let mut found = BTreeSet::new();
+    let mut consider = |id, subject: &str, account: &Attributes| {
+        let place = (name_words(subject, account), id);
+        let is_listed =
+            !account.has(Attribute::Inactive) && !account.has(Attribute::Bot) && subject != DIRECTORY_SUBJECT;
+        if is_listed && after.as_ref().is_none_or(|after| place > *after) && fits(&place.0, account, &wanted) {
+            found.insert(place);
+        }
+    };
+    let mut page = Roster { incomplete: scan(rows, query.scanned, &mut consider)?, ..Roster::default() };
+    if page.incomplete {
+        for named in find_people(rows, query.words, &[], MAX_PAGE, &sees)?.items {
+            consider(named.person, &named.subject, &named.account.attributes);
+        }
+    }
+    for (_, id) in found {
+        if sees(id)? {
+            page.more = page.people.len() == query.limit;
+            if page.more {
+                break;
+            }
+            page.people.extend(person(rows, id)?);
+        }
+    }
+    Ok(page)
+}
+
+/// Visits the first `most` people with their subjects and accounts. Returns whether there are more.
+fn scan<R: Rows>(rows: &R, most: usize, mut visit: impl FnMut(PersonId, &str, &Attributes)) -> Result<bool, R::Error> {
+    let id_of = |key: &[u8]| PersonId::from_slice(key).expect("keys of these tables are people");
+    let (mut subjects, mut beyond, end) = (HashMap::new(), None, keys::end_of(&[]));
+    rows.scan(Table::Person, &[], &end, false, &mut |key, row| {
+        if subjects.len() == most {
+            beyond = Some(key.to_vec());
+        } else {
+            subjects.insert(id_of(key), expect_intact(decode_person(row), Table::Person).1);
+        }
+        beyond.is_none()
+    })?;
+    rows.scan(Table::Account, &[], beyond.as_deref().unwrap_or(&end), false, &mut |key, row| {
+        if let Some((id, subject)) = subjects.remove_entry(&id_of(key)) {
+            visit(id, &subject, &expect_intact(Account::decode(row), Table::Account).attributes);
+        }
+        true
+    })?;
+    for (id, subject) in subjects {
+        visit(id, &subject, &Attributes::default());
+    }
+    Ok(beyond.is_some())
+}
+
+/// The words of the name that clients show.
+fn name_words(subject: &str, account: &Attributes) -> Vec<String> {
+    let names = [Attribute::Name, Attribute::UserName].map(|attribute| account.text(attribute));
+    words(names.into_iter().find(|name| !name.is_empty()).unwrap_or(subject)).collect()
+}
+
+fn fits(name: &[String], account: &Attributes, wanted: &[String]) -> bool {
+    wanted.iter().all(|wanted| {
+        let mut others = SEARCHED.iter().flat_map(|attribute| words(account.text(*attribute)));
+        name.iter().any(|word| word.starts_with(wanted)) || others.any(|word| word.starts_with(wanted))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::meta::MetaAction;
+    use crate::meta::accounts::AccountAction;
+    use crate::meta::accounts::tests::{ANN, BEN, CID, OLGA, World};
+    use crate::rules::rule_id::RuleId;
+
+    const PAT: PersonId = PersonId::from_bytes([2; 16]);
+    const ALL: RosterQuery<'_> = RosterQuery { words: "", after: None, limit: 10, scanned: 10 };
+
+    fn world() -> World {
+        let mut world = World::with_operator();
+        let in_denver = |name| Attributes::default().with(Attribute::Name, name).with(Attribute::Office, "Denver");
+        for (person, changes) in [
+            (ANN, in_denver("Zoe Ames").with(Attribute::Title, "Network engineer")),
+            (BEN, in_denver("Émile Roy").with(Attribute::Department, "Sales")),
+            (CID, in_denver("Cid").with(Attribute::Inactive, [1])),
+        ] {
+            world.ok(OLGA, RuleId::OperatorsOperate, AccountAction::ChangeAccount { person, revision: 0, changes });
+        }
+        world.run(
+            PersonId::SYSTEM,
+            0,
+            MetaAction::EnrollPerson { person: PAT, issuer: "i".into(), subject: "pat".into() },
+        );
+        world
+    }
+
+    fn ids(Ok(page): Result<Roster, std::convert::Infallible>) -> (Vec<PersonId>, bool, bool) {
+        (page.people.iter().map(|found| found.person).collect(), page.more, page.incomplete)
+    }
+
+    #[test]
+    fn active_people_come_by_name_and_are_found_by_what_they_do_and_where() {
+        let world = world();
+        let found = |words| ids(roster(&world.rows, RosterQuery { words, ..ALL }, |_| Ok(true))).0;
+        assert_eq!(found(""), [BEN, OLGA, PAT, ANN]);
+        assert_eq!(found("den"), [BEN, ANN]);
+        assert_eq!(found("Denver eng"), [ANN]);
+        assert_eq!(found("emile sales"), [BEN]);
+    }
+
+    #[test]
+    fn pages_pass_over_those_who_are_hidden() {
+        let world = world();
+        let page = |after| ids(roster(&world.rows, RosterQuery { after, limit: 2, ..ALL }, |id| Ok(id != OLGA)));
+        assert_eq!(page(None), (vec![BEN, PAT], true, false));
+        assert_eq!(page(Some(PAT)), (vec![ANN], false, false));
+    }
+
+    #[test]
+    fn beyond_the_bound_people_are_found_by_name() {
+        let world = world();
+        let found = |words| ids(roster(&world.rows, RosterQuery { words, scanned: 2, ..ALL }, |_| Ok(true)));
+        assert_eq!(found(""), (vec![OLGA, PAT], false, true));
+        assert_eq!(found("zoe"), (vec![ANN], false, true));
+    }
+}

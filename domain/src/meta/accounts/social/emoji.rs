@@ -1,0 +1,35 @@
+//! Custom emoji. Their pictures have a table of their own, so that a list does not read them.
+
+use super::rows::name_key;
+use super::{CustomEmoji, Picture, count, manages, usage};
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::limits::{MAX_EMOJI, MAX_EMOJI_A_PERSON};
+use crate::meta::accounts::audit::{encode, get};
+use crate::meta::accounts::{Checked, Cx};
+use crate::store::rows::Table;
+
+pub(super) fn add(cx: &mut Cx<'_, '_>, name: &str, picture: &Picture) -> Checked {
+    let (key, creator) = (name_key(name), cx.actor);
+    if cx.stage.get(Table::Emoji, &key)?.is_some() {
+        return Ok(Err(Refusal::NameTaken));
+    }
+    if usage(cx, creator)?.emoji >= MAX_EMOJI_A_PERSON || usage(cx, PersonId::SYSTEM)?.emoji >= MAX_EMOJI {
+        return Ok(Err(Refusal::TooManyEmoji));
+    }
+    let emoji = CustomEmoji { name: name.to_owned(), creator, digest: picture.digest };
+    cx.stage.put(Table::Emoji, &key, Some(encode(&emoji)));
+    cx.stage.put(Table::EmojiPicture, &key, Some(encode(picture)));
+    count(cx, creator, |usage| usage.emoji += 1).map(Ok)
+}
+
+pub(super) fn remove(cx: &mut Cx<'_, '_>, name: &str) -> Checked {
+    let key = name_key(name);
+    let Some(emoji) = get::<CustomEmoji>(cx.stage, Table::Emoji, &key)? else { return Ok(Err(Refusal::EmojiUnknown)) };
+    if !manages(cx, emoji.creator) {
+        return Ok(Err(Refusal::NotCreator));
+    }
+    cx.stage.put(Table::Emoji, &key, None);
+    cx.stage.put(Table::EmojiPicture, &key, None);
+    count(cx, emoji.creator, |usage| usage.emoji -= 1).map(Ok)
+}

@@ -1,0 +1,83 @@
+//! What people add themselves: faces, custom groups and custom emoji.
+//!
+//! All of it has tables of its own, which the rule book, scopes, retention and the company's directory never read. So a
+//! custom group gives no power, and takes no name away from the company. Walls and content rules are checked before a
+//! command is proposed, as they are for messages.
+
+mod action;
+mod emoji;
+mod faces;
+mod groups;
+mod read;
+mod rows;
+#[cfg(test)]
+mod tests;
+
+pub use action::{SocialAction, is_handle};
+pub use read::{emoji, emoji_picture, face, group, is_reserved, list_emoji, list_groups};
+pub use rows::{CustomEmoji, CustomGroup, Digest, Picture, Usage};
+
+pub(super) use faces::remove as remove_face;
+pub(super) use rows::row;
+
+use super::audit::{encode, get};
+use super::{Checked, Cx};
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::level::SOCIAL;
+use crate::limits::MAX_SOCIAL_CHANGES_A_DAY;
+use crate::rules::rule_id::RuleId;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::Table;
+
+const DAY_US: i64 = 24 * 3_600 * 1_000_000;
+
+/// Changes the state, or not at all.
+pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &SocialAction) -> Checked {
+    if cx.level < SOCIAL {
+        return Ok(Err(Refusal::LevelTooLow));
+    }
+    if action.new_name().is_some_and(|name| !is_handle(name)) {
+        return Ok(Err(Refusal::InvalidContent));
+    }
+    let (before, day) = (usage(cx, cx.actor)?, cx.time_us.div_euclid(DAY_US));
+    let changes = if before.day == day { before.changes } else { 0 };
+    if action.adds() && changes >= MAX_SOCIAL_CHANGES_A_DAY {
+        return Ok(Err(Refusal::TooManyChanges));
+    }
+    let done = match action {
+        SocialAction::SetFace { person, picture } => faces::set(cx, *person, picture),
+        SocialAction::RemoveFace { person } => faces::remove(cx, *person).map(Ok),
+        SocialAction::EraseFace { person, case, ground } => faces::erase(cx, *person, case, ground),
+        SocialAction::CreateGroup { group, name, members } => groups::create(cx, *group, name, members),
+        SocialAction::RenameGroup { group, name } => groups::rename(cx, *group, name),
+        SocialAction::ChangeMembers { group, add, remove } => groups::change_members(cx, *group, add, remove),
+        SocialAction::EndGroup { group } => groups::end(cx, *group),
+        SocialAction::AddEmoji { name, picture } => emoji::add(cx, name, picture),
+        SocialAction::RemoveEmoji { name } => emoji::remove(cx, name),
+    }?;
+    if done.is_ok() && action.adds() {
+        let after = Usage { day, changes: changes + 1, ..usage(cx, cx.actor)? };
+        cx.stage.put(Table::Usage, cx.actor.as_bytes(), Some(encode(&after)));
+    }
+    Ok(done)
+}
+
+fn usage(cx: &Cx<'_, '_>, person: PersonId) -> Result<Usage, ReadFailed> {
+    Ok(get(cx.stage, Table::Usage, person.as_bytes())?.unwrap_or_default())
+}
+
+/// Changes a creator's counts, and those of the whole cluster.
+fn count(cx: &mut Cx<'_, '_>, creator: PersonId, change: fn(&mut Usage)) -> Result<(), ReadFailed> {
+    for person in [creator, PersonId::SYSTEM] {
+        let mut counts = usage(cx, person)?;
+        change(&mut counts);
+        cx.stage.put(Table::Usage, person.as_bytes(), Some(encode(&counts)));
+    }
+    Ok(())
+}
+
+/// Whether the actor is this creator, or an operator.
+fn manages(cx: &Cx<'_, '_>, creator: PersonId) -> bool {
+    cx.actor == creator || cx.rule == RuleId::OperatorsOperate.number()
+}

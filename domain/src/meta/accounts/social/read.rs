@@ -1,0 +1,114 @@
+//! Looks up pictures, custom groups and custom emoji.
+
+use super::rows::name_key;
+use super::{CustomEmoji, CustomGroup, Picture};
+use crate::base::ids::{GroupId, PersonId};
+use crate::lookup::listing::Listing;
+use crate::meta::accounts::audit::decode;
+use crate::meta::accounts::{find_group, person_by_user_name};
+use crate::model::field::Field;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+/// What means a whole room after an `@`, here or in other messengers.
+const EVERYBODY: [&str; 6] = ["here", "all", "channel", "room", "everyone", "everybody"];
+
+/// A person's picture.
+pub fn face<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Picture>, R::Error> {
+    get(rows, Table::Face, person.as_bytes())
+}
+
+/// The custom emoji of this name.
+pub fn emoji<R: Rows>(rows: &R, name: &str) -> Result<Option<CustomEmoji>, R::Error> {
+    get(rows, Table::Emoji, &name_key(name))
+}
+
+/// The picture of the custom emoji of this name.
+pub fn emoji_picture<R: Rows>(rows: &R, name: &str) -> Result<Option<Picture>, R::Error> {
+    get(rows, Table::EmojiPicture, &name_key(name))
+}
+
+/// The custom group with this id.
+pub fn group<R: Rows>(rows: &R, id: GroupId) -> Result<Option<CustomGroup>, R::Error> {
+    get(rows, Table::CustomGroup, id.as_bytes())
+}
+
+impl CustomGroup {
+    /// Its members above `after`, at most `limit`, in the form of those of the company's groups.
+    pub fn members_after(&self, after: Option<&[u8; 16]>, limit: usize) -> Listing<[u8; 16]> {
+        let mut rest = self.members.iter().map(PersonId::as_bytes).filter(|id| Some(*id) > after);
+        Listing { items: rest.by_ref().take(limit).copied().collect(), more: rest.next().is_some() }
+    }
+}
+
+/// At most `limit` of the custom groups above `after` that are `wanted`.
+pub fn list_groups<R: Rows>(
+    rows: &R,
+    after: Option<GroupId>,
+    limit: usize,
+    wanted: impl Fn(&CustomGroup) -> Result<bool, R::Error>,
+) -> Result<Listing<(GroupId, CustomGroup)>, R::Error> {
+    let from = after.map(|id| keys::after(id.as_bytes())).unwrap_or_default();
+    let item = |key: &[u8], group| (GroupId::from_slice(key).expect("keys of this table are ids"), group);
+    list(rows, Table::CustomGroup, &from, limit, wanted, item)
+}
+
+/// At most `limit` of the custom emoji that follow the one named `after` and are `wanted`.
+pub fn list_emoji<R: Rows>(
+    rows: &R,
+    after: Option<&str>,
+    limit: usize,
+    wanted: impl Fn(&CustomEmoji) -> Result<bool, R::Error>,
+) -> Result<Listing<CustomEmoji>, R::Error> {
+    let from = after.map(|name| keys::after(&name_key(name))).unwrap_or_default();
+    list(rows, Table::Emoji, &from, limit, wanted, |_, emoji| emoji)
+}
+
+/// Whether a custom group of this name could be taken for everybody, for a user name, or for a group of the company,
+/// whatever stands between the words.
+pub fn is_reserved<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
+    let words: Vec<&str> = name.split(['-', '_']).filter(|word| !word.is_empty()).collect();
+    let mut spellings = vec![name.to_owned()];
+    spellings.extend(["-", "_", " ", ".", ""].map(|between| words.join(between)));
+    spellings.dedup();
+    for spelling in &spellings {
+        if EVERYBODY.contains(&spelling.as_str())
+            || find_group(rows, spelling, "")?.is_some()
+            || person_by_user_name(rows, spelling)?.is_some()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn get<R: Rows, T: Field>(rows: &R, table: Table, key: &[u8]) -> Result<Option<T>, R::Error> {
+    Ok(rows.get(table, key)?.map(|row| expect_intact(decode(&row), table)))
+}
+
+/// The cluster's limits bound how many rows are passed over.
+fn list<R: Rows, T: Field, Item>(
+    rows: &R,
+    table: Table,
+    from: &[u8],
+    limit: usize,
+    wanted: impl Fn(&T) -> Result<bool, R::Error>,
+    item: impl Fn(&[u8], T) -> Item,
+) -> Result<Listing<Item>, R::Error> {
+    // `wanted` may read rows itself, so it runs after the scan.
+    let mut all = Vec::new();
+    rows.scan(table, from, &keys::end_of(&[]), false, &mut |key, row| {
+        all.push((key.to_vec(), expect_intact(decode::<T>(row), table)));
+        true
+    })?;
+    let mut items = Vec::new();
+    for (key, row) in all {
+        if wanted(&row)? {
+            if items.len() == limit {
+                return Ok(Listing { items, more: true });
+            }
+            items.push(item(&key, row));
+        }
+    }
+    Ok(Listing { items, more: false })
+}

@@ -1,0 +1,185 @@
+//! Faces, custom groups and custom emoji: who changes them, their bounds, and their bytes.
+
+use super::*;
+use crate::base::ids::{GroupId, HoldId};
+use crate::limits::{MAX_CUSTOM_GROUPS_A_PERSON, MAX_EMOJI_A_PERSON};
+use crate::meta::accounts::audit::{AuditAction, Extent};
+use crate::meta::accounts::tests::{ANN, BEN, CID, OLGA, World};
+use crate::meta::accounts::{self, AccountAction, Attribute, Attributes};
+use crate::meta::{MetaAction, MetaOutcome, person};
+use crate::properties::golden::{golden, rows_of};
+
+const GROUP: GroupId = GroupId::from_bytes([0xee; 16]);
+const PIXELS: &[u8] = b"the pixels";
+
+fn world() -> World {
+    let mut world = World::with_operator();
+    world.level = SOCIAL;
+    world
+}
+
+impl World {
+    fn social(&mut self, actor: PersonId, action: SocialAction) -> Result<(), Refusal> {
+        let rule = if actor == OLGA { RuleId::OperatorsOperate } else { RuleId::PeopleKeepAccounts };
+        match self.run(actor, rule.number(), MetaAction::Account(AccountAction::Social(action))) {
+            MetaOutcome::Refused(refusal) => Err(refusal),
+            _ => Ok(()),
+        }
+    }
+
+    fn rows_with_pixels(&self) -> usize {
+        self.rows.iter().filter(|(.., row)| row.windows(PIXELS.len()).any(|part| part == PIXELS)).count()
+    }
+}
+
+fn set_face(person: PersonId) -> SocialAction {
+    SocialAction::SetFace { person, picture: Picture::new(PIXELS.into()) }
+}
+
+fn erase_face(person: PersonId) -> SocialAction {
+    SocialAction::EraseFace { person, case: String::new(), ground: "Art. 17".into() }
+}
+
+fn create(group: GroupId, name: &str) -> SocialAction {
+    SocialAction::CreateGroup { group, name: name.into(), members: vec![BEN] }
+}
+
+fn members(add: &[PersonId], remove: &[PersonId]) -> SocialAction {
+    SocialAction::ChangeMembers { group: GROUP, add: add.to_vec(), remove: remove.to_vec() }
+}
+
+fn add_emoji(name: &str) -> SocialAction {
+    SocialAction::AddEmoji { name: name.into(), picture: Picture::new(PIXELS.into()) }
+}
+
+#[test]
+fn an_erased_face_is_in_no_row_and_a_held_one_stays() {
+    let mut world = world();
+    let case = AuditAction::SaveCase { number: "1".into(), title: "Leak".into(), closed: false };
+    let extent = Extent { people: vec![BEN], ..Extent::default() };
+    let hold = AuditAction::PlaceHold { hold: HoldId::default(), case: "1".into(), reason: "why".into(), extent };
+    for action in [case, hold] {
+        world.ok(OLGA, RuleId::OperatorsOperate, AccountAction::Audit(action));
+    }
+    assert_eq!(world.social(ANN, set_face(ANN)), Ok(()));
+    assert_eq!(Digest::of_face(&world.account(ANN).attributes), Some(Picture::new(PIXELS.into()).digest));
+    assert_eq!(world.rows_with_pixels(), 1);
+    assert_eq!(world.social(BEN, erase_face(ANN)), Err(Refusal::NotOfficer));
+    assert_eq!(world.social(OLGA, erase_face(ANN)), Ok(()));
+    assert_eq!((world.rows_with_pixels(), Digest::of_face(&world.account(ANN).attributes)), (0, None));
+    assert_eq!(world.social(BEN, set_face(BEN)), Ok(()));
+    assert_eq!(world.social(OLGA, erase_face(BEN)), Err(Refusal::Held));
+}
+
+#[test]
+fn an_account_that_is_joined_to_another_leaves_no_face_behind() {
+    let mut world = world();
+    assert_eq!(world.social(BEN, set_face(BEN)), Ok(()));
+    let Ok(Some(ben)) = person(&world.rows, BEN) else { panic!("Ben is known") };
+    let link = AccountAction::LinkSubject { person: ANN, issuer: ben.issuer, subject: ben.subject };
+    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, link);
+    assert_eq!((world.rows_with_pixels(), Digest::of_face(&world.account(ANN).attributes)), (0, None));
+}
+
+#[test]
+fn members_change_members_and_creators_and_operators_all_else() {
+    let mut world = world();
+    let (rename, end) =
+        (SocialAction::RenameGroup { group: GROUP, name: "dinner".into() }, SocialAction::EndGroup { group: GROUP });
+    let (other, remove) = (GroupId::from_bytes([1; 16]), SocialAction::RemoveEmoji { name: "yay".into() });
+    for (actor, action, outcome) in [
+        (ANN, create(GROUP, "l\u{443}nch"), Err(Refusal::InvalidContent)),
+        (ANN, create(GROUP, "lunch"), Ok(())),
+        (BEN, create(other, "lunch"), Err(Refusal::NameTaken)),
+        (CID, members(&[CID], &[]), Err(Refusal::NotCreator)),
+        (BEN, members(&[PersonId::from_bytes([3; 16])], &[]), Err(Refusal::PersonUnknown)),
+        (BEN, members(&[CID], &[BEN]), Ok(())),
+        (BEN, members(&[BEN], &[]), Err(Refusal::NotCreator)),
+        (CID, rename.clone(), Err(Refusal::NotCreator)),
+        (ANN, rename, Ok(())),
+        (BEN, create(other, "lunch"), Ok(())),
+        (CID, end.clone(), Err(Refusal::NotCreator)),
+        (OLGA, end.clone(), Ok(())),
+        (ANN, end, Err(Refusal::GroupUnknown)),
+        (ANN, add_emoji("30"), Err(Refusal::InvalidContent)),
+        (ANN, add_emoji("yay"), Ok(())),
+        (BEN, add_emoji("yay"), Err(Refusal::NameTaken)),
+        (BEN, remove.clone(), Err(Refusal::NotCreator)),
+        (OLGA, remove.clone(), Ok(())),
+        (ANN, remove, Err(Refusal::EmojiUnknown)),
+    ] {
+        assert_eq!(world.social(actor, action.clone()), outcome, "{action:?}");
+    }
+    assert_eq!(world.rows_with_pixels(), 0);
+}
+
+#[test]
+fn a_custom_group_is_none_of_the_company_and_keeps_no_name_from_it() {
+    let mut world = world();
+    assert_eq!(world.social(ANN, create(GROUP, "legal-team")), Ok(()));
+    assert_eq!(accounts::group(&world.rows, GROUP), Ok(None));
+    assert_eq!(accounts::groups_of(&world.rows, BEN, None, 10).map(|page| page.items), Ok(vec![]));
+    assert_eq!(is_reserved(&world.rows, "legal-team"), Ok(false));
+    let attributes = Attributes::default().with(Attribute::Name, "Legal-Team");
+    world.ok(OLGA, RuleId::DirectoryKeepsPeople, AccountAction::MakeGroup { group: GroupId::default(), attributes });
+    for name in ["legal-team", "legal__team-", "olga", "here"] {
+        assert_eq!(is_reserved(&world.rows, name), Ok(true), "{name}");
+    }
+}
+
+// Promise resources-are-bounded.
+#[test]
+fn what_one_person_adds_is_bounded_and_taking_away_is_not() {
+    let mut world = world();
+    for number in 0..MAX_CUSTOM_GROUPS_A_PERSON {
+        let id = GroupId::from_bytes(u128::from(number).to_be_bytes());
+        assert_eq!(world.social(ANN, create(id, &format!("g{number}"))), Ok(()));
+    }
+    assert_eq!(world.social(ANN, create(GROUP, "more")), Err(Refusal::TooManyGroups));
+    assert_eq!(world.social(BEN, create(GROUP, "more")), Ok(()));
+    let crowd: Vec<_> = (0..256u128).map(|number| PersonId::from_bytes(number.to_be_bytes())).collect();
+    assert_eq!(world.social(BEN, members(&crowd, &[])), Err(Refusal::GroupFull));
+    for number in 0..MAX_EMOJI_A_PERSON {
+        assert_eq!(world.social(ANN, add_emoji(&format!("e{number}"))), Ok(()));
+    }
+    assert_eq!(world.social(ANN, add_emoji("more")), Err(Refusal::TooManyEmoji));
+    let Ok(first) = list_emoji(&world.rows, None, 60, |_| Ok(true));
+    let Ok(rest) = list_emoji(&world.rows, Some(&first.items[59].name), 60, |_| Ok(true));
+    assert_eq!((first.more, rest.items.len(), rest.more), (true, 40, false));
+    for _ in MAX_CUSTOM_GROUPS_A_PERSON + MAX_EMOJI_A_PERSON..MAX_SOCIAL_CHANGES_A_DAY {
+        assert_eq!(world.social(ANN, set_face(ANN)), Ok(()));
+    }
+    assert_eq!(world.social(ANN, set_face(ANN)), Err(Refusal::TooManyChanges));
+    assert_eq!(world.social(ANN, SocialAction::RemoveEmoji { name: "e0".into() }), Ok(()));
+    world.now_us += DAY_US;
+    assert_eq!(world.social(ANN, add_emoji("more")), Ok(()));
+}
+
+// Promise rolling-upgrades.
+#[test]
+fn the_formats_are_fixed_and_wait_for_their_level() {
+    assert_eq!(World::with_operator().social(ANN, set_face(ANN)), Err(Refusal::LevelTooLow));
+    let (mut world, mut lines) = (world(), Vec::new());
+    let other = GroupId::from_bytes([1; 16]);
+    for action in [
+        set_face(OLGA),
+        SocialAction::RemoveFace { person: ANN },
+        erase_face(BEN),
+        create(GROUP, "lunch"),
+        SocialAction::RenameGroup { group: GROUP, name: "dinner".into() },
+        members(&[ANN, CID], &[BEN]),
+        create(other, "brief"),
+        SocialAction::EndGroup { group: other },
+        add_emoji("yay"),
+        add_emoji("nay"),
+        SocialAction::RemoveEmoji { name: "nay".into() },
+    ] {
+        let name = format!("{:?} {}", action.kind(), action.kind().number());
+        lines.push((name, AccountAction::Social(action.clone()).content().to_vec()));
+        assert_eq!(world.social(OLGA, action), Ok(()));
+    }
+    let ours = ["Face", "CustomGroup", "Emoji", "Usage", "Account 01"];
+    lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| ours.iter().any(|table| name.starts_with(table))));
+    lines.push(("root".to_owned(), world.meta.record_root().to_vec()));
+    golden("social.hex", &lines);
+}

@@ -1,0 +1,97 @@
+//! The reads of pictures, custom groups and custom emoji. What somebody has added is shown to those who may find them.
+
+use hansard_domain::{
+    limits::MAX_PICTURES_AT_ONCE,
+    meta::accounts::social::{self, CustomEmoji, CustomGroup, Picture},
+};
+use hansard_proto::{fields, reason, rpc::Status, v1};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext, next_token};
+use crate::rpc::{
+    people::{read_as, read_inside},
+    visibility::Visibility,
+};
+
+impl Read for v1::GetPicturesRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetPicturesResponse, Status> {
+        let count = self.people.len() + self.emoji.len();
+        if count > MAX_PICTURES_AT_ONCE {
+            let name = if self.people.is_empty() { "emoji" } else { "people" };
+            return Err(fields::too_long(reason::TOO_MANY_ITEMS, name, count, MAX_PICTURES_AT_ONCE, "items").into());
+        }
+        let people = fields::people("people", &self.people)?;
+        let look = move |rows: &ShardRows, sight: &Visibility| {
+            let mut pictures = Vec::new();
+            for person in people {
+                if sight.sees(person)? {
+                    pictures.extend(social::face(rows, person)?.map(|found| picture(person.to_string(), found)));
+                }
+            }
+            for name in self.emoji {
+                if let Some(emoji) = social::emoji(rows, &name)?
+                    && !sight.is_from_outside()?
+                    && sight.sees(emoji.creator)?
+                {
+                    pictures.extend(social::emoji_picture(rows, &name)?.map(|found| picture(name, found)));
+                }
+            }
+            Ok(v1::GetPicturesResponse { pictures })
+        };
+        read_as(cx.node, cx.who, look).await
+    }
+}
+
+fn picture(of: String, Picture { digest, data }: Picture) -> v1::Picture {
+    let media_type = if data.starts_with(b"\x89PNG") { "image/png" } else { "image/jpeg" };
+    v1::Picture { of, digest: digest.to_string(), media_type: media_type.to_owned(), data: data.into() }
+}
+
+impl Read for v1::ListCustomGroupsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCustomGroupsResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
+        let member = (!self.member.is_empty()).then(|| fields::person("member", &self.member)).transpose()?;
+        let caller = cx.who.person;
+        let look = move |rows: &ShardRows, sight: &Visibility| {
+            let page = social::list_groups(rows, after, size, |group: &CustomGroup| match member {
+                Some(member) if !group.members.contains(&member) || !sight.sees(member)? => Ok(false),
+                _ => sight.sees(group.creator),
+            })?;
+            let next_page_token = next_token(&page.items, page.more, |(id, _)| id.to_string());
+            let mut groups = Vec::with_capacity(page.items.len());
+            for (id, CustomGroup { name, creator, members }) in page.items {
+                groups.push(v1::CustomGroup {
+                    id: id.to_string(),
+                    members: u32::try_from(members.len()).unwrap_or(u32::MAX),
+                    creator: creator.to_string(),
+                    joined: members.contains(&caller),
+                    shadowed: social::is_reserved(rows, &name)?,
+                    name,
+                });
+            }
+            Ok(v1::ListCustomGroupsResponse { groups, next_page_token })
+        };
+        Ok(read_inside(cx.node, cx.who, look).await?.unwrap_or_default())
+    }
+}
+
+impl Read for v1::ListEmojiRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListEmojiResponse, Status> {
+        let size = fields::page_size(self.page_size)? as usize;
+        let after = Some(self.page_token).filter(|token| !token.is_empty());
+        if after.as_deref().is_some_and(|name| !social::is_handle(name)) {
+            return Err(fields::bad_page_token().into());
+        }
+        let look = move |rows: &ShardRows, sight: &Visibility| {
+            let page = social::list_emoji(rows, after.as_deref(), size, |emoji| sight.sees(emoji.creator))?;
+            let next_page_token = next_token(&page.items, page.more, |emoji| emoji.name.clone());
+            let shown = |CustomEmoji { name, creator, digest }| v1::CustomEmoji {
+                name,
+                creator: creator.to_string(),
+                digest: digest.to_string(),
+            };
+            Ok(v1::ListEmojiResponse { emoji: page.items.into_iter().map(shown).collect(), next_page_token })
+        };
+        Ok(read_inside(cx.node, cx.who, look).await?.unwrap_or_default())
+    }
+}

@@ -1,0 +1,95 @@
+//! Applies the rule book to custom groups and emoji before a change is proposed: walls, zones and content rules.
+
+use std::sync::Arc;
+
+use hansard_domain::{
+    Content, PersonId, Refusal,
+    meta::{
+        accounts::social::{self, SocialAction},
+        book::{ContentAction, Segments, Zone},
+    },
+};
+use hansard_proto::{rpc::Status, status};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{calls::Principal, people::read_as, refusals, visibility::Visibility};
+use crate::{shard::Rules, state::Node};
+
+/// Refuses what the rule book does not let the caller do, and records the refusal.
+pub(super) async fn check(node: &Arc<Node>, who: Principal, action: &SocialAction) -> Result<(), Status> {
+    let (action, rules) = (action.clone(), node.member.host.rules().clone());
+    let now_us = node.member.seams.clock.now_us();
+    let judge = move |rows: &ShardRows, sight: &Visibility| {
+        let guard = Guard { rows, sight, rules: &rules, actor: who.person, now_us };
+        Ok(match guard.refusal(&action)? {
+            Some(refusal) => Some((refusal, String::new())),
+            None => guard.content_note(&action)?.map(|note| (Refusal::ContentRefused, note)),
+        })
+    };
+    let Some((refusal, note)) = read_as(node, who, judge).await? else { return Ok(()) };
+    refusals::note(node, who.person, refusal).await;
+    Err(status::from_refusal_with(refusal, &note))
+}
+
+struct Guard<'a> {
+    rows: &'a ShardRows,
+    sight: &'a Visibility,
+    rules: &'a Rules,
+    actor: PersonId,
+    now_us: i64,
+}
+
+impl Guard<'_> {
+    fn refusal(&self, action: &SocialAction) -> Result<Option<Refusal>, StoreError> {
+        Ok(match action {
+            SocialAction::SetFace { .. } | SocialAction::RemoveFace { .. } | SocialAction::EraseFace { .. } => None,
+            // Anybody may leave, wherever the rule book has put them since.
+            SocialAction::ChangeMembers { add, remove, .. } if add.is_empty() && *remove == [self.actor] => None,
+            _ if self.sight.is_from_outside()? => Some(Refusal::InsideOnly),
+            SocialAction::CreateGroup { name, .. } | SocialAction::RenameGroup { name, .. }
+                if social::is_reserved(self.rows, name)? =>
+            {
+                Some(Refusal::NameTaken)
+            }
+            SocialAction::CreateGroup { members, .. } => self.adding(self.actor, members)?,
+            SocialAction::ChangeMembers { group, add, .. } => match social::group(self.rows, *group)? {
+                Some(group) if self.sight.sees(group.creator)? => self.adding(group.creator, add)?,
+                Some(_) => Some(Refusal::GroupUnknown),
+                None => None,
+            },
+            SocialAction::RenameGroup { .. }
+            | SocialAction::EndGroup { .. }
+            | SocialAction::AddEmoji { .. }
+            | SocialAction::RemoveEmoji { .. } => None,
+        })
+    }
+
+    /// Why one of these people can't be added to a group of this creator.
+    fn adding(&self, creator: PersonId, people: &[PersonId]) -> Result<Option<Refusal>, StoreError> {
+        // Without a book nobody keeps the cache of standings fresh.
+        if self.rules.version() == 0 {
+            return Ok(None);
+        }
+        for (person, standing) in people.iter().zip(self.rules.standings(people)?) {
+            if !self.sight.sees(*person)? {
+                return Ok(Some(Refusal::PersonUnknown));
+            }
+            if standing.has(Zone::Outside) {
+                return Ok(Some(Refusal::InsideOnly));
+            }
+            if self.rules.may_meet([creator, *person], self.now_us)?.bars() {
+                return Ok(Some(Refusal::KeptApart));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The note of a content rule that stops a new name. A name waits for no reviewer, so it passes or does not.
+    fn content_note(&self, action: &SocialAction) -> Result<Option<String>, StoreError> {
+        let (Some(name), Some(screen)) = (action.new_name(), self.rules.screen()) else { return Ok(None) };
+        // Rules have blanks between words where names can't.
+        let found = screen.find(&Content::text(&format!("{name}\n{}", name.replace(['-', '_'], " "))));
+        let found = screen.judge(&found, self.rules.standings(&[self.actor])?[0], Segments::ANYBODY);
+        Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| found.note))
+    }
+}

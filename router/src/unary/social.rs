@@ -1,0 +1,103 @@
+//! The changes of faces, custom groups and custom emoji.
+
+use bytes::Bytes;
+use hansard_domain::limits::MAX_PICTURE_BYTES;
+use hansard_domain::meta::accounts::AccountAction;
+use hansard_domain::meta::accounts::social::{Picture, SocialAction, is_handle};
+use hansard_domain::{GroupId, Refusal, RequestId};
+use hansard_files::Icon;
+use hansard_proto::cluster::v1::MetaChanged;
+use hansard_proto::convert::people;
+use hansard_proto::{fields, status, v1};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
+
+use super::{Cx, views};
+
+pub(super) async fn set_face(cx: &Cx<'_>, asked: v1::SetFaceRequest) -> Result<v1::SetFaceResponse, Fault> {
+    let action = SocialAction::SetFace { person: cx.who.person, picture: picture(asked.picture, Icon::Face).await? };
+    Ok(v1::SetFaceResponse { person: commit(cx, &asked.request_id, action).await? })
+}
+
+pub(super) async fn remove_face(cx: &Cx<'_>, asked: v1::RemoveFaceRequest) -> Result<v1::RemoveFaceResponse, Fault> {
+    let action = SocialAction::RemoveFace { person: fields::person_or(cx.who.person, "person", &asked.person)? };
+    Ok(v1::RemoveFaceResponse { person: commit(cx, &asked.request_id, action).await? })
+}
+
+pub(super) async fn create_group(
+    cx: &Cx<'_>,
+    asked: v1::CreateCustomGroupRequest,
+) -> Result<v1::CreateCustomGroupResponse, Fault> {
+    let group = GroupId::derive_custom(cx.who.person, fields::request(&asked.request_id)?);
+    let (name, members) = (handle(asked.name)?, fields::people("members", &asked.members)?);
+    commit(cx, &asked.request_id, SocialAction::CreateGroup { group, name, members }).await?;
+    Ok(v1::CreateCustomGroupResponse { group: group.to_string() })
+}
+
+pub(super) async fn rename_group(
+    cx: &Cx<'_>,
+    asked: v1::RenameCustomGroupRequest,
+) -> Result<v1::RenameCustomGroupResponse, Fault> {
+    let action = SocialAction::RenameGroup { group: group(&asked.group)?, name: handle(asked.name)? };
+    commit(cx, &asked.request_id, action).await?;
+    Ok(v1::RenameCustomGroupResponse {})
+}
+
+pub(super) async fn change_members(
+    cx: &Cx<'_>,
+    asked: v1::ChangeCustomGroupMembersRequest,
+) -> Result<v1::ChangeCustomGroupMembersResponse, Fault> {
+    let (add, remove) = (fields::people("add", &asked.add)?, fields::people("remove", &asked.remove)?);
+    commit(cx, &asked.request_id, SocialAction::ChangeMembers { group: group(&asked.group)?, add, remove }).await?;
+    Ok(v1::ChangeCustomGroupMembersResponse {})
+}
+
+pub(super) async fn end_group(
+    cx: &Cx<'_>,
+    asked: v1::EndCustomGroupRequest,
+) -> Result<v1::EndCustomGroupResponse, Fault> {
+    commit(cx, &asked.request_id, SocialAction::EndGroup { group: group(&asked.group)? }).await?;
+    Ok(v1::EndCustomGroupResponse {})
+}
+
+pub(super) async fn add_emoji(cx: &Cx<'_>, asked: v1::AddEmojiRequest) -> Result<v1::AddEmojiResponse, Fault> {
+    let (name, picture) = (handle(asked.name)?, picture(asked.picture, Icon::Emoji).await?);
+    commit(cx, &asked.request_id, SocialAction::AddEmoji { name, picture }).await?;
+    Ok(v1::AddEmojiResponse {})
+}
+
+pub(super) async fn remove_emoji(cx: &Cx<'_>, asked: v1::RemoveEmojiRequest) -> Result<v1::RemoveEmojiResponse, Fault> {
+    commit(cx, &asked.request_id, SocialAction::RemoveEmoji { name: handle(asked.name)? }).await?;
+    Ok(v1::RemoveEmojiResponse {})
+}
+
+/// Commits an action, and returns the person whom it is about, if there is one.
+async fn commit(cx: &Cx<'_>, request_id: &str, action: SocialAction) -> Result<Option<v1::Person>, Fault> {
+    let done = change(cx, fields::request(request_id)?, action).await?;
+    Ok(done.person.map(|person| people::seen_by(cx.who.person, &views::person(&person), cx.edge.clock.now_us())))
+}
+
+/// Commits an action. A node of an earlier release does not know its kind, which means that the level is too low.
+pub(super) async fn change(cx: &Cx<'_>, request: RequestId, action: SocialAction) -> Result<MetaChanged, Fault> {
+    cx.change(request, &AccountAction::Social(action)).await.map_err(|fault| match fault {
+        Fault::There(refused) if refused.message == "no such kind" => {
+            Fault::There(status::from_refusal(Refusal::LevelTooLow))
+        }
+        other => other,
+    })
+}
+
+async fn picture(uploaded: Bytes, kind: Icon) -> Result<Picture, Fault> {
+    let text = "`picture` must be a PNG, JPEG, GIF or WebP of at most 40 million pixels";
+    let small = hansard_files::icon(uploaded, kind, MAX_PICTURE_BYTES).await;
+    small.map(|small| Picture::new(small.into())).ok_or_else(|| field(reason::INVALID_ARGUMENT, "picture", text))
+}
+
+fn handle(name: String) -> Result<String, Fault> {
+    let text = "`name` must have 2 to 32 of a-z, 0-9, - and _, with a letter among them";
+    if is_handle(&name) { Ok(name) } else { Err(field(reason::BAD_NAME, "name", text)) }
+}
+
+fn group(id: &str) -> Result<GroupId, Fault> {
+    Ok(GroupId::from_bytes(*fields::person("group", id)?.as_bytes()))
+}
