@@ -88,7 +88,7 @@ topic = Thema
 ## In einem Raum
 about = Über diesen Raum
 details = { $members ->
-        [one] Ein Mitglied
+        [one] 1 Mitglied
        *[other] { $members } Mitglieder
     }
 members = { $members ->

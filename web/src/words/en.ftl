@@ -88,7 +88,7 @@ topic = Topic
 ## In a room
 about = About this room
 details = { $members ->
-        [one] One member
+        [one] 1 member
        *[other] { $members } members
     }
 members = { $members ->

@@ -29,6 +29,8 @@ type State = (page: Page, scene: Scene) => Promise<void>;
 async function showsTalk(page: Page): Promise<void> {
   await hears(page, '👏');
   await hears(page, 'Good morning!');
+  // The field's buttons come with a chunk of their own.
+  await page.locator('.send-options').waitFor({ state: 'attached' });
 }
 
 /** What is done before the picture is taken, and in which looks. */

@@ -38,7 +38,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await carol.setViewportSize({ width: 1280, height: 800 });
     await carol.getByRole('button', { name: 'Create', exact: true }).click();
     await carol.getByRole('heading', { name: 'everybody' }).waitFor();
-    await carol.getByRole('button', { name: 'One member' }).click();
+    await carol.getByRole('button', { name: '1 member' }).click();
     await carol.getByText('For the whole company').waitFor();
     await carol.locator(`.room-link[href="${path}"]`).click();
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { FluentBundle, FluentResource } from '@fluent/bundle';
 
@@ -63,4 +64,46 @@ test('the page asks for no words that are missing, and none are left over', () =
   );
   const leftOver = [...english].filter(key => !source.includes(`'${key}'`) && !/^(event|theme|profile|tab)-/.test(key));
   assert.deepEqual(leftOver, []);
+});
+
+/** The sources of a module and of all that is loaded with it, by their paths. */
+function loadedWith(path: string, sources = new Map<string, string>()): Map<string, string> {
+  if (sources.has(path)) return sources;
+  const source = readFileSync(path, 'utf8');
+  sources.set(path, source);
+  for (const [, other = ''] of source.matchAll(/^(?:import|export) (?!type )[^;']*'(\.[^']+\.tsx?)';/gm))
+    loadedWith(join(dirname(path), other), sources);
+  return sources;
+}
+
+test('each part of the page has the words that it asks for, whichever other parts are loaded', () => {
+  const parts = readdirSync('src/page', { recursive: true, encoding: 'utf8' })
+    .map(path => `src/page/${path}`)
+    .filter(path => /\.tsx?$/.test(path) && /^await (learnWords|load)\(/m.test(readFileSync(path, 'utf8')));
+  assert.ok(parts.includes('src/page/main.tsx'));
+  for (const part of parts) {
+    const sources = [...loadedWith(part)];
+    const files = sources.flatMap(([path, source]) =>
+      [...source.matchAll(/'(\.[^']*words)\/\*\.ftl'/g)].map(([, folder = '']) =>
+        join(dirname(path), folder, 'en.ftl'),
+      ),
+    );
+    const known = keysOf(files.map(file => readFileSync(file, 'utf8')).join('\n'));
+    const asked = sources.flatMap(([, source]) =>
+      [...source.matchAll(/\bt\(\s*'([\w-]+)'/g)].map(([, key = '']) => key),
+    );
+    assert.deepEqual(
+      asked.filter(key => !known.has(key)),
+      [],
+      part,
+    );
+  }
+});
+
+test('no two parts have words of the same name, of which only the first to be loaded would be said', () => {
+  const keys = FOLDERS.flatMap(folder => [...keysOf(readFileSync(`${folder}/en.ftl`, 'utf8'))]);
+  assert.deepEqual(
+    keys.filter((key, at) => keys.indexOf(key) < at),
+    [],
+  );
 });

@@ -40,8 +40,8 @@ export function Reach({ room }: { room: Room }): VNode {
     <div class="reach away" role="status">
       <Icon of={Unplug} />
       <p>
-        <strong>{room.home ? t('away-at-home', words) : t('away', words)}</strong>{' '}
-        {room.asOf > 0 && t('as-of', { time: dayAndTimeOf(room.asOf) })} {!room.closed && t('away-waits')}
+        <strong>{room.home ? t('away-at-home', words) : t('room-away', words)}</strong>{' '}
+        {room.asOf > 0 && t('room-as-of', { time: dayAndTimeOf(room.asOf) })} {!room.closed && t('away-waits')}
       </p>
       {mayBranch && <Enter origin={room.id} look="button primary" label={t('talk-on-here')} />}
     </div>

@@ -191,7 +191,7 @@ export class AnchoredList {
     if (!isAtEnd) this.setMoving();
     if (this.held === 'end') {
       if (!isAtEnd && moved < 0) this.held = this.here();
-    } else if (typeof this.held.at === 'number') {
+    } else if (typeof this.held.at === 'number' && !(isAtEnd && moved < 0)) {
       this.held = { ...this.held, at: this.held.at - moved };
     }
     this.top = scroller.scrollTop;

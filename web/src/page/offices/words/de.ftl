@@ -5,11 +5,11 @@ away-at-home = { $kind ->
         [talk] Dieses Gespräch liegt in { $home }, das gerade nicht erreichbar ist.
        *[room] { $room } liegt in { $home }, das gerade nicht erreichbar ist.
     }
-away = { $kind ->
+room-away = { $kind ->
         [talk] Dieses Gespräch braucht die anderen Standorte, die gerade nicht erreichbar sind.
        *[room] { $room } braucht die anderen Standorte, die gerade nicht erreichbar sind.
     }
-as-of = Sie sehen den Stand von { $time }.
+room-as-of = Sie sehen den Stand von { $time }.
 away-waits = Was Sie unten schreiben, geht hinaus, sobald die Leitung wieder steht.
 talk-on-here = Hier weiterreden
 

@@ -5,11 +5,11 @@ away-at-home = { $kind ->
         [talk] This conversation is kept in { $home }, which can't be reached.
        *[room] { $room } is in { $home }, which can't be reached.
     }
-away = { $kind ->
+room-away = { $kind ->
         [talk] This conversation needs the other offices, which can't be reached.
        *[room] { $room } needs the other offices, which can't be reached.
     }
-as-of = You see it as of { $time }.
+room-as-of = You see it as of { $time }.
 away-waits = What you write below is sent when the line is back.
 talk-on-here = Talk on here
 
