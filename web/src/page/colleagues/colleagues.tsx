@@ -24,10 +24,10 @@ export function Colleagues(): VNode {
   const hasTabs = hasLevel3.value && personOf(me.value).value?.zone !== 'ZONE_OUTSIDE';
   const now = TABS.find(({ name }) => name === asked().get('tab')) ?? TABS[0];
   return (
-    <Page title={t('directory-link')}>
+    <Page title={t('directory')}>
       <div class="directory">
         {hasTabs && (
-          <nav aria-label={t('directory-link')}>
+          <nav aria-label={t('directory')}>
             {TABS.map(({ name }) => (
               <a key={name} href={`/directory?tab=${name}`} aria-current={name === now.name ? 'page' : undefined}>
                 {t(`tab-directory-${name}`)}

@@ -1,0 +1,109 @@
+// The directory, faces, custom groups and custom emoji.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import type { Cluster } from '../cluster.ts';
+import { canMention, field, hears, type People, PHONE } from '../people.ts';
+
+const PHOTO = 'test/pictures/room-dark.png';
+
+const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
+const tile = (page: Page, hasText: string): Locator => page.locator('.tiles > li', { hasText });
+const picture = (page: Page): Locator => page.locator('.picture-choice input[type=file]');
+
+export function colleagues(world: () => { cluster: Cluster; people: People }): void {
+  test('the directory finds colleagues by office and title, with a face that an operator can remove', async () => {
+    const { cluster, people } = world();
+    const profile = { office: 'Tromsø', timeZone: 'Asia/Tokyo' };
+    await cluster.call('yara', 'PersonService/SetProfile', { ...profile, name: 'Yara Holm', title: 'Glaciologist' });
+    await cluster.call('zeno', 'PersonService/SetProfile', { ...profile, name: 'Åke Zeno', title: 'Cook' });
+    const yara = await people.sit('yara', { path: '/settings' });
+    await picture(yara).setInputFiles('package.json');
+    await yara.getByText("can't be read as a picture").waitFor();
+    await picture(yara).setInputFiles(PHOTO);
+    await yara.locator('.sidebar .avatar img').waitFor();
+
+    const operator = await people.sit('alice', { path: '/directory', ...PHONE });
+    const search = operator.getByRole('searchbox', { name: /^Name/ });
+    await search.fill('tromso');
+    await operator.locator('.tiles', { hasText: /^ÅZÅke Zeno.*Yara Holm.*Tromsø · .*\d:\d\d/ }).waitFor();
+    await search.fill('glac trom');
+    await tile(operator, 'Zeno').waitFor({ state: 'detached' });
+    const face = tile(operator, 'Yara').locator('img');
+    const size = await face.evaluate((image: HTMLImageElement) =>
+      image.decode().then(() => [image.naturalWidth, image.naturalHeight]),
+    );
+    assert.deepEqual(size, [192, 192]);
+    await face.tap();
+    await button(operator, 'Remove picture').tap();
+    await button(operator, 'Remove').tap();
+    await face.waitFor({ state: 'detached' });
+
+    await yara.locator('.sidebar a[href="/directory"]').click();
+    await yara.getByRole('searchbox', { name: /^Name/ }).fill('cook');
+    await button(yara, 'Message Åke Zeno').click();
+    await field(yara).waitFor();
+    for (const page of [yara, operator]) await page.context().close();
+  });
+
+  test('colleagues make a group and an emoji, use both in a room, and take them away', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('kayaks', ['ulla', 'veit']);
+    const veit = await people.sit('veit', { path: `/rooms/${room}`, router: 1 });
+    const ulla = await people.sit('ulla', { path: '/directory?tab=groups' });
+    const submit = async (name: string): Promise<void> => {
+      await ulla.locator('input[name=name]').fill(name);
+      await ulla.keyboard.press('Enter');
+    };
+    await button(ulla, 'New group').click();
+    await submit('everyone');
+    await ulla.getByRole('alert').getByText('has this name').waitFor();
+    await submit('Paddlers');
+    await ulla.getByRole('combobox').fill('veit');
+    await ulla.getByRole('option', { name: 'veit' }).click();
+    await button(ulla, 'Remove veit').waitFor();
+    await button(ulla, 'Rename').click();
+    await submit('Kayak Crew');
+    await button(ulla.getByRole('dialog', { name: '@kayak-crew' }), 'Close').click();
+
+    await ulla.getByRole('link', { name: 'Emoji' }).click();
+    await button(ulla, 'Add emoji').click();
+    await picture(ulla).setInputFiles(PHOTO);
+    await ulla.locator('.picture-choice img').waitFor();
+    await submit('kayak_roll');
+    await tile(ulla, ':kayak_roll:').locator('img').waitFor();
+
+    await ulla.locator(`.sidebar a[href="/rooms/${room}"]`).click();
+    await canMention(ulla);
+    for (const typed of ['@kayak', ':kayak_']) {
+      await field(ulla).pressSequentially(typed);
+      await ulla.getByRole('option', { name: /kayak[-_]/ }).click();
+    }
+    await field(ulla).press('Enter');
+    await hears(veit, '@kayak-crew');
+    const message = veit.locator('.message[data-seq]', { hasText: '@kayak-crew' });
+    await message.getByAltText(':kayak_roll:').waitFor();
+    const { mentions } = await cluster.call<{ mentions?: unknown[] }>('veit', 'MessageService/ListMentions');
+    assert.equal(mentions?.length, 1);
+    await message.hover();
+    await button(message, 'React').click();
+    await veit.locator('.emoji-picker input').fill('kayak_');
+    await button(veit.locator('.emoji-grid'), 'kayak_roll').click();
+    await ulla.locator('.reactions').getByAltText(':kayak_roll:').waitFor();
+
+    await veit.goto('/directory?tab=groups');
+    await tile(veit, '@kayak-crew').click();
+    await button(veit, 'Leave').click();
+    await veit.getByText('Any member can add you').waitFor();
+    await ulla.goBack();
+    await button(tile(ulla, ':kayak_roll:'), 'Remove').click();
+    await button(ulla.getByRole('dialog'), 'Remove').click();
+    await tile(ulla, ':kayak_roll:').waitFor({ state: 'detached' });
+    await ulla.getByRole('link', { name: 'Groups' }).click();
+    await tile(ulla, '@kayak-crew').click();
+    await button(ulla, 'Delete').click();
+    await button(ulla, 'Delete group').click();
+    await tile(ulla, '@kayak-crew').waitFor({ state: 'detached' });
+    for (const page of [ulla, veit]) await page.context().close();
+  });
+}
