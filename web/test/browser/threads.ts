@@ -78,6 +78,14 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await alice.getByRole('button', { name: `${replies} replies` }).waitFor();
     assert.equal(await alice.locator('.message').count(), 1);
     assert.equal(await alice.locator('.new-replies').count(), 0);
+
+    // A draft of a reply leads back into its thread.
+    await alice.getByRole('button', { name: `${replies} replies` }).tap();
+    const reply = alice.getByRole('textbox', { name: 'Reply' });
+    await reply.fill('One more');
+    await alice.goto('/drafts');
+    await alice.getByRole('button', { name: 'Go on writing' }).tap();
+    assert.equal(await reply.inputValue(), 'One more');
     await alice.context().close();
   });
 

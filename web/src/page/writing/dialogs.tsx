@@ -18,7 +18,12 @@ const host = document.body.appendChild(document.createElement('div'));
 let shown: VNode | undefined;
 
 export function closeDialog(): void {
+  if (!shown) return;
+  shown = undefined;
   render(null, host);
+  // A field that gets the focus back from a dialog may have its cursor at the start.
+  const field = document.activeElement;
+  if (field instanceof HTMLTextAreaElement) field.selectionStart = field.value.length;
 }
 
 export function showDialog(title: string, content: VNode): void {

@@ -17,7 +17,7 @@ import {
   Type,
 } from 'lucide';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { asBlock, linkTo, nextItem, type Replacement, toggleLines, toggleMark } from '../../model/formatting.ts';
 import { safeLink } from '../../model/inline.ts';
 import { MOST_BYTES } from '../../model/text.ts';
@@ -205,11 +205,18 @@ export function Preview({ draft, ...props }: FieldProps & { draft: string }): VN
     field?.addEventListener('input', redraw);
     return () => field?.removeEventListener('input', redraw);
   }, [field]);
+  const box = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    // Of a long text it shows about the part that is being written.
+    const { scrollHeight = 0, clientHeight = 0 } = box.current ?? {};
+    if (field?.value)
+      box.current?.scrollTo(0, ((scrollHeight - clientHeight) * field.selectionEnd) / field.value.length);
+  });
   refilled.value;
   const { text } = trimmed(draftOf(draft));
   if (!drafted.value.has(draft) || !text || text.length > MOST_BYTES) return null;
   return (
-    <section class="draft-preview" aria-label={t('format-preview')}>
+    <section ref={box} class="draft-preview" aria-label={t('format-preview')}>
       <small>{t('format-preview')}</small>
       <div class="text">
         <Text text={text} />

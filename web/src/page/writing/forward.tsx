@@ -2,7 +2,7 @@
 
 import { TriangleAlert } from 'lucide';
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { matches } from '../../model/find.ts';
 import { type Quoted, quoteOf } from '../../model/quote.ts';
@@ -105,6 +105,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   const [comment, field] = useDraft(place, t('forward-comment'));
   const isPrivate = target.room !== source && roomOf(source).value?.visibility !== 'VISIBILITY_PUBLIC';
   const isOutside = roomOf(target.room ?? '').value?.outside || personOf(person).value?.zone === 'ZONE_OUTSIDE';
+  const heading = useRef<HTMLParagraphElement>(null);
   const submit = async (): Promise<string | undefined> => {
     const text = quoteOf(quotedOf(entry), comment.trim());
     if (bytesOf(text) > MOST_BYTES) return t('too-long', { over: bytesOf(text) - MOST_BYTES });
@@ -112,6 +113,8 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
       target.room ?? (await request<{ room: RoomJson }>('RoomService/OpenDirectRoom', { person })).room.id ?? '';
     if (!target.room) refresh();
     if (comment.includes('@')) await readMembers(room);
+    // Without a network those answers take long, and the writer may have given up.
+    if (!heading.current) return undefined;
     endDraft(place);
     await send(room, SEND, { text, ...mentionsIn(room, comment, [], '') }, { place });
     // There the writer sees it arrive, or what the rules say to it.
@@ -125,7 +128,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   );
   return (
     <DialogForm action={t('forward')} submit={submit} onCancel={() => dropDraft(place)}>
-      <p class="forward-target">
+      <p ref={heading} class="forward-target">
         <TargetName {...target} />
         <button type="button" class="link" onClick={onOther}>
           {t('change')}

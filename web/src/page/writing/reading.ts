@@ -54,7 +54,8 @@ export function inTurn(read: () => Promise<void>): () => Promise<void> {
 export function followRoom(room: string, hear: (event: EventJson) => void, reset: () => void): () => void {
   const watcher: Watcher = {
     get heard() {
-      return roomOf(room).peek()?.head ?? 0;
+      // Of a room that the page does not know yet, nothing old is wanted.
+      return roomOf(room).peek()?.head ?? Number.MAX_SAFE_INTEGER;
     },
     told(all) {
       for (const { event } of all) if (event) hear(event);
