@@ -107,6 +107,7 @@ mod tests {
     use crate::model::content::Content;
     use crate::model::room::Role;
     use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::saved::{due_reminders, saved};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 

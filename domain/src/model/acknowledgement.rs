@@ -1,10 +1,13 @@
 //! The rows of messages that ask to be confirmed. They index the room's entries, which are the proof.
 
-use crate::model::row::row;
+use crate::base::wire::{CodecError, Reader};
+use crate::model::field::{Field, coded};
+use crate::model::row::Row;
 
-row! {
+coded! {
     /// A message asks to be confirmed. Times are microseconds UTC.
-    pub struct AckRequest {
+    #[derive(Copy)]
+    struct AckRequest {
         /// The entry that asked last.
         asked_seq: u64,
         /// When it was first asked for.
@@ -18,9 +21,12 @@ row! {
     }
 }
 
-row! {
+impl Row for AckRequest {}
+
+coded! {
     /// Somebody has confirmed a message, or has it among their saved ones only to be reminded.
-    pub struct Acknowledgement {
+    #[derive(Copy)]
+    struct Acknowledgement {
         /// The entry by which they confirmed it; 0 if they were only reminded.
         seq: u64,
         /// The time of that entry or reminder, microseconds UTC.
@@ -28,16 +34,22 @@ row! {
     }
 }
 
+impl Row for Acknowledgement {}
+
 impl Acknowledgement {
     pub(crate) fn is_given(&self) -> bool {
         self.seq > 0
     }
 }
 
-row! {
+coded! {
     /// How often a person has asked for confirmations on a day.
-    pub(crate) struct AckQuota {
+    #[derive(Copy)]
+    #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
+    struct AckQuota {
         day: i64,
         count: u64,
     }
 }
+
+impl Row for AckQuota {}

@@ -96,3 +96,29 @@ impl<T: Field> Field for Vec<T> {
         (0..count).map(|_| T::read(r)).collect()
     }
 }
+
+/// Structs whose fields follow each other in their bytes.
+macro_rules! coded {
+    ($($(#[$doc:meta])* struct $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {
+        $(
+            $(#[$doc])*
+            #[derive(Clone, PartialEq, Eq, Debug, Default)]
+            pub struct $name {
+                $($(#[$field_doc])* pub $field: $type,)*
+            }
+
+            impl Field for $name {
+                const EXAMPLE: Self = Self { $($field: Field::EXAMPLE,)* };
+
+                fn put(&self, out: &mut Vec<u8>) {
+                    $(self.$field.put(out);)*
+                }
+
+                fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+                    Ok(Self { $($field: Field::read(r)?,)* })
+                }
+            }
+        )*
+    };
+}
+pub(crate) use coded;

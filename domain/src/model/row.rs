@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::base::wire::{CodecError, Reader};
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::store::rows::{Table, expect_intact};
 
 const VERSION: u8 = 1;
@@ -31,36 +31,13 @@ pub(crate) trait Row: Field {
 
 impl<T: Row> Row for Vec<T> {}
 
-/// Defines a struct that is a [`Row`]. The order of its fields is its format.
-macro_rules! row {
-    ($(#[$doc:meta])* $vis:vis struct $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* }) => {
-        $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-        $vis struct $name {
-            $($(#[$field_doc])* $vis $field: $type,)*
-        }
-
-        impl $crate::model::field::Field for $name {
-            const EXAMPLE: Self = Self { $($field: <$type>::EXAMPLE,)* };
-
-            fn put(&self, out: &mut Vec<u8>) {
-                $(self.$field.put(out);)*
-            }
-
-            fn read(r: &mut $crate::base::wire::Reader<'_>) -> Result<Self, $crate::base::wire::CodecError> {
-                Ok(Self { $($field: <$type>::read(r)?,)* })
-            }
-        }
-
-        impl $crate::model::row::Row for $name {}
-    };
-}
-
-pub(super) use row;
-
-row! {
+coded! {
     /// A row that points to an entry of its room.
-    pub(crate) struct SeqRow {
+    #[derive(Copy)]
+    #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
+    struct SeqRow {
         seq: u64,
     }
 }
+
+impl Row for SeqRow {}

@@ -2,11 +2,14 @@
 //! find messages (ADR 33).
 
 use crate::base::ids::RequestId;
-use crate::model::row::row;
+use crate::base::wire::{CodecError, Reader};
+use crate::model::field::{Field, coded};
+use crate::model::row::Row;
 
-row! {
+coded! {
     /// How a scheduled message stands. A row of [`crate::Table::Scheduled`] is a list of these.
-    pub struct Schedule {
+    #[derive(Copy)]
+    struct Schedule {
         /// The entry with its text.
         seq: u64,
         /// That entry's time, microseconds UTC.
@@ -17,6 +20,8 @@ row! {
         refusal: u16,
     }
 }
+
+impl Row for Schedule {}
 
 /// How the request id of a scheduled message begins. It is low, since clients' ids ascend with the time, and are known
 /// to be new without a read only while none is above them.

@@ -1,4 +1,5 @@
 use super::*;
+use crate::model::room::Visibility;
 use crate::proposal::command::Action;
 use crate::read::keeping::Least;
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World};

@@ -39,6 +39,7 @@ fn batch(input: &[u8]) -> Verdict {
 fn contents() -> Vec<Vec<u8>> {
     let field = |text: &str| Some(text.to_owned());
     let full = Content {
+        due: field("9"),
         text: field("hello"),
         name: field("a room"),
         topic: field("Grüße ✓"),

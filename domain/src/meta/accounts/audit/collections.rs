@@ -6,7 +6,7 @@
 
 use super::cases::{get, is_reading};
 use super::keeping::{key, what};
-use super::rows::{coded, encode};
+use super::rows::encode;
 use crate::base::ids::{CollectionId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
@@ -14,7 +14,7 @@ use crate::limits::{
     MAX_COLLECTED, MAX_COLLECTED_AT_ONCE, MAX_COLLECTIONS, MAX_NAME_BYTES, MAX_REASON_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
 use crate::meta::accounts::{Checked, Cx};
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::stage::Stage;
 use crate::store::rows::Table;
 

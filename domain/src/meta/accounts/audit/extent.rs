@@ -4,10 +4,8 @@ use crate::audit_log::event::EventRow;
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader};
 use crate::limits::{MAX_EXTENT_GROUPS, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::model::sight::Sight;
-
-use super::rows::coded;
 
 coded! {
     /// Each part that is said narrows it: with people and rooms it is what these people could see in these rooms.

@@ -5,12 +5,12 @@
 use super::RetentionTarget;
 use super::cases::{check_open, get};
 use super::keeping::{holds_row, key, put_holds_row, reasoned, what};
-use super::rows::{ScopeState, coded, decode, encode};
+use super::rows::{ScopeState, decode, encode};
 use crate::base::ids::{ErasureId, GroupId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
 use crate::meta::accounts::{Checked, Cx, Deed, acts};
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};
 

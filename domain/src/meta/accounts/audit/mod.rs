@@ -38,7 +38,7 @@ pub(crate) use keeping::{count_erasure, holds_row, marks_key, put_expired, put_h
 pub(super) use min_retention::left;
 pub(in crate::meta) use read::accepted;
 pub(crate) use read::{erasures, expired, heeded};
-pub(super) use rows::{coded, decode, encode, row};
+pub(super) use rows::{decode, encode, row};
 pub(super) use time::believe;
 pub(in crate::meta) use time::{at_least, note as note_time, surely};
 

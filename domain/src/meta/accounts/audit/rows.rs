@@ -7,36 +7,10 @@ use crate::base::ids::{PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::Sealed;
 use crate::limits::MAX_META_BYTES;
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
-
-/// Structs whose fields follow each other in their bytes.
-macro_rules! coded {
-    ($($(#[$doc:meta])* struct $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {
-        $(
-            $(#[$doc])*
-            #[derive(Clone, PartialEq, Eq, Debug, Default)]
-            pub struct $name {
-                $($(#[$field_doc])* pub $field: $type,)*
-            }
-
-            impl Field for $name {
-                const EXAMPLE: Self = Self { $($field: Field::EXAMPLE,)* };
-
-                fn put(&self, out: &mut Vec<u8>) {
-                    $(self.$field.put(out);)*
-                }
-
-                fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
-                    Ok(Self { $($field: Field::read(r)?,)* })
-                }
-            }
-        )*
-    };
-}
-pub(in crate::meta::accounts) use coded;
 
 coded! {
     /// A case. Its number is its key.

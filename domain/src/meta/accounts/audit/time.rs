@@ -4,14 +4,14 @@
 
 use super::cases::get;
 use super::keeping::what;
-use super::rows::{coded, decode, encode};
+use super::rows::{decode, encode};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
 use crate::level::BELIEVED_TIME;
 use crate::limits::BELIEVED_AFTER_US;
 use crate::meta::{MetaCommand, MetaOutcome, MetaView};
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};

@@ -6,9 +6,9 @@ use crate::base::ids::{GroupId, PersonId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::hash::sha256;
 use crate::limits::MAX_PICTURE_BYTES;
-use crate::meta::accounts::audit::{coded, decode, encode};
+use crate::meta::accounts::audit::{decode, encode};
 use crate::meta::accounts::{Attribute, Attributes};
-use crate::model::field::Field;
+use crate::model::field::{Field, coded};
 use crate::store::rows::Table;
 
 coded! {
