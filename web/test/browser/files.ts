@@ -57,6 +57,15 @@ export function files(world: () => { cluster: Cluster; people: People }): void {
     assert.equal(got.suggestedFilename(), 'plan.bin');
     assert.equal(hash(await readFile(await got.path())), hash(large));
     assert.equal(await field(alice).inputValue(), '');
+
+    // The room's list has them too, for as long as their message is there.
+    await bob.getByRole('button', { name: 'Files shared here', exact: true }).click();
+    await bob.locator('.room-files').getByRole('img', { name: 'site.png' }).waitFor();
+    await bob.locator('.room-files a').press('Tab');
+    await bob.locator('[aria-label="Save plan.bin"]:focus').waitFor();
+    const targetSeq = await bob.locator('.message').getAttribute('data-seq');
+    await cluster.call('alice', 'MessageService/RedactMessage', { room: path.split('/')[2], targetSeq });
+    await bob.getByText('No files yet').waitFor();
     await Promise.all([alice.context().close(), bob.context().close()]);
   });
 }

@@ -1,0 +1,279 @@
+// Formatting, forwarding, sending later and confirming, by mouse, finger and keyboard.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { faultsOf } from '../access.ts';
+import type { Cluster } from '../cluster.ts';
+import { field, hears, type People, PHONE, untilKept, write } from '../people.ts';
+import { choose } from '../touch.ts';
+
+const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
+const item = (page: Page, name: string): Locator => page.getByRole('menuitem', { name });
+const message = (page: Page, hasText: string): Locator => page.locator('.message[data-seq]', { hasText }).last();
+const options = (page: Page): Locator => button(page, 'Schedule, or ask for confirmation');
+
+async function openMenu(row: Locator): Promise<void> {
+  await row.hover();
+  await button(row, 'More').click();
+}
+
+export function writing(world: () => { cluster: Cluster; people: People }): void {
+  const said = async (room: string): Promise<string[]> =>
+    (await world().cluster.history('wim', room)).flatMap(({ text }) => text ?? []);
+
+  test('writing by buttons on a phone: bold words, a list, a link and a pasted table show before they are sent', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('buttons', ['wanda', 'wim']);
+    const wanda = await people.sit('wanda', { path: `/rooms/${room}`, ...PHONE });
+    await button(wanda, 'Formatting').tap();
+    for (const [name, text] of [
+      ['Bold', 'We need '],
+      ['Bold', 'these:\n'],
+      ['Bulleted list', '3 chairs\n5 desks\n\n'],
+    ] as const) {
+      await button(wanda, name).tap();
+      await wanda.keyboard.type(text);
+    }
+    await button(wanda, 'Link').tap();
+    await wanda.getByLabel('Text to show').fill('Prices');
+    await button(wanda, 'Insert').tap();
+    await wanda.getByText('Enter a web address').waitFor();
+    await wanda.getByLabel('Address').fill('example.com/prices');
+    await button(wanda, 'Insert').tap();
+    await field(wanda).evaluate(field => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text/plain', 'Site\tSum\r\n"Denver\nannex"\t800\r\nBoston\t\r\n');
+      field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }));
+    });
+    const preview = wanda.getByRole('region', { name: 'Preview' });
+    const parts = (of: Locator): Promise<string[]> => of.locator('.text :is(strong, li, a, td)').allInnerTexts();
+    const wanted = ['We need', '3 chairs', '5 desks', 'Prices', 'Denver\nannex', '800', 'Boston', ''];
+    await preview.getByRole('table').waitFor();
+    assert.deepEqual(await parts(preview), wanted);
+    await button(wanda, 'Send').tap();
+    await hears(wanda, 'We need');
+    assert.deepEqual(await parts(message(wanda, 'We need')), wanted);
+    assert.equal(await preview.count(), 0);
+    await wanda.context().close();
+  });
+
+  test('writing code and links: code is coloured and copied, and a link shows its message only to who may read it', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('links', ['wanda', 'wim']);
+    const secret = { visibility: 'VISIBILITY_PRIVATE' };
+    const [shared, closed] = [
+      await cluster.room('ours', ['wim', 'wanda'], secret),
+      await cluster.room('his', ['wim'], secret),
+    ];
+    const [seq, hidden] = [
+      await cluster.say('wim', shared, 'Budget: 40'),
+      await cluster.say('wim', closed, 'Salaries'),
+    ];
+    await cluster.say(
+      'wim',
+      room,
+      `See [this](/rooms/${shared}/${seq}) and ${new URL(cluster.address(0)).origin}/rooms/${closed}/${hidden}`,
+    );
+    const wanda = await people.sit('wanda', {
+      path: `/rooms/${room}`,
+      permissions: ['clipboard-read', 'clipboard-write'],
+    });
+    await button(wanda, 'Formatting').press('Enter');
+    await button(wanda, 'Bold').press('End');
+    for (const key of ['ArrowLeft', 'Enter']) await wanda.keyboard.press(key);
+    await item(wanda, 'Python').press('Enter');
+    const code = 'def tag(size=2):\n    return "<b>"  # stays text';
+    await wanda.keyboard.insertText(code);
+    await wanda.keyboard.press('Enter');
+    await message(wanda, 'def tag').locator('.hljs-string', { hasText: '"<b>"' }).waitFor();
+    await button(wanda, 'Copy code').click();
+    await wanda.getByText('Code copied').waitFor();
+    assert.equal(await wanda.evaluate(() => navigator.clipboard.readText()), code);
+
+    const unavailable = wanda.getByText('The linked message is gone, or you have no access');
+    await wanda.getByRole('link', { name: 'Budget: 40' }).waitFor();
+    await unavailable.waitFor();
+    assert.deepEqual(await faultsOf(wanda), []);
+    await cluster.call('wim', 'MessageService/EditMessage', {
+      room: shared,
+      targetSeq: String(seq),
+      text: 'Budget: 50',
+    });
+    await wanda.getByRole('link', { name: 'Budget: 50' }).waitFor();
+    await cluster.call('wim', 'MessageService/RedactMessage', { room: shared, targetSeq: String(seq) });
+    await unavailable.nth(1).waitFor();
+    await wanda.context().close();
+  });
+
+  test('writing on: a quote keeps the draft, and a forward warns, keeps its comment and mentions nobody', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('board', ['wim', 'wanda'], { visibility: 'VISIBILITY_PRIVATE' });
+    await cluster.call('wes', 'PersonService/SetProfile', { name: 'Wes Adler' });
+    const seq = await cluster.say('wim', room, '@here we move in May');
+    const quote = `> [wim](${new URL(cluster.address(0)).origin}/rooms/${room}/${seq}):\n> @here we move in May\n\n`;
+    const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
+    const original = wanda.locator(`.message[data-seq="${seq}"]`);
+    await field(wanda).fill('Which');
+    await openMenu(original);
+    await item(wanda, 'Quote').press('Enter');
+    await wanda.keyboard.type(' day?\n');
+    await hears(wanda, 'Which day?');
+    const { text, mentionAll } = (await cluster.history('wim', room)).at(-1) ?? {};
+    assert.deepEqual([text, mentionAll], [`${quote}Which day?`, undefined]);
+
+    const forward = async (): Promise<void> => {
+      await openMenu(original);
+      await item(wanda, 'Forward').click();
+      await wanda.getByRole('combobox').fill('wes adl');
+      await wanda.getByRole('option', { name: 'Wes Adler' }).click();
+      await wanda.getByText('This is from a private conversation').waitFor();
+    };
+    await forward();
+    await wanda.getByLabel('Comment').fill('For your plans');
+    await wanda.keyboard.press('Escape');
+    await forward();
+    await button(wanda, 'Forward').click();
+    await hears(wanda, 'For your plans');
+    const direct = wanda.url().split('/').at(-1) ?? '';
+    assert.equal((await cluster.history('wes', direct)).at(-1)?.text, `${quote}For your plans`);
+    await wanda.context().close();
+  });
+
+  test('writing done: who reacted is named, a mark as unread holds until one is back, and an archive takes no changes', async () => {
+    const { cluster, people } = world();
+    const [room, other] = [
+      await cluster.room('marks', ['wanda', 'wim', 'wes']),
+      await cluster.room('pause', ['wanda']),
+    ];
+    const targetSeq = String(await cluster.say('wim', room, 'Lunch?'));
+    const react = (person: string) => cluster.call(person, 'MessageService/React', { room, targetSeq, reaction: '👍' });
+    await react('wim');
+    const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
+    const row = message(wanda, 'Lunch?');
+    await button(row, '👍 1').hover();
+    await wanda.getByRole('tooltip', { name: 'wim' }).waitFor();
+    await field(wanda).hover();
+    await row.press('ArrowLeft');
+    await react('wanda');
+    await wanda.getByRole('tooltip', { name: 'wanda and wim' }).waitFor();
+
+    await cluster.readToEnd('wanda', room);
+    await openMenu(row);
+    await item(wanda, 'Mark as unread').click();
+    const link = `.room-link[href="/rooms/${room}"]`;
+    await wanda.locator(`.room-link[href="/rooms/${other}"]`).click();
+    await wanda.locator(`${link}.unread`).click();
+    await wanda.locator(`.new-line + [data-seq="${targetSeq}"]`).waitFor();
+    await wanda.locator(`${link}:not(.unread)`).waitFor();
+
+    await cluster.call('wanda', 'RoomService/ArchiveRoom', { room });
+    await field(wanda).waitFor({ state: 'detached' });
+    await openMenu(row);
+    await item(wanda, 'Forward').waitFor();
+    assert.doesNotMatch(await row.ariaSnapshot(), /React with|Reply|Pin|Quote|Delete/);
+    await item(wanda, 'Who reacted').click();
+    await wanda.getByRole('dialog').getByText('wim').waitFor();
+    await wanda.context().close();
+  });
+
+  test('writing for later: in the other’s morning, changed, cancelled, sent now and refused, with no word lost', async () => {
+    const { cluster, people } = world();
+    await cluster.call('wim', 'PersonService/SetProfile', { name: 'wim', timeZone: 'Asia/Kolkata' });
+    const room = await cluster.room('later', ['wanda', 'wim']);
+    const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
+    await options(wanda).waitFor();
+    await field(wanda).pressSequentially('Morning @wi');
+    await wanda.getByRole('option', { name: 'wim' }).click();
+    await options(wanda).press('Enter');
+    await item(wanda, 'In wim’s morning').press('Enter');
+    await wanda.getByText('Your message will be sent').waitFor();
+    const { messages } = await cluster.call<{ messages: { sendAt: string }[] }>(
+      'wanda',
+      'MessageService/ListScheduled',
+    );
+    assert.match(messages[0]?.sendAt ?? '', /T03:30:00/);
+
+    await field(wanda).fill('Second thoughts');
+    await options(wanda).click();
+    await item(wanda, 'Another time').click();
+    const time = wanda.getByLabel('Date and time');
+    const suggested = await time.inputValue();
+    await time.fill('2020-01-01T09:00');
+    await button(wanda, 'Schedule').click();
+    await wanda.getByText('That has passed').waitFor();
+    await time.fill(suggested);
+    await button(wanda, 'Schedule').click();
+    await wanda.getByText('2 messages are scheduled').waitFor();
+    assert.equal(await wanda.locator('.rows [data-seq]').count(), 2, 'the room shows only how it began');
+    await field(wanda).fill('half a sentence');
+    await wanda.getByRole('link', { name: 'Show', exact: true }).click();
+
+    const listed = (name: string, hasText: string): Locator =>
+      wanda.getByRole('region', { name }).getByRole('listitem').filter({ hasText });
+    await button(listed('Scheduled', 'Second thoughts'), 'Cancel sending').click();
+    await listed('Drafts', 'Second thoughts half a sentence').waitFor();
+    await button(listed('Scheduled', 'Morning'), 'Change').click();
+    await wanda.getByRole('textbox', { name: 'Message' }).fill('Good day @wim');
+    await button(wanda, 'Schedule').click();
+    await button(listed('Scheduled', 'Good day'), 'Send now').click();
+    await button(wanda, 'Go on writing').click();
+    await message(wanda, 'Good day').locator('.mention').waitFor();
+    assert.deepEqual(await said(room), ['Good day @wim']);
+    assert.equal(await field(wanda).inputValue(), 'Second thoughts\n\nhalf a sentence');
+
+    // The room is archived before this one's time has come.
+    const sendAt = new Date(Date.now() + 3000).toISOString();
+    await cluster.call('wanda', 'MessageService/ScheduleMessage', { room, text: 'Too late', sendAt });
+    await cluster.call('wanda', 'RoomService/ArchiveRoom', { room });
+    await wanda.goto('/drafts');
+    await listed('Scheduled', 'Too late')
+      .getByText(/Not sent.*archived/)
+      .waitFor();
+    await cluster.call('wanda', 'RoomService/ArchiveRoom', { room, unarchive: true });
+    assert.deepEqual(await faultsOf(wanda), []);
+    await button(wanda, 'Go on writing').click();
+    await wanda.getByText('A scheduled message was not sent').waitFor();
+    await wanda.context().close();
+  });
+
+  test('writing what must be confirmed: the request outlives a reload, and its writer sees each answer come', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('safety', ['wanda', 'wim', 'wes']);
+    const path = `/rooms/${room}`;
+    const [wanda, wim] = await Promise.all([people.sit('wanda', { path }), people.sit('wim', { path, ...PHONE })]);
+    await options(wanda).click();
+    await item(wanda, 'Ask for confirmation').click();
+    await button(wanda, 'Add to message').click();
+    await untilKept(wanda, 'drafts', 'acknowledgeBy');
+    await wanda.reload();
+    await wanda.getByText('Readers will be asked to confirm').waitFor();
+    await write(wanda, 'Helmets from Monday on');
+    await hears(wanda, 'Helmets');
+    await wanda.reload();
+    await button(wanda, 'Who has confirmed').click();
+    await wanda.getByText('Confirmed by 0 of 2').waitFor();
+    await wim.getByText('Your name and the time go on the record').waitFor();
+    assert.deepEqual(await faultsOf(wim), []);
+    await button(wim, 'I have read this').tap();
+    await wim.getByText('You have read and confirmed this').waitFor();
+    await wanda.getByRole('region', { name: 'Confirmed' }).getByText('wim').waitFor();
+    await wanda.getByRole('region', { name: 'Not yet' }).getByText('wes').waitFor();
+    await wanda.keyboard.press('Escape');
+    await wanda.getByText('One person has confirmed').waitFor();
+    await openMenu(message(wanda, 'Helmets'));
+    await item(wanda, 'Change the day').waitFor();
+    assert.equal(await item(wanda, 'Edit').count(), 0);
+    assert.deepEqual(await said(room), ['Helmets from Monday on']);
+
+    await wanda.goto('/mentions');
+    await cluster.say('wim', room, 'Gloves too');
+    await choose(wim, message(wim, 'Gloves'), 'Ask for confirmation');
+    await button(wim, 'Ask').tap();
+    const waiting = wanda.getByRole('region', { name: 'Waiting for your confirmation' });
+    await waiting.getByText('Gloves too').waitFor();
+    await button(waiting, 'I have read this').press('Enter');
+    await waiting.waitFor({ state: 'detached' });
+    await wim.getByText('One person has confirmed').waitFor();
+    await Promise.all([wanda, wim].map(page => page.context().close()));
+  });
+}
