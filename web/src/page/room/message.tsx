@@ -102,7 +102,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
           type="button"
           class="face"
           tabIndex={-1}
-          aria-label={t('about-person', { name: nameOf(personOf(sender).value) })}
+          title={t('about-person', { name: nameOf(personOf(sender).value) })}
           onClick={() => (panel.value = { kind: 'person', id: sender })}
         >
           <Avatar id={sender} />

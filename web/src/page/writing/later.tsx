@@ -111,6 +111,7 @@ function Options({ place, onSchedule, close }: OptionsProps & { close: () => voi
           {at(t('later-tomorrow'), morningAfter(1, now))}
           {toMonday > 1 && at(t('later-monday'), morningAfter(toMonday, now))}
           {item(t('later-other'), CalendarClock, chooseTime)}
+          <p class="menu-note">{t('later-recorded')}</p>
         </>
       )}
       <hr />

@@ -42,8 +42,8 @@ mark-from-here = Als ungelesen markieren
 marked-from-here = Ab hier als ungelesen markiert
 replies-new = { $replies } neu
 thread-news = { $replies ->
-        [one] Neue Antwort
-       *[other] { $replies } neue Antworten
+        [one] Neue Antwort auf
+       *[other] { $replies } neue Antworten auf
     }
 thread-dismiss = Ausblenden
 quote-message = Zitieren
@@ -70,6 +70,7 @@ later-time = Datum und Uhrzeit ({ $zone })
 later-text = Nachricht
 later-schedule = Planen
 later-on-record = Vorher sieht sie niemand im Raum. Im Protokoll der Firma steht sie ab jetzt, auch wenn Sie sie zurücknehmen.
+later-recorded = Im Protokoll der Firma steht sie ab jetzt.
 later-no-text = Schreiben Sie zuerst Ihre Nachricht.
 later-no-files = Eine Nachricht mit Dateien lässt sich nicht planen. Entfernen Sie die Dateien, oder senden Sie jetzt.
 later-no-ack = Eine geplante Nachricht kann nicht um Bestätigung bitten. Tun Sie das nach dem Senden in ihrem Menü.

@@ -42,8 +42,8 @@ mark-from-here = Mark as unread
 marked-from-here = Marked as unread from here
 replies-new = { $replies } new
 thread-news = { $replies ->
-        [one] New reply
-       *[other] { $replies } new replies
+        [one] New reply to
+       *[other] { $replies } new replies to
     }
 thread-dismiss = Dismiss
 quote-message = Quote
@@ -70,6 +70,7 @@ later-time = Date and time ({ $zone })
 later-text = Message
 later-schedule = Schedule
 later-on-record = Nobody in the room sees it before. It is in the company's record from now on, even if you cancel it.
+later-recorded = It is in the company's record from now on.
 later-no-text = Write your message first.
 later-no-files = A message with files can't be scheduled. Remove them, or send it now.
 later-no-ack = A scheduled message can't ask for confirmation. Ask from its menu once it is sent.
