@@ -4,6 +4,7 @@
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
+import { button, pick } from './sidebar.ts';
 
 /** It puts a rule book up, which holds for all that comes after. */
 export function contacts(world: () => { cluster: Cluster; people: People }): void {
@@ -50,6 +51,18 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     const parted = await people.sit('quinn', { path: `/rooms/${room}` });
     await parted.getByText('Here I am').waitFor();
     await parted.getByText('You are not in this room any more').waitFor();
+    // Nor can a third person bring the two together.
+    await button(olga, 'New message').click();
+    for (const name of ['pia', 'quinn', 'alice']) await pick(olga, name);
+    await button(olga, 'Start writing').click();
+    const leftOut = olga.getByRole('dialog', { name: 'Not everybody could be added' });
+    await leftOut
+      .locator('li', { hasText: /pia|quinn/ })
+      .getByText('approved contact')
+      .waitFor();
+    await button(leftOut, 'Go on').click();
+    await olga.getByRole('heading', { name: /^alice, (pia|quinn)$/ }).waitFor();
+
     await seller.getByRole('button', { name: 'About quinn' }).click();
     await seller.getByRole('button', { name: 'Write', exact: true }).click();
     const dialog = seller.getByRole('dialog', { name: 'Ask to talk to quinn' });

@@ -115,7 +115,8 @@ function Head({ id }: { id: string }): VNode | null {
       </a>
       <RoomIcon room={room} size={20} />
       <div class="title">
-        <h1>{titleOf(room)}</h1>
+        {/* biome-ignore lint/a11y/useKeyWithClickEvents: the button with the members does the same */}
+        <h1 onClick={() => toggle('details')}>{titleOf(room)}</h1>
         {room.peer ? <PersonSummary id={room.peer} /> : room.topic && <p title={room.topic}>{room.topic}</p>}
       </div>
       <button

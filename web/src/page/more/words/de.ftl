@@ -41,7 +41,7 @@ unarchive-room-text = Der Raum steht wieder in der Seitenleiste aller Mitglieder
 make-private = Privat machen
 make-private-text = Nur seine Mitglieder finden und lesen diesen Raum dann noch; andere brauchen eine Einladung. Wer darin ist, bleibt. Das lässt sich nicht rückgängig machen.
 share-history = Verlauf freigeben
-share-history-text = Wer von jetzt an hinzukommt, kann lesen, was hier vorher gesagt wurde, samt Dateien. Das bleibt so, auch wenn Sie die Freigabe später beenden. Für bisherige Mitglieder ändert sich nichts.
+share-history-text = Wer von jetzt an hinzukommt, kann lesen, was hier vorher gesagt wurde, samt Dateien und so weit zurück wie Sie. Das bleibt so, auch wenn Sie die Freigabe später beenden. Für bisherige Mitglieder ändert sich nichts.
 unshare-history = Freigabe des Verlaufs beenden
 unshare-history-text = Wer von jetzt an hinzukommt, liest nur, was danach gesagt wird. Niemand verliert, was heute lesbar ist.
 history-is-shared = Wer hinzukommt, liest auch frühere Nachrichten.
@@ -90,7 +90,7 @@ notify-of = Benachrichtigen über
 notify-choice = { $notify ->
         [ROOM_NOTIFY_ALL] Jede Nachricht
         [ROOM_NOTIFY_NOTHING] Nichts
-       *[other] Erwähnungen
+       *[other] Erwähnungen und Antworten
     }
 
 ## Gemerktes

@@ -41,7 +41,7 @@ unarchive-room-text = The room returns to the sidebar of all its members, who ca
 make-private = Make private
 make-private-text = Only its members will find and read this room; others need an invitation. Everybody who is in it stays. This can't be undone.
 share-history = Share the history
-share-history-text = Whoever is added from now on can read what was said here before, files included. They keep that even if you stop sharing later. Nothing changes for those who are members already.
+share-history-text = Whoever is added from now on can read what was said here before, files included, as far back as you can. They keep that even if you stop sharing later. Nothing changes for those who are members already.
 unshare-history = Stop sharing the history
 unshare-history-text = Whoever is added from now on reads only what is said after that. Nobody loses what they can read today.
 history-is-shared = Whoever is added can read earlier messages, too.
@@ -90,7 +90,7 @@ notify-of = Notify me of
 notify-choice = { $notify ->
         [ROOM_NOTIFY_ALL] Every message
         [ROOM_NOTIFY_NOTHING] Nothing
-       *[other] Mentions
+       *[other] Mentions and replies
     }
 
 ## Saved messages

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Cluster } from '../cluster.ts';
+import { hears, type People, write } from '../people.ts';
+import { button, linkTo } from '../sidebar.ts';
+
+export function inbox(world: () => { cluster: Cluster; people: People }): void {
+  test('the sidebar counts replies in one’s threads and what waits to be confirmed, and the inbox leads to the thread', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('questions', ['ines', 'ivo']);
+    const reply = (person: string, root: number, text: string) =>
+      cluster.call(person, 'MessageService/SendMessage', { room, threadSeq: String(root), text });
+    const [joined, other] = [
+      await cluster.say('ivo', room, 'Which day?'),
+      await cluster.say('ivo', room, 'Fire drill at noon'),
+    ];
+    await reply('ines', joined, 'Monday');
+    await cluster.call('ines', 'MessageService/MarkRead', { room, seq: String(other) });
+    await reply('ivo', joined, 'Monday is full');
+    const ines = await people.sit('ines', { path: '/mentions' });
+    const counts = (count: number) => ines.getByRole('link', { name: `Inbox ${count} unread` }).waitFor();
+    await counts(1);
+    await reply('ivo', other, 'not for her');
+    await reply('ivo', joined, 'Tuesday then');
+    await counts(2);
+    await linkTo(ines, room).getByText('2 unread').waitFor();
+    await ines.getByText('Tuesday then').waitFor();
+    assert.equal(await ines.getByText('not for her').count(), 0);
+    const due = new Date(Date.now() + 86_400_000).toISOString();
+    await cluster.call('ivo', 'MessageService/AskAcknowledgement', { room, seq: String(other), due });
+    await counts(3);
+    await ines.getByText('Fire drill at noon').waitFor();
+    await ines.getByText('Tuesday then').click();
+    await ines.locator('.thread .message', { hasText: 'Tuesday then' }).waitFor();
+    await counts(1);
+    await ines.context().close();
+  });
+
+  test('a room that another device marks as unread is so in the sidebar until it is opened', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('for later', ['ulla', 'ivo']);
+    const seq = String(await cluster.say('ivo', room, 'Call me'));
+    await cluster.call('ulla', 'MessageService/MarkRead', { room, seq });
+    const ulla = await people.sit('ulla', { path: '/saved' });
+    await linkTo(ulla, room).waitFor();
+    await cluster.call('ulla', 'MessageService/MarkUnread', { room, seq });
+    const mark = linkTo(ulla, room).getByRole('img', { name: 'Marked as unread' });
+    await mark.waitFor();
+    await ulla.reload();
+    await mark.waitFor();
+    await linkTo(ulla, room).click();
+    await mark.waitFor({ state: 'detached' });
+    await ulla.context().close();
+  });
+
+  test('the sidebar offers notifications once somebody has written, and never again after their answer', async () => {
+    const { cluster, people } = world();
+    const otto = await people.sit('otto', {
+      path: `/rooms/${await cluster.room('offer', ['otto'])}`,
+      prepare: page =>
+        page.addInitScript(() => Object.defineProperty(Notification, 'permission', { value: 'default' })),
+    });
+    await otto.getByText('created the room offer').waitFor();
+    assert.equal(await button(otto, 'Notify me').count(), 0);
+    await write(otto, 'Anybody?');
+    await button(otto, 'No, thanks').click();
+    await otto.reload();
+    await write(otto, 'Hello?');
+    await hears(otto, 'Hello?');
+    assert.equal(await button(otto, 'Notify me').count(), 0);
+    await otto.context().close();
+  });
+}

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Cluster } from '../cluster.ts';
+import { catchNotifications } from '../notifications.ts';
+import { field, hears, type People, PHONE, write } from '../people.ts';
+import { button, linkTo, pick, section } from '../sidebar.ts';
+
+declare const told: { body: string }[];
+
+export function roomChanges(world: () => { cluster: Cluster; people: People }): void {
+  test('a group talk is begun by keyboard, stands in the sidebar with the direct ones, grows, is left and is named', async () => {
+    const { cluster, people } = world();
+    await Promise.all(['gesa', 'gunnar', 'gwen', 'gyula'].map(name => cluster.person(name)));
+    const gesa = await people.sit('gesa');
+    const gwen = await people.sit('gwen', {
+      ...PHONE,
+      serviceWorkers: 'block',
+      prepare: page => page.addInitScript(catchNotifications),
+    });
+    await button(gesa, 'New message').press('Enter');
+    await gesa.getByText('up to 6').waitFor();
+    await pick(gesa, 'gunnar');
+    await gesa.keyboard.press('Enter');
+    await write(gesa, 'between us');
+    await hears(gesa, 'between us');
+    await button(gesa, '2 members').press('Enter');
+    await button(gesa, 'Add people').press('Enter');
+    await pick(gesa, 'gyula');
+    await gesa.keyboard.press('Backspace');
+    await pick(gesa, 'gwen');
+    await gesa.keyboard.press('Enter');
+    await gesa.getByRole('heading', { name: 'gunnar, gwen' }).waitFor();
+    const talk = section(gwen, 'Direct messages').getByRole('link', { name: 'gesa, gunnar' });
+    await talk.waitFor();
+    await write(gesa, 'Lunch?');
+    await gwen.waitForFunction(() => told[0]?.body === 'Lunch?');
+    await talk.tap();
+    await hears(gwen, 'Lunch?');
+    assert.equal(await gwen.getByText('between us').count(), 0);
+
+    await button(gwen, '3 members').tap();
+    await button(gwen, 'Add people').tap();
+    await pick(gwen, 'gyula');
+    await gesa.getByRole('heading', { name: 'gunnar, gwen, gyula' }).waitFor();
+    await button(gwen, 'Leave this conversation').tap();
+    await button(gwen.getByRole('dialog'), 'Leave this conversation').tap();
+    await gesa.getByRole('heading', { name: 'gunnar, gyula' }).waitFor();
+    await button(gesa, '3 members').click();
+    await button(gesa, 'Give it a name').click();
+    await gesa.getByRole('textbox', { name: 'Name' }).pressSequentially('canteen\n');
+    await section(gesa, 'Rooms').getByRole('link', { name: 'canteen' }).waitFor();
+    await Promise.all([gesa, gwen].map(page => page.context().close()));
+  });
+
+  test('members see a room renamed, made private, shared, archived out of the sidebar and brought back', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('fair', ['rosa', 'rudi']);
+    const path = `/rooms/${room}`;
+    const [rosa, rudi] = await Promise.all([
+      people.sit('rosa', { path, ...PHONE }),
+      people.sit('rudi', { path, router: 1 }),
+    ]);
+    await button(rosa, '2 members').tap();
+    await button(rosa, 'Rename').tap();
+    await rosa.getByRole('textbox', { name: 'Name' }).fill('spring fair');
+    await button(rosa, 'Save').tap();
+    await linkTo(rudi, room).getByText('spring fair').waitFor();
+    await rudi.getByText('rosa named this room spring fair').waitFor();
+    await button(rudi, '2 members').click();
+    await button(rudi, 'Leave this room').waitFor();
+    assert.equal(await button(rudi, 'Rename').count(), 0, 'it is for owners');
+    for (const [change, line] of [
+      ['Make private', 'made this room private'],
+      ['Share the history', 'let new members read'],
+      ['Stop sharing the history', 'stopped showing'],
+      ['Archive', 'archived this room'],
+    ] as const) {
+      await button(rosa, change).tap();
+      await button(rosa.getByRole('dialog'), change).tap();
+      await rudi.getByText(`rosa ${line}`).waitFor();
+    }
+    await rudi.getByText('This room is archived').waitFor();
+    assert.equal(await field(rudi).count(), 0);
+    await rudi.goto('/browse');
+    await rudi.getByRole('link', { name: 'Archived rooms' }).click();
+    const found = rudi.getByRole('main').getByRole('link', { name: 'spring fair' });
+    await found.waitFor();
+    assert.equal(await linkTo(rudi, room).count(), 0);
+    await found.click();
+    await button(rosa, 'Close').tap();
+    await button(rosa.getByRole('main'), 'Unarchive').tap();
+    await write(rudi, 'open again');
+    await hears(rosa, 'open again');
+    await Promise.all([rosa, rudi].map(page => page.context().close()));
+  });
+}
