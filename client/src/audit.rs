@@ -1,6 +1,6 @@
 //! Calls of who answers for the record, of auditors, and about the notice. Request ids are filled in.
 
-use hansard_proto::v1::{
+use hansard_proto::v1::{AuditAcknowledgementsRequest, AuditAcknowledgementsResponse, 
     self as whole, AskScopeResponse, CollectMessagesRequest, CollectMessagesResponse, DecideReviewRequest,
     DecideReviewResponse, EndScopeRequest, EndScopeResponse, EraseMessagesRequest, EraseMessagesResponse,
     ErasePersonRequest, ErasePersonResponse, ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest,
@@ -115,6 +115,8 @@ reads! {
     talk, "ListTalk", ListTalkRequest => ListTalkResponse;
     /// For auditors: a message with its versions.
     versions, "ListVersions", ListVersionsRequest => ListVersionsResponse;
+    /// For auditors: who has confirmed a message since when, and which members have not.
+    audit_acknowledgements, "AuditAcknowledgements", AuditAcknowledgementsRequest => AuditAcknowledgementsResponse;
     /// For records officers: a page of what was done with the record.
     record_deeds, "ListDeeds", ListDeedsRequest => ListDeedsResponse;
     /// For records officers: a page of holds.

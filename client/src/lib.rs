@@ -8,6 +8,8 @@
 //! - [`wire`] has bare sessions, for load generators that hold very many.
 
 mod accounts;
+mod acknowledgements;
+mod schedule;
 mod addresses;
 mod as_of;
 mod audit;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hansard_proto::v1::{
+use hansard_proto::v1::{ListReactionsRequest, ListReactionsResponse, MarkUnreadRequest, MarkUnreadResponse, ListFilesRequest, ListFilesResponse, 
     Commit, EditMessageRequest, EditMessageResponse, ListHistoryRequest, ListHistoryResponse, ListUnreadRequest,
     ListUnreadResponse, MarkReadRequest, MarkReadResponse, ReactRequest, ReactResponse, RedactMessageRequest,
     RedactMessageResponse,
@@ -96,12 +96,31 @@ impl Client {
         required(response.commit, "commit")
     }
 
+    /// A page of those who react to a message, and with what.
+    pub async fn reactions(&self, room: &str, seq: u64, page_size: i32, page_token: &str) -> Result<ListReactionsResponse, ClientError> {
+        let request = ListReactionsRequest { room: room.to_owned(), seq, page_size, page_token: page_token.to_owned() };
+        self.call("hansard.v1.MessageService/ListReactions", &request, None).await
+    }
+
+    /// A page of a room's messages that have files, newest first. It may be empty though more follow.
+    pub async fn room_files(&self, room: &str, page_size: i32, page_token: &str) -> Result<ListFilesResponse, ClientError> {
+        let request = ListFilesRequest { room: room.to_owned(), page_size, page_token: page_token.to_owned() };
+        self.call("hansard.v1.MessageService/ListFiles", &request, None).await
+    }
+
     /// Moves this person's read mark, which never moves back; returns where it is.
     pub async fn mark_read(&self, room: &str, seq: u64) -> Result<u64, ClientError> {
         let request = MarkReadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
         let response: MarkReadResponse =
             self.call("hansard.v1.MessageService/MarkRead", &request, Some(&request.request_id)).await?;
         Ok(response.seq)
+    }
+
+    /// Marks a room as unread from a message on; 0 clears that mark. The read mark stays where it is.
+    pub async fn mark_unread(&self, room: &str, seq: u64) -> Result<(), ClientError> {
+        let request = MarkUnreadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
+        let _: MarkUnreadResponse = self.call("hansard.v1.MessageService/MarkUnread", &request, Some(&request.request_id)).await?;
+        Ok(())
     }
 
     /// What is unread: in these rooms, or (none given) a page of all of this person's.

@@ -1,6 +1,6 @@
 //! Calls about threads, pins, saved messages, and what was said to this person.
 
-use hansard_proto::v1::{
+use hansard_proto::v1::{ListInboxRequest, ListInboxResponse, 
     Commit, Event, ListMentionsRequest, ListMentionsResponse, ListPinsRequest, ListPinsResponse, ListSavedRequest,
     ListSavedResponse, ListThreadRequest, ListThreadResponse, PinMessageRequest, PinMessageResponse, RoomNotify,
     SaveMessageRequest, SaveMessageResponse, SetRoomNotifyRequest, SetRoomNotifyResponse,
@@ -44,6 +44,12 @@ impl Client {
     pub async fn mentions(&self, page_size: i32, page_token: &str) -> Result<ListMentionsResponse, ClientError> {
         let request = ListMentionsRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListMentions", &request, None).await
+    }
+
+    /// As [`Client::mentions`], and also the replies in threads that this person has begun or written in.
+    pub async fn inbox(&self, page_size: i32, page_token: &str) -> Result<ListInboxResponse, ClientError> {
+        let request = ListInboxRequest { page_size, page_token: page_token.to_owned() };
+        self.call("hansard.v1.MessageService/ListInbox", &request, None).await
     }
 
     /// Keeps a message for later, for this person alone; of one that is saved already it changes the reminder.

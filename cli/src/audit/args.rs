@@ -35,7 +35,9 @@ pub(crate) enum ComplianceCommand {
     /// For auditors: read a talk as its people saw it, at any moment.
     Read(With<ReadArgs>),
     /// For auditors: show each version of a message, and what hid it.
-    Versions(With<VersionsArgs>),
+    Versions(With<MessageArgs>),
+    /// For auditors: show who has confirmed a message since when, and which members have not.
+    Confirmations(With<MessageArgs>),
     /// For auditors: find in scope what was said, in each version of a message.
     Search(With<SearchArgs>),
     /// For auditors: put messages together in a case, with notes and tags.
@@ -252,9 +254,9 @@ pub(crate) struct ReadArgs {
     pub(crate) limit: i32,
 }
 
-/// `audit versions ROOM SEQ`
+/// `audit versions ROOM SEQ` and `audit confirmations ROOM SEQ`
 #[derive(Debug, Args)]
-pub(crate) struct VersionsArgs {
+pub(crate) struct MessageArgs {
     #[command(flatten)]
     pub(crate) look: LookArgs,
     /// The room's id.

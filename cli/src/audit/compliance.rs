@@ -13,7 +13,7 @@ use prost_types::Timestamp;
 
 use super::args::{Case, ComplianceCommand, ExtentArgs, Hold, Notice, Officer, Scope};
 use super::show::{self, Show};
-use super::{collect, cuts, exports, forget, quarantine, queue, retention};
+use super::{collect, confirmations, cuts, exports, forget, quarantine, queue, retention};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Exit;
 use crate::lookup::people::person_id;
@@ -96,6 +96,7 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
             let versions = client.versions(&request).await?;
             Show::new(&client, &with.options).entries(&versions.entries).await?;
         }
+        ComplianceCommand::Confirmations(with) => confirmations::list(&with.options, with.what).await?,
         ComplianceCommand::Search(with) => {
             let client = with.options.connect().await?;
             collect::search(&client, Show::new(&client, &with.options), with.what).await?;

@@ -3,6 +3,7 @@
 mod args;
 mod collect;
 mod compliance;
+mod confirmations;
 mod cuts;
 mod exports;
 mod forget;

@@ -224,6 +224,7 @@ impl<'a> Show<'a> {
                 false => hit.excerpt.iter().map(|piece| &*piece.text).collect(),
             };
             let state = match hit.entry.as_ref().map(TalkEntry::state) {
+                _ if event.kind == "scheduled" => "scheduled",
                 Some(ContentState::Edited) => "edited",
                 Some(ContentState::Redacted) => "redacted",
                 _ => "",

@@ -51,6 +51,10 @@ fn of_refusal(refusal: Refusal) -> Option<&'static str> {
         Refusal::KeptApart | Refusal::ContactNeeded => {
             "`hansard policy explain` with your name and theirs says why, and whom to ask"
         }
+        Refusal::RoomArchived => "an owner brings it back by `hansard room unarchive ROOM`",
+        Refusal::GroupTalkFull => "make it a room first: `hansard room rename ROOM NAME`",
+        Refusal::NotScheduled | Refusal::TooManyScheduled => "`hansard scheduled` shows what waits to be sent",
+        Refusal::NotAsked => "`hansard confirmations` shows what you are asked to confirm",
         Refusal::NotOperator => "use a token with the role \"operator\"",
         _ => return None,
     })

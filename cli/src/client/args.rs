@@ -12,6 +12,7 @@ use super::operator::OperatorArgs;
 use super::people::PeopleCommand;
 use super::policy::{ContactArgs, PolicyArgs};
 use super::room_args::RoomArgs;
+use super::schedule::LaterArgs;
 use crate::connect::{ConnectArgs, RepeatArgs};
 
 /// The commands that talk to a router.
@@ -19,11 +20,23 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 pub(crate) enum ClientCommand {
     /// Create rooms, and govern who is in them.
     Room(RoomArgs),
-    /// Open the direct room of you and somebody else.
+    /// Open the direct room of you and somebody else, or a group talk with two to six others.
+    ///
+    /// Other commands take the people for the room: bob for a direct room, bob,carol for a group talk.
     Dm(DmArgs),
     /// Say something in a room; prints the room, seq and time once it is committed.
     Send(SendArgs),
-    /// Store files that came with messages.
+    /// Show your messages that are to be sent later or were refused then, or take one back.
+    Scheduled(super::schedule::ScheduledArgs),
+    /// Send a copy of a message to another room, with its author and a link to it.
+    Forward(super::quote::ForwardArgs),
+    /// Say something below a quote of a message, in the same room.
+    Quote(super::quote::QuoteArgs),
+    /// Confirm that you have read a message that asks for it. It can't be taken back.
+    Confirm(super::confirmations::ConfirmArgs),
+    /// Show the messages that you have yet to confirm; ask others to confirm one, and see who has.
+    Confirmations(super::confirmations::ConfirmationsArgs),
+    /// List and store files that came with messages.
     File(FileArgs),
     /// Show what happens in a room, from its first entry on.
     Tail(TailArgs),
@@ -37,8 +50,12 @@ pub(crate) enum ClientCommand {
     Redact(RedactArgs),
     /// React to a message with an emoji or a word, or take that reaction away.
     React(ReactArgs),
+    /// Show who reacts to a message, and with what.
+    Reactions(ReactionsArgs),
     /// Mark a room as read up to a seq.
     Read(ReadArgs),
+    /// Mark a room as unread from a message on, for yourself alone, or clear that mark.
+    MarkUnread(MarkUnreadArgs),
     /// Show how many messages you have not read.
     Unread(UnreadArgs),
     /// Say something in reply to a message: it stands in the room, and in the message's thread.
@@ -51,6 +68,8 @@ pub(crate) enum ClientCommand {
     Pins(PinsArgs),
     /// Show what was said to you over all rooms, newest first.
     Mentions(MentionsArgs),
+    /// Show mentions, and replies in threads that you have begun or written in, newest first.
+    Inbox(MentionsArgs),
     /// Keep a message for later, for yourself alone, or take it off that list.
     Save(super::saved::SaveArgs),
     /// Show your saved messages, the last one first.
@@ -92,6 +111,8 @@ pub(crate) struct MentionArgs {
 /// `reply ROOM SEQ TEXT`
 #[derive(Debug, Args)]
 pub(crate) struct ReplyArgs {
+    #[command(flatten)]
+    pub(crate) later: LaterArgs,
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
@@ -146,7 +167,7 @@ pub(crate) struct PinsArgs {
     pub(crate) room: String,
 }
 
-/// `mentions`
+/// `mentions` and `inbox`
 #[derive(Debug, Args)]
 pub(crate) struct MentionsArgs {
     #[command(flatten)]
@@ -172,20 +193,23 @@ pub(crate) struct SearchArgs {
     pub(crate) limit: u32,
 }
 
-/// `dm PERSON`
+/// `dm PERSON...`
 #[derive(Debug, Args)]
 pub(crate) struct DmArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The other person: an id, or the subject of the person's tokens.
-    pub(crate) person: String,
+    /// The others: each an id, or the subject of the person's tokens.
+    #[arg(required = true, value_name = "PERSON")]
+    pub(crate) people: Vec<String>,
 }
 
 /// `send ROOM TEXT`
 #[derive(Debug, Args)]
 pub(crate) struct SendArgs {
+    #[command(flatten)]
+    pub(crate) later: LaterArgs,
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
@@ -195,7 +219,7 @@ pub(crate) struct SendArgs {
     /// The room: its id, or its name if only one of your rooms has it.
     pub(crate) room: String,
     /// Send a file with it. May be given again, up to ten times.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["at", "morning_of"])]
     pub(crate) file: Vec<PathBuf>,
     /// What to say; `-` sends each line of standard input. Nothing is needed where a file is sent.
     #[arg(allow_hyphen_values = true, required_unless_present = "file")]
@@ -314,6 +338,34 @@ pub(crate) struct ReactArgs {
     /// Take the reaction away.
     #[arg(long)]
     pub(crate) remove: bool,
+}
+
+/// `reactions ROOM SEQ`
+#[derive(Debug, Args)]
+pub(crate) struct ReactionsArgs {
+    #[command(flatten)]
+    pub(crate) options: ConnectArgs,
+    /// The room: its id, or its name if only one of your rooms has it.
+    pub(crate) room: String,
+    /// The message's seq.
+    pub(crate) seq: u64,
+}
+
+/// `mark-unread ROOM SEQ`
+#[derive(Debug, Args)]
+pub(crate) struct MarkUnreadArgs {
+    #[command(flatten)]
+    pub(crate) options: ConnectArgs,
+    #[command(flatten)]
+    pub(crate) repeat: RepeatArgs,
+    /// The room: its id, or its name if only one of your rooms has it.
+    pub(crate) room: String,
+    /// The first message that is to count as unread.
+    #[arg(required_unless_present = "clear", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) seq: Option<u64>,
+    /// Clear the mark.
+    #[arg(long, conflicts_with = "seq")]
+    pub(crate) clear: bool,
 }
 
 /// `read ROOM SEQ`

@@ -10,7 +10,9 @@ use hansard_client::{Client, Draft, FilePlace};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::lookup::rooms::room_id;
-use crate::output::print;
+use crate::output::{Output, print, render};
+use super::pages;
+use crate::lookup::people::NameCache;
 
 /// `file …`
 #[derive(Debug, Args)]
@@ -23,6 +25,14 @@ pub(crate) struct FileArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FileCommand {
+    /// List a room's files, newest first.
+    List {
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+        /// Of how many messages.
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+        limit: u32,
+    },
     /// Store a file of a message here; prints where.
     Get {
         /// The room: its id, or its name if only one of your rooms has it.
@@ -41,18 +51,44 @@ pub(crate) enum FileCommand {
 /// Does what was asked for.
 pub(crate) async fn run(args: &FileArgs) -> Result<()> {
     let client = args.options.connect().await?;
-    let FileCommand::Get { room, seq, number, to } = &args.command;
-    let room = room_id(&client, room).await?;
+    match &args.command {
+        FileCommand::List { room, limit } => list(&client, args.options.output, room, *limit).await,
+        FileCommand::Get { room, seq, number, to } => get(&client, room, *seq, *number, to.as_deref()).await,
+    }
+}
+
+async fn list(client: &Client, output: Output, room: &str, limit: u32) -> Result<()> {
+    let room = room_id(client, room).await?;
+    let messages = pages::first(limit as usize, async |size, token| {
+        client.room_files(&room, size, token).await.map(|page| (page.events, page.next_page_token))
+    }).await?;
+    if output == Output::Json {
+        return messages.iter().try_for_each(render::message);
+    }
+    let mut names = NameCache::default();
+    names.learn_events(client, &messages).await;
+    let mut rows = Vec::new();
+    for message in &messages {
+        for (file, number) in message.files.iter().zip(1..) {
+            let (time, from) = (render::time_cell(message.time), names.show(&message.sender).to_owned());
+            rows.push(vec![message.seq.to_string(), number.to_string(), time, from, render::file(file)]);
+        }
+    }
+    render::table(&["seq", "number", "time", "from", "file"], rows)
+}
+
+async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&Path>) -> Result<()> {
+    let room = room_id(client, room).await?;
     let page = client.history(&room, seq.saturating_sub(1), 0, 1).await?;
-    let message = page.events.into_iter().find(|event| event.seq == *seq);
+    let message = page.events.into_iter().find(|event| event.seq == seq);
     let files = message.map(|event| event.files).unwrap_or_default();
     let Some(file) = number.checked_sub(1).and_then(|at| files.get(at)) else {
         return Err(Failure::not_found(format!("message {seq} has {} files that you can see", files.len())).into());
     };
-    let to = to.clone().unwrap_or_else(|| own_name(file));
+    let to = to.map_or_else(|| own_name(file), Path::to_owned);
     let shown = to.display();
     let mut out = tokio::fs::File::create_new(&to).await.with_context(|| format!("can't write {shown} (--to)"))?;
-    let place = FilePlace { room: &room, seq: *seq, file: *number };
+    let place = FilePlace { room: &room, seq, file: number };
     if let Err(error) = client.download(place, &mut out).await {
         // Half a file looks like a whole one.
         tokio::fs::remove_file(&to).await.with_context(|| format!("{shown} is not complete: remove it"))?;

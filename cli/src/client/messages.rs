@@ -1,14 +1,16 @@
-//! `hansard send`, `edit`, `redact`, `react`, `read` and `unread`.
+//! `hansard send`, `edit`, `redact`, `react`, `reactions`, `read`, `mark-unread` and `unread`.
 
 use anyhow::Context;
 use hansard_client::{
     Client, Draft,
     v1::{Commit, MarkReadResponse, RoomFilter, Unread},
 };
+use prost_types::Timestamp;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
-use super::args::{EditArgs, ReactArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
-use super::files;
+use super::args::{EditArgs, MarkUnreadArgs, ReactionsArgs, ReactArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
+use super::{files, pages};
+use crate::lookup::people::NameCache;
 use super::rooms::show_commit;
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
@@ -30,15 +32,16 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     let room = room_id(&client, &args.room).await?;
     let draft = args.mentions.draft(&client, text).await?;
     let draft = files::attach(&client, draft, &args.file).await?;
+    let send_at = args.later.time(&client).await?;
     if text != "-" {
-        return say(&client, &args.options, &room, &draft).await;
+        return say(&client, &args.options, &room, &draft, send_at).await;
     }
     let mut lines = BufReader::new(tokio::io::stdin()).lines();
     while let Some(line) = lines.next_line().await.context("can't read standard input")? {
         if line.is_empty() {
             continue;
         }
-        match say(&client, &args.options, &room, &draft.clone().with_text(line)).await {
+        match say(&client, &args.options, &room, &draft.clone().with_text(line), send_at).await {
             // What is left is to be said all the same.
             Err(error) if error.is::<ReaderGone>() => {}
             sent => sent?,
@@ -47,8 +50,16 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Says something, and prints where it stands.
-pub(super) async fn say(client: &Client, options: &ConnectArgs, room: &str, draft: &Draft) -> anyhow::Result<()> {
+/// Says something now or at `send_at`, and prints where it stands.
+pub(super) async fn say(client: &Client, options: &ConnectArgs, room: &str, draft: &Draft, send_at: Option<Timestamp>) -> anyhow::Result<()> {
+    if let Some(send_at) = send_at {
+        let commit = client.schedule(room, draft, send_at).await?;
+        if options.output == Output::Json {
+            return render::message(&commit);
+        }
+        let row = vec![commit.room, commit.seq.to_string(), render::zoned_time(send_at.seconds)];
+        return render::table(&["room", "seq", "to be sent"], [row]);
+    }
     let what = "the room's shard to commit the message; it is repeated meanwhile, and will be said at most once";
     let receipt = waiting_for(what, client.send_draft(room, draft)).await?;
     show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time })
@@ -74,6 +85,34 @@ pub(crate) async fn react(args: &ReactArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.react(&room_id(&client, &args.room).await?, args.seq, &args.reaction, args.remove).await?;
     show_commit(&args.options, &commit)
+}
+
+/// Shows who reacts to a message.
+pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
+    let client = args.options.connect().await?;
+    let room = room_id(&client, &args.room).await?;
+    let people = pages::all(async |size, token| {
+        client.reactions(&room, args.seq, size, token).await.map(|page| (page.people, page.next_page_token))
+    }).await?;
+    if args.options.output == Output::Json {
+        return people.iter().try_for_each(render::message);
+    }
+    let mut names = NameCache::default();
+    names.learn(&client, people.iter().map(|one| one.person.as_str())).await;
+    let mut rows: Vec<_> = people.iter().map(|one| vec![names.show(&one.person).to_owned(), one.reactions.join(" ")]).collect();
+    rows.sort();
+    render::table(&["person", "reactions"], rows)
+}
+
+/// Sets or clears the mark "unread from here".
+pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    client.mark_unread(&room_id(&client, &args.room).await?, args.seq.unwrap_or(0)).await?;
+    match args.seq {
+        _ if args.options.output == Output::Json => Ok(()),
+        Some(seq) => print::line(&format!("marked as unread from {seq}")),
+        None => print::line("no longer marked as unread"),
+    }
 }
 
 /// Moves the read mark.
@@ -110,8 +149,9 @@ pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
     let rows = all.into_iter().map(|unread| {
         let title = titles.get(&unread.room).cloned().unwrap_or_default();
         let (messages, read, head) = (unread.messages, unread.read_seq, unread.head_seq);
-        let mentions = if unread.mentions > 0 { unread.mentions.to_string() } else { String::new() };
-        vec![unread.room, messages.to_string(), read.to_string(), head.to_string(), title, mentions]
+        let cell = |number: u64| if number > 0 { number.to_string() } else { String::new() };
+let [mentions, replies, marked] = [unread.mentions, unread.reply_seqs.len() as u64, unread.marked_seq].map(cell);
+        vec![unread.room, messages.to_string(), read.to_string(), head.to_string(), title, mentions, replies, marked]
     });
-    render::table(&["room", "unread", "read", "head", "name", "mentions"], rows)
+    render::table(&["room", "unread", "read", "head", "name", "mentions", "replies", "marked from"], rows)
 }

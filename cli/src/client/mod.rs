@@ -6,6 +6,10 @@ mod advice;
 mod args;
 mod busiest;
 mod cluster;
+mod confirmations;
+mod pages;
+mod quote;
+mod schedule;
 mod cut_off;
 mod files;
 mod forecast;
@@ -38,19 +42,27 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Room(args) => rooms::run(&args.options, &args.repeat, args.command).await,
         ClientCommand::Dm(args) => rooms::dm(&args).await,
         ClientCommand::Send(args) => messages::send(&args).await,
+        ClientCommand::Scheduled(args) => schedule::run(&args).await,
+        ClientCommand::Forward(args) => quote::forward(&args).await,
+        ClientCommand::Quote(args) => quote::quote(&args).await,
+        ClientCommand::Confirm(args) => confirmations::confirm(&args).await,
+        ClientCommand::Confirmations(args) => confirmations::run(&args).await,
         ClientCommand::File(args) => files::run(&args).await,
         ClientCommand::Tail(args) => tail::run(&args).await,
         ClientCommand::History(args) => history::run(&args).await,
         ClientCommand::Edit(args) => messages::edit(&args).await,
         ClientCommand::Redact(args) => messages::redact(&args).await,
         ClientCommand::React(args) => messages::react(&args).await,
+        ClientCommand::Reactions(args) => messages::reactions(&args).await,
         ClientCommand::Read(args) => messages::read(&args).await,
+        ClientCommand::MarkUnread(args) => messages::mark_unread(&args).await,
         ClientCommand::Unread(args) => messages::unread(&args).await,
         ClientCommand::Reply(args) => threads::reply(&args).await,
         ClientCommand::Thread(args) => threads::thread(&args).await,
         ClientCommand::Pin(args) => threads::pin(&args).await,
         ClientCommand::Pins(args) => threads::pins(&args).await,
         ClientCommand::Mentions(args) => threads::mentions(&args).await,
+        ClientCommand::Inbox(args) => threads::inbox(&args).await,
         ClientCommand::Save(args) => saved::save(&args).await,
         ClientCommand::Saved(options) => saved::list(&options).await,
         ClientCommand::Search(args) => search::run(&args).await,

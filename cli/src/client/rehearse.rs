@@ -153,6 +153,13 @@ fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &
             room.people
                 .extend([Some(header.actor), header.person].into_iter().flatten().map(|who| (who, (role, since))));
         }
+        Kind::Renamed => {
+            if let Some(name) = entry.content().and_then(|bytes| Content::decode(&bytes).ok()?.name) {
+                room.name = name;
+            }
+            // Only owners rename a room, and whoever names a group talk becomes its owner.
+            room.people.entry(header.actor).and_modify(|(role, _)| *role = Role::Owner);
+        }
         // What is in no place of the room hides it, and changes nothing for others.
         Kind::Joined | Kind::Left if header.seq.is_none() => return,
         Kind::Joined => {

@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal};
 
+use anyhow::Context;
 use hansard_client::{
     Client,
     v1::{Commit, Member, Role, Room, RoomFilter, RoomNotify, Visibility},
@@ -12,7 +13,7 @@ use serde_json::Value;
 use super::args::DmArgs;
 use super::room_args::{NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::people::{NameCache, new_person_id, person_id};
+use crate::lookup::people::{NameCache, new_person_id, person_id, person_ids};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
 
@@ -69,6 +70,11 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
         RoomCommand::Notify { room, of } => {
             return client.set_notify(&room_id(&client, &room).await?, of.into()).await.map_err(Into::into);
         }
+RoomCommand::Rename { room, name, confirmed } => client.rename_room(&room_id(&client, &room).await?, &name, confirmed).await,
+RoomCommand::Archive { room } => client.archive_room(&room_id(&client, &room).await?, false).await,
+RoomCommand::Unarchive { room } => client.archive_room(&room_id(&client, &room).await?, true).await,
+RoomCommand::MakePrivate { room } => client.make_room_private(&room_id(&client, &room).await?).await,
+RoomCommand::ShareHistory { room, stop } => client.share_history(&room_id(&client, &room).await?, stop).await,
         RoomCommand::Topic { room, topic } => client.set_topic(&room_id(&client, &room).await?, &topic).await,
         RoomCommand::Invite { room, person, role, known } => {
             let room = room_id(&client, &room).await?;
@@ -96,12 +102,20 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
     show_commit(options, &commit?)
 }
 
-/// Opens the direct room with somebody.
+/// Opens the direct room with somebody, or a group talk with several.
 pub(crate) async fn dm(args: &DmArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
-    let person = person_id(&client, &args.person).await?;
-    let room = client.open_direct(&person).await?;
-    show_made(&client, &args.options, room).await
+    let people = person_ids(&client, &args.people).await?;
+    if let [person] = &people[..] {
+        return show_made(&client, &args.options, client.open_direct(person).await?).await;
+    }
+    let talk = client.open_group_talk(&people).await?;
+    for (id, name) in people.iter().zip(&args.people) {
+        if let Some(left_out) = talk.left_out.iter().find(|left_out| left_out.person == *id) {
+            eprintln!("note: {name} was left out: {} ({})", render::printable(&left_out.message), left_out.reason);
+        }
+    }
+    show_made(&client, &args.options, talk.room.context("the answer has no room; please report this")?).await
 }
 
 /// Prints a room that is there now: for whoever takes the output into a variable its id alone, which the next command needs.
@@ -128,12 +142,14 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
     let titles = titles(client, rooms).await;
     let rows = rooms.iter().map(|room| {
         let role = render::role(room.role).to_owned();
-        let visibility = render::visibility(room.visibility).to_owned();
+        let visibility = if room.group_talk { "group" } else { render::visibility(room.visibility) }.to_owned();
         let (members, head) = (room.members.to_string(), room.head_seq.to_string());
         let state = match room {
             Room { as_of: Some(time), .. } => format!("as of {}", render::local_time(time.seconds)),
             Room { closed: true, .. } => "closed".to_owned(),
             Room { hidden: true, .. } => "left".to_owned(),
+            Room { archived: true, .. } => "archived".to_owned(),
+            Room { invited: 0, history_shared: true, .. } => "history shared".to_owned(),
             Room { invited: 0, .. } => String::new(),
             Room { invited, .. } => format!("invited as {}", render::role(*invited)),
         };

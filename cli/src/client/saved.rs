@@ -3,20 +3,17 @@
 use std::time::SystemTime;
 
 use clap::Args;
-use hansard_client::v1::{Event, RoomFilter, SavedMessage};
+use hansard_client::v1::{RoomFilter, SavedMessage};
 use prost_types::Timestamp;
 
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, print, render};
-use crate::parse::{duration, timestamp};
+use crate::parse::timestamp;
 
 /// The most that a page may hold.
 const PAGE: i32 = 1_000;
-
-/// Characters of a message that the table shows.
-const EXCERPT: usize = 100;
 
 /// `save ROOM SEQ`
 #[derive(Debug, Args)]
@@ -31,23 +28,11 @@ pub(crate) struct SaveArgs {
     seq: u64,
     /// Be reminded of it: after a while, such as 2h, or at a time, such as "2026-03-01 09:00". Without this, a reminder that
     /// was set ends.
-    #[arg(long, value_name = "WHEN", value_parser = remind_at)]
+    #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
     remind: Option<Timestamp>,
     /// Take it off the list.
     #[arg(long, conflicts_with = "remind")]
     remove: bool,
-}
-
-fn remind_at(text: &str) -> Result<Timestamp, String> {
-    let now = SystemTime::now();
-    let at = match duration::parse(text) {
-        Ok(after) => now.checked_add(after).ok_or("that is too far ahead")?.into(),
-        Err(_) => timestamp::time(text).map_err(|why| format!("{why}, or say after how long, like 90m or 2d"))?,
-    };
-    if at.seconds < Timestamp::from(now).seconds {
-        return Err(format!("{text} has passed: name a time to come"));
-    }
-    Ok(at)
 }
 
 /// Saves a message, or takes it off the list.
@@ -83,7 +68,7 @@ pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
     let now_s = Timestamp::from(SystemTime::now()).seconds;
     let rows = all.into_iter().map(|SavedMessage { room, seq, event, remind_at, .. }| {
         let (from, text) = match event {
-            Some(event) => (names.show(&event.sender).to_owned(), excerpt(&event)),
+            Some(event) => (names.show(&event.sender).to_owned(), render::excerpt(&event)),
             None => (String::new(), "(not available to you any more)".to_owned()),
         };
         let due = |at: Timestamp| if at.seconds <= now_s { ", due" } else { "" };
@@ -91,14 +76,4 @@ pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
         vec![titles.get(&room).cloned().unwrap_or(room), seq.to_string(), reminder.unwrap_or_default(), from, text]
     });
     render::table(&["room", "seq", "reminder", "from", "text"], rows)
-}
-
-/// The beginning of a message, and the names of its files.
-fn excerpt(event: &Event) -> String {
-    let mut text: String = event.text.chars().take(EXCERPT).collect();
-    if text.len() < event.text.len() {
-        text.push('…');
-    }
-    event.files.iter().for_each(|file| text += &format!(" [{}]", file.name));
-    if text.is_empty() { "(redacted)".to_owned() } else { text.trim_start().to_owned() }
 }

@@ -1,4 +1,4 @@
-//! `hansard reply`, `thread`, `pin`, `pins` and `mentions`.
+//! `hansard reply`, `thread`, `pin`, `pins`, `mentions` and `inbox`.
 
 use hansard_client::{
     Client, Draft,
@@ -7,6 +7,7 @@ use hansard_client::{
 
 use super::args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, ThreadArgs};
 use super::messages::say;
+use super::pages;
 use super::rooms::show_commit;
 use super::tail::Printer;
 use crate::connect::ConnectArgs;
@@ -35,7 +36,7 @@ pub(crate) async fn reply(args: &ReplyArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
     let draft = args.mentions.draft(&client, &args.text).await?.in_reply_to(args.seq);
-    say(&client, &args.options, &room, &draft).await
+    say(&client, &args.options, &room, &draft, args.later.time(&client).await?).await
 }
 
 /// Prints a thread, oldest first, as it reads now.
@@ -86,28 +87,38 @@ async fn show(client: &Client, options: &ConnectArgs, events: &[Event]) -> anyho
 /// Prints what was said to the caller, newest first.
 pub(crate) async fn mentions(args: &MentionsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
-    let (mut all, mut token) = (Vec::<Mention>::new(), String::new());
-    while all.len() < args.limit as usize {
-        let size = PAGE.min(args.limit - all.len() as u32).cast_signed();
-        let page = client.mentions(size, &token).await?;
-        all.extend(page.mentions);
-        token = page.next_page_token;
-        if token.is_empty() {
-            break;
-        }
-    }
-    if args.options.output == Output::Json {
+    let all = pages::first(args.limit as usize, async |size, token| {
+        client.mentions(size, token).await.map(|page| (page.mentions, page.next_page_token))
+    }).await?;
+    show_mentions(&client, &args.options, all).await
+}
+
+/// Prints mentions and the replies in the caller's threads, newest first.
+pub(crate) async fn inbox(args: &MentionsArgs) -> anyhow::Result<()> {
+    let client = args.options.connect().await?;
+    let all = pages::first(args.limit as usize, async |size, token| {
+        let page = client.inbox(size, token).await?;
+        render::note_incomplete(page.incomplete);
+        Ok((page.mentions, page.next_page_token))
+    }).await?;
+    show_mentions(&client, &args.options, all).await
+}
+
+async fn show_mentions(client: &Client, options: &ConnectArgs, all: Vec<Mention>) -> anyhow::Result<()> {
+    if options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
-    names.learn(&client, all.iter().filter_map(|mention| Some(mention.event.as_ref()?.sender.as_str()))).await;
-    let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
-    let rows = all.into_iter().map(|Mention { room, event, unread, .. }| {
+    names.learn(client, all.iter().filter_map(|mention| Some(mention.event.as_ref()?.sender.as_str()))).await;
+    let titles = titles(client, &rooms(client, RoomFilter::Joined).await?).await;
+    let rows = all.into_iter().map(|Mention { room, event, unread, reply, .. }| {
         let event = event.unwrap_or_default();
         let time = event.time.as_ref().map_or_else(String::new, |time| render::local_time(time.seconds));
         let title = titles.get(&room).cloned().unwrap_or(room);
         let from = names.show(&event.sender).to_owned();
-        vec![title, event.seq.to_string(), time, from, event.text, if unread { "unread".into() } else { String::new() }]
+        let state = if unread { "unread".to_owned() } else { String::new() };
+        let thread = if reply { event.thread_seq.to_string() } else { String::new() };
+        vec![title, event.seq.to_string(), time, from, event.text, state, thread]
     });
-    render::table(&["room", "seq", "time", "from", "text", "state"], rows)
+    render::table(&["room", "seq", "time", "from", "text", "state", "reply to"], rows)
 }

@@ -97,6 +97,15 @@ pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
     })
 }
 
+/// The ids of several people, in their order.
+pub(crate) async fn person_ids(client: &Client, people: &[String]) -> Result<Vec<String>> {
+    let mut ids = Vec::with_capacity(people.len());
+    for person in people {
+        ids.push(person_id(client, person).await?);
+    }
+    Ok(ids)
+}
+
 /// Like [`person_id`], but an unknown subject gets a new id, with a note on standard error.
 pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<String> {
     let near = match find(client, person).await? {

@@ -1,5 +1,5 @@
-//! Finds rooms by title: a room's name, or the other person's name for a direct room. A title stands for the id if only
-//! one of the user's rooms has it.
+//! Finds rooms by title: a room's name, or the other people's names for a direct room or a group talk. A title stands
+//! for the id if only one of the user's rooms has it.
 
 use std::collections::HashMap;
 
@@ -34,9 +34,21 @@ pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Roo
 /// What these rooms are called, by id.
 pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
     let mut names = NameCache::default();
-    names.learn(client, rooms.iter().map(|room| room.peer.as_str())).await;
-    let title = |room: &Room| if room.peer.is_empty() { room.name.clone() } else { names.show(&room.peer).to_owned() };
+    names.learn(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
+    let title = |room: &Room| match room.peer.as_str() {
+"" if room.group_talk => group_title(room.peers.iter().map(|peer| names.show(peer))),
+"" => room.name.clone(),
+peer => names.show(peer).to_owned(),
+};
     rooms.iter().map(|room| (room.id.clone(), title(room))).collect()
+}
+
+/// The title of a group talk with these people. It always has a comma, so that a talk in which one other person is left
+/// is not taken for the direct room with them.
+fn group_title<'a>(people: impl Iterator<Item = &'a str>) -> String {
+    let mut people: Vec<String> = people.map(|name| normalized(name.trim())).collect();
+    people.sort_unstable();
+    people.join(",") + if people.len() < 2 { "," } else { "" }
 }
 
 /// The id of one's own room that is given by id or by name.
@@ -63,7 +75,11 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
 }
 
 fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -> Result<String, Failure> {
-    let wanted = normalized(room);
+    let mut wanted = normalized(room);
+    if room.contains(',') && !titles.values().any(|title| normalized(title) == wanted) {
+        // The people of a group talk may be named in any order.
+        wanted = group_title(room.split(','));
+    }
     let mut same: Vec<&str> =
         titles.iter().filter(|(_, title)| normalized(title) == wanted).map(|(id, _)| id.as_str()).collect();
     same.sort_unstable();
@@ -87,6 +103,15 @@ fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -
 mod tests {
     use super::*;
     use crate::exit::Exit;
+
+    #[test]
+    fn a_group_talk_goes_by_its_people_and_is_no_direct_room() {
+        let group = |people: &str| group_title(people.split(' '));
+        let titles = [("a", group("carol bob")), ("b", group("bob")), ("c", "bob".into()), ("d", "sales, east".into())];
+        let titles = titles.map(|(id, title)| (id.to_owned(), title)).into();
+        let picked = ["carol, bob", "bob,", "bob", "sales, east"].map(|room| pick(room, &titles, "", "").unwrap());
+        assert_eq!(picked, ["a", "b", "c", "d"]);
+    }
 
     #[test]
     fn a_name_stands_for_one_room_or_for_none() {

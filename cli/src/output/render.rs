@@ -6,9 +6,10 @@ use chrono::{DateTime, Local, TimeZone};
 use comfy_table::{Table, presets};
 use hansard_client::{
     Message, Name,
-    v1::{Event, File, FileState, ReactionCount},
+    v1::{Event, File, FileState, ReactionCount, Visibility},
 };
 use hansard_proto::json;
+use prost_types::Timestamp;
 use serde_json::{Map, Value};
 
 use super::print::line;
@@ -29,6 +30,9 @@ pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<Strin
 /// Columns for the seq before each event, and for the time after it.
 const SEQ: usize = 5;
 const TIME: usize = 19;
+
+/// Characters of a message that a table shows.
+const EXCERPT: usize = 100;
 
 /// Prints a table for people.
 pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> anyhow::Result<()> {
@@ -55,6 +59,11 @@ pub(crate) fn printable(text: &str) -> String {
 /// A date and time, from seconds since 1970, as the person's machine tells them.
 pub(crate) fn local_time(seconds: i64) -> String {
     time_at(seconds, &Local)
+}
+
+/// The same for a cell of a table, which is empty without a time.
+pub(crate) fn time_cell(time: Option<Timestamp>) -> String {
+    time.map_or_else(String::new, |time| local_time(time.seconds))
 }
 
 /// Says that what is shown of a room is as it stood at a time, seconds since 1970.
@@ -88,10 +97,11 @@ pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
 pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
     let held =
         event.written.map_or_else(String::new, |at| format!(" (written {}, and held for review)", time(at.seconds)));
+    let due = event.due.map_or_else(String::new, |at| time(at.seconds));
     let time = event.time.as_ref().map_or_else(String::new, |at| time(at.seconds));
     let sender = bold(&printable(sender));
     let because = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
-    let files: String = event.files.iter().map(file).collect();
+    let files = event.files.iter().fold(String::new(), |all, one| all + " [" + &file(one) + "]");
     let what = match event.kind.as_str() {
         "message" if event.text.is_empty() => " (redacted)".to_owned(),
         "message" if event.thread_seq > 0 => format!(" {}{files} (in reply to {})", event.text, event.thread_seq),
@@ -113,6 +123,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
             format!("the talk went on in {}: hansard room branch {} --join {}", event.name, event.room, event.branch)
         }
         "branch_rejoined" => "the room that this branches from can be reached again".to_owned(),
+        "room_created" if event.name.is_empty() && event.visibility() == Visibility::Private => "opened a group talk".to_owned(),
         "room_created" => format!("created the room {}", event.name),
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),
@@ -122,17 +133,40 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "closed" => format!("closed the room{because}"),
         "owner_named" => format!("made {person} owner, as an operator{because}"),
         "topic" => format!("set the topic: {}", event.topic),
+        "renamed" => format!("renamed the room to {}", event.name),
+        "archived" => "archived the room".to_owned(),
+        "unarchived" => "brought the room back from the archive".to_owned(),
+        "made_private" => "made the room private".to_owned(),
+        "history_shared" => "let new members read what was said before".to_owned(),
+        "history_unshared" => "no longer lets new members read what was said before".to_owned(),
+        "acknowledgement_asked" => format!("asked to confirm {} until {due}", event.target_seq),
+        "acknowledged" => format!("confirmed {}", event.target_seq),
+        "acknowledgement_reminded" => format!("reminded those who have not confirmed {}", event.target_seq),
+        "scheduled" => format!("scheduled for {due}: {}", event.text),
+        "schedule_cancelled" => format!("took scheduled message {} back", event.target_seq),
+        "schedule_failed" => format!("scheduled message {} was not sent{because}", event.target_seq),
         other => format!("{other} (entry {})", event.seq),
     };
     format!("{:>SEQ$} {time} {sender} {}{held}", event.seq, printable(&what))
 }
 
-fn names(files: &[File]) -> String {
+/// The beginning of a message, and the names of its files.
+pub(crate) fn excerpt(event: &Event) -> String {
+    let mut text: String = event.text.chars().take(EXCERPT).collect();
+    if text.len() < event.text.len() {
+        text.push('…');
+    }
+    event.files.iter().for_each(|file| text += &format!(" [{}]", file.name));
+    if text.is_empty() { "(redacted)".to_owned() } else { text.trim_start().to_owned() }
+}
+
+/// The names of files, as the text of a message has them in which nothing else was said.
+pub(crate) fn names(files: &[File]) -> String {
     files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n")
 }
 
-/// A file, for the end of its message's line.
-fn file(file: &File) -> String {
+/// A file's name and size, and why it can't be opened.
+pub(crate) fn file(file: &File) -> String {
     let kib = file.bytes.div_ceil(1_024);
     let state = match file.state() {
         FileState::Clean => "",
@@ -140,7 +174,7 @@ fn file(file: &File) -> String {
         FileState::Unscannable => ", not scannable: nobody can open it",
         FileState::Waiting | FileState::Unspecified => ", waits for the scanner",
     };
-    format!(" [{}, {kib} KiB{state}]", file.name)
+    format!("{}, {kib} KiB{state}", file.name)
 }
 
 fn judged(event: &Event) -> String {

@@ -1,7 +1,11 @@
 //! Parses dates and times as people write them.
 
+use std::time::SystemTime;
+
 use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, TimeZone};
 use prost_types::Timestamp;
+
+use super::duration;
 
 /// Parses a date, a date with a time, or RFC 3339. Without an offset it is local time.
 pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
@@ -17,6 +21,19 @@ pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
     let exact = DateTime::parse_from_rfc3339(text).ok().map(|time| time.to_utc());
     let time = exact.or_else(day).or_else(minute).ok_or_else(wrong)?;
     Ok(Timestamp { seconds: time.timestamp(), nanos: time.timestamp_subsec_nanos() as i32 })
+}
+
+/// Parses a time to come, or after how long it comes.
+pub(crate) fn future(text: &str) -> Result<Timestamp, String> {
+    let now = SystemTime::now();
+    let at = match duration::parse(text) {
+        Ok(after) => now.checked_add(after).ok_or("that is too far ahead")?.into(),
+        Err(_) => time(text).map_err(|why| format!("{why}, or say after how long, like 90m or 2d"))?,
+    };
+    if at.seconds < Timestamp::from(now).seconds {
+        return Err(format!("{text} has passed: name a time to come"));
+    }
+    Ok(at)
 }
 
 #[cfg(test)]

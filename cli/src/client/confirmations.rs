@@ -1,0 +1,146 @@
+//! `hansard confirm` and `confirmations`: messages that ask their readers for a yes.
+
+use std::time::SystemTime;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use hansard_client::Client;
+use hansard_client::v1::{Acknowledgement, RoomFilter};
+use prost_types::Timestamp;
+
+use super::pages;
+use super::rooms::show_commit;
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::people::NameCache;
+use crate::lookup::rooms::{room_id, rooms, titles};
+use crate::output::{Output, render};
+use crate::parse::timestamp;
+
+/// `confirm ROOM SEQ`
+#[derive(Debug, Args)]
+pub(crate) struct ConfirmArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+    /// The message's seq.
+    seq: u64,
+}
+
+/// `confirmations …`
+#[derive(Debug, Args)]
+pub(crate) struct ConfirmationsArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    #[command(subcommand)]
+    command: Option<ConfirmationsCommand>,
+}
+
+#[derive(Debug, Subcommand)]
+enum ConfirmationsCommand {
+    /// Ask those who see a message of yours to confirm it. It can't be edited from then on; asking again moves the time.
+    Ask {
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+    /// The message's seq.
+    seq: u64,
+        /// Until when: a while, such as 3d, or a time, such as "2027-03-01 17:00".
+        #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
+        until: Timestamp,
+    },
+    /// For a message's author and the room's owners: show who has confirmed it when, and who has not.
+    Who {
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+    /// The message's seq.
+    seq: u64,
+        /// Only those who have not.
+        #[arg(long)]
+        missing: bool,
+    },
+    /// List a room's messages that ask to be confirmed, newest first.
+    List {
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+    },
+}
+
+/// Confirms a message.
+pub(crate) async fn confirm(args: &ConfirmArgs) -> Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    show_commit(&args.options, &client.acknowledge(&room_id(&client, &args.room).await?, args.seq).await?)
+}
+
+/// Runs a command; without one it shows what waits for the caller.
+pub(crate) async fn run(args: &ConfirmationsArgs) -> Result<()> {
+    let (client, output) = (args.repeat.with(args.options.connect().await?), args.options.output);
+    match &args.command {
+        None => waiting(&client, output).await,
+        Some(ConfirmationsCommand::Ask { room, seq, until }) => {
+            show_commit(&args.options, &client.ask_acknowledgement(&room_id(&client, room).await?, *seq, *until).await?)
+        }
+        Some(ConfirmationsCommand::Who { room, seq, missing }) => who(&client, output, room, *seq, *missing).await,
+        Some(ConfirmationsCommand::List { room }) => list(&client, output, room).await,
+    }
+}
+
+async fn waiting(client: &Client, output: Output) -> Result<()> {
+    let requests = pages::all(async |size, token| {
+        let page = client.unacknowledged(size, token).await?;
+        render::note_incomplete(page.incomplete);
+        Ok((page.requests, page.next_page_token))
+    }).await?;
+    if output == Output::Json {
+        return requests.iter().try_for_each(render::message);
+    }
+    let mut names = NameCache::default();
+    names.learn(client, requests.iter().filter_map(|request| Some(request.event.as_ref()?.sender.as_str()))).await;
+    let titles = titles(client, &rooms(client, RoomFilter::Joined).await?).await;
+    let now_s = Timestamp::from(SystemTime::now()).seconds;
+    let rows = requests.into_iter().map(|request| {
+        let title = titles.get(&request.room).cloned().unwrap_or(request.room);
+        let overdue = if request.due.is_some_and(|due| due.seconds <= now_s) { ", overdue" } else { "" };
+        let (until, message) = (render::time_cell(request.due) + overdue, request.event.unwrap_or_default());
+        vec![title, request.seq.to_string(), until, names.show(&message.sender).to_owned(), render::excerpt(&message)]
+    });
+    render::table(&["room", "seq", "until", "from", "text"], rows)
+}
+
+async fn who(client: &Client, output: Output, room: &str, seq: u64, only_missing: bool) -> Result<()> {
+    let room = room_id(client, room).await?;
+    let mut people: Vec<Acknowledgement> = pages::all(async |size, token| {
+        client.acknowledgements(&room, seq, size, token).await.map(|page| (page.people, page.next_page_token))
+    }).await?;
+    people.retain(|one| !only_missing || one.time.is_none());
+    if output == Output::Json {
+        return people.iter().try_for_each(render::message);
+    }
+    let mut names = NameCache::default();
+    names.learn(client, people.iter().map(|one| one.person.as_str())).await;
+    people.sort_by_cached_key(|one| (one.seq, names.show(&one.person).to_owned()));
+    let rows = people.iter().map(|one| vec![names.show(&one.person).to_owned(), confirmed(one.time)]);
+    render::table(&["person", "confirmed"], rows)
+}
+
+fn confirmed(time: Option<Timestamp>) -> String {
+    time.map_or_else(|| "not yet".to_owned(), |time| render::local_time(time.seconds))
+}
+
+async fn list(client: &Client, output: Output, room: &str) -> Result<()> {
+    let room = room_id(client, room).await?;
+    let requests = pages::all(async |size, token| {
+        client.acknowledgement_requests(&room, size, token).await.map(|page| (page.requests, page.next_page_token))
+    }).await?;
+    if output == Output::Json {
+        return requests.iter().try_for_each(render::message);
+    }
+    let rows = requests.iter().map(|request| {
+        let [asked, until, own] = [request.asked, request.due, request.acknowledged].map(render::time_cell);
+        vec![request.seq.to_string(), asked, until, request.acknowledgements.to_string(), own]
+    });
+    render::table(&["seq", "asked", "until", "confirmed", "by you"], rows)
+}

@@ -1,0 +1,27 @@
+//! Reads lists page by page.
+
+use hansard_client::ClientError;
+
+/// The most that a page may hold.
+const PAGE: usize = 1_000;
+
+/// The first `limit` items of a list. `page` takes a page's size and token, and gives its items and the next token.
+pub(super) async fn first<T>(
+    limit: usize,
+    page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>,
+) -> Result<Vec<T>, ClientError> {
+    let (mut items, mut token) = (Vec::new(), String::new());
+    loop {
+        let (more, next) = page(PAGE.min(limit - items.len()) as i32, &token).await?;
+        items.extend(more);
+        if next.is_empty() || items.len() >= limit {
+            return Ok(items);
+        }
+        token = next;
+    }
+}
+
+/// All items of a list.
+pub(super) async fn all<T>(page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>) -> Result<Vec<T>, ClientError> {
+    first(usize::MAX, page).await
+}

@@ -1,0 +1,131 @@
+//! `hansard forward` and `quote`. Both send an ordinary message that quotes another, as the web client writes it.
+
+use anyhow::Result;
+use clap::Args;
+use hansard_client::Client;
+use hansard_client::v1::Event;
+use hansard_domain::limits::MAX_TEXT_BYTES;
+
+use super::args::MentionArgs;
+use super::messages::say;
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::exit::Failure;
+use crate::lookup::rooms::room_id;
+use crate::output::render;
+
+/// The message that is quoted, and what both commands take besides.
+#[derive(Debug, Args)]
+struct OriginalArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    #[command(flatten)]
+    mentions: MentionArgs,
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+    /// The message's seq.
+    seq: u64,
+    /// Where people reach a router with their browser; without it the link to the message names no host.
+    #[arg(long, value_name = "URL")]
+    url: Option<String>,
+}
+
+/// `forward ROOM SEQ TO [COMMENT]`
+#[derive(Debug, Args)]
+pub(crate) struct ForwardArgs {
+    #[command(flatten)]
+    original: OriginalArgs,
+    /// The room to send it to. Files are named there, and not copied.
+    to: String,
+    /// What to say below it.
+    comment: Option<String>,
+}
+
+/// `quote ROOM SEQ TEXT`
+#[derive(Debug, Args)]
+pub(crate) struct QuoteArgs {
+    #[command(flatten)]
+    original: OriginalArgs,
+    /// What to say below it.
+    #[arg(allow_hyphen_values = true)]
+    text: String,
+}
+
+/// Quotes a message in another room.
+pub(crate) async fn forward(args: &ForwardArgs) -> Result<()> {
+    send(&args.original, &args.to, args.comment.as_deref().unwrap_or_default()).await
+}
+
+/// Quotes a message in its own room.
+pub(crate) async fn quote(args: &QuoteArgs) -> Result<()> {
+    send(&args.original, &args.original.room, &args.text).await
+}
+
+async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    let room = room_id(&client, &args.room).await?;
+    let Some(message) = current(&client, &room, args.seq).await? else {
+        return Err(Failure::not_found(format!("{} is no message that you can read; see `hansard history`", args.seq)).into());
+    };
+    let author = client.get_people(std::slice::from_ref(&message.sender)).await?.pop().unwrap_or_default();
+    let author = [&author.name, &author.user_name, &author.subject].into_iter().find(|name| !name.is_empty());
+    let link = format!("{}/rooms/{room}/{}", args.url.as_deref().unwrap_or_default().trim_end_matches('/'), args.seq);
+    let text = quoted(&message, author.unwrap_or(&message.sender), &link, comment);
+    let draft = args.mentions.draft(&client, &text).await?;
+    say(&client, &args.options, &room_id(&client, to).await?, &draft, None).await
+}
+
+/// A message as it reads now, if the caller can read it.
+async fn current(client: &Client, room: &str, seq: u64) -> Result<Option<Event>> {
+    let entry = async |seq: u64| {
+        let page = client.history(room, seq.saturating_sub(1), 0, 1).await?;
+        anyhow::Ok(page.events.into_iter().find(|event| event.seq == seq && !event.text.is_empty()))
+    };
+    let Some(mut message) = entry(seq).await?.filter(|event| event.kind == "message") else { return Ok(None) };
+    if message.changed_by_seq > 0 && let Some(edit) = entry(message.changed_by_seq).await? {
+        message.text = edit.text;
+    }
+    Ok(Some(message))
+}
+
+/// The Markdown of a quote with a comment. The quote is cut where both would not fit into a message.
+fn quoted(message: &Event, author: &str, link: &str, comment: &str) -> String {
+    let mut quote = format!("> [{}]({link}):", author.replace(['[', ']'], ""));
+    let head_bytes = quote.len();
+    let text = if message.text == render::names(&message.files) { "" } else { &message.text };
+    for line in text.lines() {
+        quote.extend([if line.is_empty() { "\n>" } else { "\n> " }, line]);
+    }
+    for file in &message.files {
+        quote.extend(["\n> 📎 ", &file.name]);
+    }
+    let comment = if comment.is_empty() { String::new() } else { format!("\n\n{comment}") };
+    if quote.len() + comment.len() > MAX_TEXT_BYTES {
+        let fits = MAX_TEXT_BYTES.saturating_sub(comment.len() + '…'.len_utf8());
+        let end = (head_bytes..=fits).rfind(|end| quote.is_char_boundary(*end)).unwrap_or(head_bytes);
+        quote = format!("{}…", quote[..end].trim_end());
+    }
+    quote + &comment
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_client::v1::File;
+
+    use super::*;
+
+    #[test]
+    fn a_quote_has_author_link_lines_and_files_and_fits_into_a_message() {
+        let quote = |text: &str, comment: &str| {
+            let files = vec![File { name: "plan.pdf".into(), ..File::default() }];
+            quoted(&Event { text: text.into(), files, ..Event::default() }, "Ann [IT]", "/l", comment)
+        };
+        assert_eq!(quote("one\n\ntwo", "see"), "> [Ann IT](/l):\n> one\n>\n> two\n> 📎 plan.pdf\n\nsee");
+        assert_eq!(quote("plan.pdf", ""), "> [Ann IT](/l):\n> 📎 plan.pdf");
+        for comment in ["a", "ab"] {
+            let long = quote(&"ü".repeat(MAX_TEXT_BYTES / 2), comment);
+            assert!(long.len() <= MAX_TEXT_BYTES && long.ends_with(&format!("ü…\n\n{comment}")));
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! `hansard scheduled`, and the options by which `send` and `reply` say something later.
+
+use anyhow::{Context, Result};
+use chrono::{DateTime, Datelike, Utc, Weekday};
+use chrono_tz::Tz;
+use clap::{Args, Subcommand};
+use hansard_client::Client;
+use hansard_client::v1::RoomFilter;
+use prost_types::Timestamp;
+
+use super::pages;
+use super::rooms::show_commit;
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::exit::Failure;
+use crate::lookup::people::person_id;
+use crate::lookup::rooms::{room_id, rooms, titles};
+use crate::output::{Output, render};
+use crate::parse::timestamp;
+
+/// The hour of the day that counts as somebody's morning.
+const MORNING_HOUR: u32 = 9;
+
+/// When a message is to be sent.
+#[derive(Debug, Args)]
+pub(crate) struct LaterArgs {
+    /// Send it later, by the rules of that moment: after a while, such as 2h, or at a time, such as "2027-03-01 09:00".
+    #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
+    at: Option<Timestamp>,
+    /// Send it when it is next 09:00 on a day from Monday to Friday where this person is.
+    #[arg(long, value_name = "PERSON", conflicts_with = "at")]
+    morning_of: Option<String>,
+}
+
+impl LaterArgs {
+    /// The time that was asked for; none means now.
+    pub(super) async fn time(&self, client: &Client) -> Result<Option<Timestamp>> {
+        let Some(name) = &self.morning_of else { return Ok(self.at) };
+        let people = client.get_people(&[person_id(client, name).await?]).await?;
+        let Some(zone) = people.first().and_then(|person| person.time_zone.parse::<Tz>().ok()) else {
+            return Err(Failure::usage(format!("the time zone of {name} is not known: give a time by --at")).into());
+        };
+        let morning = next_morning(Utc::now().with_timezone(&zone)).context("check this machine's clock")?;
+        Ok(Some(Timestamp { seconds: morning.timestamp(), nanos: 0 }))
+    }
+}
+
+fn next_morning(now: DateTime<Tz>) -> Option<DateTime<Tz>> {
+    now.date_naive()
+        .iter_days()
+        .filter(|day| !matches!(day.weekday(), Weekday::Sat | Weekday::Sun))
+        .filter_map(|day| day.and_hms_opt(MORNING_HOUR, 0, 0)?.and_local_timezone(now.timezone()).earliest())
+        .find(|morning| *morning > now)
+}
+
+/// `scheduled …`
+#[derive(Debug, Args)]
+pub(crate) struct ScheduledArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    #[command(subcommand)]
+    command: Option<ScheduledCommand>,
+}
+
+#[derive(Debug, Subcommand)]
+enum ScheduledCommand {
+    /// Take a scheduled message back, or take one off the list that was refused.
+    Cancel {
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+        /// The seq that `hansard scheduled` shows.
+        seq: u64,
+    },
+}
+
+/// Lists the caller's scheduled messages, the earliest first, or takes one back.
+pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    if let Some(ScheduledCommand::Cancel { room, seq }) = &args.command {
+        return show_commit(&args.options, &client.cancel_scheduled(&room_id(&client, room).await?, *seq).await?);
+    }
+    let mut messages = pages::all(async |size, token| {
+        let page = client.scheduled(size, token).await?;
+        render::note_incomplete(page.incomplete);
+        Ok((page.messages, page.next_page_token))
+    }).await?;
+    messages.sort_by_key(|message| message.send_at.map(|at| at.seconds));
+    if args.options.output == Output::Json {
+        return messages.iter().try_for_each(render::message);
+    }
+    let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
+    let rows = messages.into_iter().map(|message| {
+        let title = titles.get(&message.room).cloned().unwrap_or(message.room);
+        let text = message.event.as_ref().map_or_else(|| "(erased)".to_owned(), render::excerpt);
+        let refusal = match message.refusal.as_str() {
+            "" => String::new(),
+            reason => format!("{} ({reason})", message.refusal_message),
+        };
+        vec![title, message.seq.to_string(), render::time_cell(message.send_at), text, refusal]
+    });
+    render::table(&["room", "seq", "to be sent", "text", "not sent"], rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_morning_is_that_of_the_next_working_day_there() {
+        let morning = |now: &str, zone: Tz| {
+            next_morning(DateTime::parse_from_rfc3339(now).unwrap().with_timezone(&zone)).unwrap().to_rfc3339()
+        };
+        assert_eq!(morning("2026-03-02T22:00:00Z", Tz::Asia__Kolkata), "2026-03-03T09:00:00+05:30");
+        assert_eq!(morning("2026-03-03T03:30:00Z", Tz::Asia__Kolkata), "2026-03-04T09:00:00+05:30");
+        // The clocks change on that weekend.
+        assert_eq!(morning("2026-03-06T17:00:00-07:00", Tz::America__Denver), "2026-03-09T09:00:00-06:00");
+    }
+}
