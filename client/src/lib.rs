@@ -21,6 +21,7 @@ mod config;
 mod core;
 mod dial;
 mod dice;
+mod directory;
 mod draft;
 mod driver;
 mod error;

@@ -36,16 +36,16 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
     let client = client.with_request_id(repeat.request_id.unwrap_or_else(RequestId::fresh));
     let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
     let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
-    loop {
+    let face_held = loop {
         let step = client.erase_person(request.clone()).await?;
         if let Some(done) = step.done {
             add(rooms.entry(step.room).or_default(), done);
         }
         request.page_token = step.next_page_token;
         if request.page_token.is_empty() {
-            break;
+            break step.face_held;
         }
-    }
+    };
     for (room, done) in &rooms {
         if options.output == Output::Json {
             let act = done.act.as_ref().map(|act| &act.id);
@@ -56,6 +56,9 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
             tell(room, done)?;
         }
     }
+    if face_held {
+        print::line(if options.output == Output::Json { r#"{"faceHeld":true}"# } else { "a hold keeps their picture" })?;
+    }
     if options.output != Output::Json {
         let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
         print::line(&format!("{} messages of {} rooms are erased", erased().sum::<u64>(), erased().count()))?;
@@ -63,7 +66,7 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
     let stays = |done: &EraseMessagesResponse| {
         [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
     };
-    Ok(if rooms.values().any(stays) { Exit::Refused } else { Exit::Ok })
+    Ok(if face_held || rooms.values().any(stays) { Exit::Refused } else { Exit::Ok })
 }
 
 /// Adds a step to what was done in its room before.

@@ -81,6 +81,14 @@ pub(crate) enum ClientCommand {
     Search(SearchArgs),
     /// List, find, invite and lock out people.
     People(PeopleArgs),
+    /// Show your colleagues, with what they do, their office and their local time.
+    Directory(super::directory::DirectoryArgs),
+    /// Set or remove your picture.
+    Face(super::pictures::FaceArgs),
+    /// Make and change groups of people, to mention them.
+    Group(super::groups::GroupArgs),
+    /// Add and remove emoji of your own.
+    Emoji(super::pictures::EmojiArgs),
     /// See, check and change the rule book: who may talk to whom.
     Policy(PolicyArgs),
     /// Ask for contacts, and approve them, where the rule book wants that.
@@ -100,7 +108,7 @@ pub(crate) struct MentionArgs {
     /// Mention everybody in the room.
     #[arg(long)]
     pub(crate) mention_all: bool,
-    /// Mention those in the room who are members of a group, by its id. May be given again.
+    /// Mention those in the room who are members of a group: its id, or a name of `hansard group list`. May be given again.
     #[arg(long, value_name = "GROUP")]
     pub(crate) mention_group: Vec<String>,
     /// It is meant so, though a content rule of the company has asked.

@@ -6,6 +6,7 @@ use hansard_client::{
 };
 
 use super::args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, ThreadArgs};
+use super::groups::group_id;
 use super::messages::say;
 use super::pages;
 use super::rooms::show_commit;
@@ -25,7 +26,7 @@ impl MentionArgs {
         for person in &self.mention {
             draft = draft.mentioning(person_id(client, person).await?);
         }
-        draft = self.mention_group.iter().fold(draft, Draft::mentioning_group);
+        for group in &self.mention_group { draft = draft.mentioning_group(group_id(client, group).await?); }
         draft = if self.mention_all { draft.mentioning_all() } else { draft };
         Ok(if self.confirmed { draft.confirmed() } else { draft })
     }

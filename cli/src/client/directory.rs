@@ -1,0 +1,46 @@
+//! `hansard directory`: who works where, at what, and what time it is there.
+
+use anyhow::Result;
+use chrono::Utc;
+use chrono_tz::Tz;
+use clap::Args;
+use hansard_client::v1::Person;
+
+use super::pages;
+use crate::connect::ConnectArgs;
+use crate::output::{Output, render};
+
+/// `directory [WORDS...]`
+#[derive(Debug, Args)]
+pub(crate) struct DirectoryArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    /// Beginnings of words of name, title, office or department, such as: denver eng
+    words: Vec<String>,
+}
+
+/// Prints the people who fit.
+pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
+    let (client, query) = (args.options.connect().await?, args.words.join(" "));
+    let people = pages::all(async |size, token| {
+        let page = client.directory(&query, size, token).await?;
+        if page.incomplete && token.is_empty() {
+            eprintln!("note: there are too many people to list; some are found only by their names");
+        }
+        Ok((page.people, page.next_page_token))
+    }).await?;
+    show(args.options.output, people)
+}
+
+/// Prints people as colleagues know them.
+pub(super) fn show(output: Output, people: Vec<Person>) -> Result<()> {
+    if output == Output::Json {
+        return people.iter().try_for_each(render::message);
+    }
+    let rows = people.into_iter().map(|person| {
+        let time = person.time_zone.parse().map(|zone: Tz| Utc::now().with_timezone(&zone).format("%a %H:%M").to_string());
+        let user_name = if person.user_name.is_empty() { person.subject } else { person.user_name };
+        vec![user_name, person.name, person.title, person.department, person.office, time.unwrap_or_default()]
+    });
+    render::table(&["person", "name", "title", "department", "office", "local time"], rows)
+}

@@ -1,0 +1,147 @@
+//! `hansard group`: the groups that people make themselves, to mention them.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use hansard_client::Client;
+use hansard_client::v1::{CreateCustomGroupResponse, CustomGroup};
+
+use super::{directory, pages};
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::exit::Failure;
+use crate::lookup::people::{NameCache, is_id, person_id, person_ids};
+use crate::output::{Output, print, render};
+
+/// `group …`
+#[derive(Debug, Args)]
+pub(crate) struct GroupArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    #[command(subcommand)]
+    command: GroupCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum GroupCommand {
+    /// List the groups that people have made.
+    List {
+        /// Only those that this person is in.
+        #[arg(long, value_name = "PERSON")]
+        member: Option<String>,
+    },
+    /// Make a group; prints its id. You are a member only if you name yourself.
+    Create {
+        /// Its name: 2 to 32 of a-z, 0-9, - and _.
+        name: String,
+        /// Whom: each an id, a user name, or the subject of the person's tokens.
+        #[arg(required = true, value_name = "PERSON")]
+        people: Vec<String>,
+    },
+    /// List a group's members.
+    Members {
+        /// The group: its name or its id.
+        group: String,
+    },
+    /// Add members to a group that you have made or are in.
+    Add {
+        /// The group: its name or its id.
+        group: String,
+        /// Whom: each an id, a user name, or the subject of the person's tokens.
+        #[arg(required = true, value_name = "PERSON")]
+        people: Vec<String>,
+    },
+    /// Remove members, or yourself.
+    Remove {
+        /// The group: its name or its id.
+        group: String,
+        /// Whom: each an id, a user name, or the subject of the person's tokens.
+        #[arg(required = true, value_name = "PERSON")]
+        people: Vec<String>,
+    },
+    /// Give a group that you have made another name.
+    Rename {
+        /// The group: its name or its id.
+        group: String,
+        /// The new name.
+        name: String,
+    },
+    /// End a group that you have made.
+    End {
+        /// The group: its name or its id.
+        group: String,
+    },
+}
+
+/// Runs a group command.
+pub(crate) async fn run(args: &GroupArgs) -> Result<()> {
+    let (client, output) = (&args.repeat.with(args.options.connect().await?), args.options.output);
+    match &args.command {
+        GroupCommand::List { member: None } => list(client, output, "").await?,
+        GroupCommand::List { member: Some(member) } => list(client, output, &person_id(client, member).await?).await?,
+        GroupCommand::Create { name, people } => {
+            let group = client.create_custom_group(name, &person_ids(client, people).await?).await?;
+            match output {
+                Output::Json => render::message(&CreateCustomGroupResponse { group })?,
+                Output::Table => print::line(&group)?,
+            }
+        }
+        GroupCommand::Members { group } => {
+            let group = group_id(client, group).await?;
+            let people = pages::all(async |size, token| {
+                client.group_members(&group, size, token).await.map(|page| (page.people, page.next_page_token))
+            }).await?;
+            directory::show(output, people)?;
+        }
+        GroupCommand::Add { group, people } => {
+            client.change_custom_group(&group_id(client, group).await?, &person_ids(client, people).await?, &[]).await?;
+        }
+        GroupCommand::Remove { group, people } => {
+            client.change_custom_group(&group_id(client, group).await?, &[], &person_ids(client, people).await?).await?;
+        }
+        GroupCommand::Rename { group, name } => client.rename_custom_group(&group_id(client, group).await?, name).await?,
+        GroupCommand::End { group } => client.end_custom_group(&group_id(client, group).await?).await?,
+    }
+    Ok(())
+}
+
+async fn groups(client: &Client, member: &str) -> Result<Vec<CustomGroup>> {
+    let page = async |size, token: &str| {
+        client.custom_groups(member, size, token).await.map(|page| (page.groups, page.next_page_token))
+    };
+    Ok(pages::all(page).await?)
+}
+
+/// The id of a group that is given by its id, or of a custom one by its name.
+pub(super) async fn group_id(client: &Client, group: &str) -> Result<String> {
+    if is_id(group) {
+        return Ok(group.to_owned());
+    }
+    let failure = match groups(client, "").await?.into_iter().find(|known| known.name == group) {
+        Some(CustomGroup { id, shadowed: false, .. }) => return Ok(id),
+        Some(CustomGroup { id, .. }) => {
+            Failure::usage(format!("a person or a group of the company is called {group:?} too: give the id, {id}"))
+        }
+        None => Failure::not_found(format!("nobody has made a group {group:?}; see `hansard group list`")),
+    };
+    Err(failure.into())
+}
+
+async fn list(client: &Client, output: Output, member: &str) -> Result<()> {
+    let mut groups = groups(client, member).await?;
+    groups.sort_by(|one, other| one.name.cmp(&other.name));
+    if output == Output::Json {
+        return groups.iter().try_for_each(render::message);
+    }
+    let mut names = NameCache::default();
+    names.learn(client, groups.iter().map(|group| group.creator.as_str())).await;
+    let rows = groups.into_iter().map(|group| {
+        let state = match group {
+            CustomGroup { shadowed: true, .. } => "needs another name",
+            CustomGroup { joined: true, .. } => "you are in it",
+            _ => "",
+        };
+        vec![group.id, group.name, group.members.to_string(), names.show(&group.creator).to_owned(), state.to_owned()]
+    });
+    render::table(&["id", "name", "members", "made by", "state"], rows)
+}
