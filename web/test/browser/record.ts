@@ -129,6 +129,31 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await Promise.all([alice, dana, erin].map(page => page.context().close()));
   });
 
+  test('an auditor sees who confirmed a message since when, and what was only scheduled', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('travel', ['bob', 'carol', 'dana'], { visibility: 'VISIBILITY_PRIVATE' });
+    const seq = String(await cluster.say('bob', room, 'Trains, not planes, from March on'));
+    const due = new Date(Date.now() + 3_600_000).toISOString();
+    await cluster.call('bob', 'MessageService/AskAcknowledgement', { room, seq, due });
+    await cluster.call('carol', 'MessageService/Acknowledge', { room, seq });
+    await cluster.call('bob', 'MessageService/ScheduleMessage', { room, text: 'No taxis either', sendAt: due });
+    await cluster.call('bob', 'RoomService/RenameRoom', { room, name: 'travel rules' });
+    const scope = { case: '2026-014', auditor: await cluster.person('erin'), extent: { rooms: [room] }, ends: due };
+    const { act } = await cluster.call<{ act: { id: string } }>('alice', 'AuditService/AskScope', scope);
+    await cluster.call('dana', 'AccountService/ConfirmAct', { id: act.id });
+
+    const erin = await people.sit('erin', { path: `/record/talks/${room}` });
+    await erin.getByLabel('What you are looking for').fill('the new rules');
+    await erin.getByRole('button', { name: 'Begin' }).click();
+    await erin.getByRole('heading', { name: 'travel rules' }).waitFor();
+    await erin.getByRole('button', { name: 'Who has confirmed it' }).click();
+    const answers = erin.getByRole('table', { name: 'Confirmed by 1 of 2' });
+    await answers.getByRole('row', { name: /carol.*GMT/ }).waitFor();
+    await answers.getByRole('row', { name: /dana.*Not confirmed/ }).waitFor();
+    await erin.locator('.message', { hasText: 'No taxis either' }).getByText('No other member sees this').waitFor();
+    await erin.context().close();
+  });
+
   test('who signs in next in the same tab finds nothing of what the auditor before them looked at', async () => {
     const { cluster, people } = world();
     await cluster.say('erin', await cluster.room('own notes', ['erin']), 'The offer looks odd');

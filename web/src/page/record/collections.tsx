@@ -22,7 +22,7 @@ import { HandOver } from './hand-over.tsx';
 import { Head } from './head.tsx';
 import { ForLook } from './look.tsx';
 import { meet, readAll } from './pages.ts';
-import { Readers, Released } from './readers.tsx';
+import { Readers, Released, Scheduled } from './readers.tsx';
 import { TalkName } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
@@ -176,6 +176,7 @@ function One({
             {files && <Files event={event} look={look} />}
           </div>
           <Released event={event} />
+<Scheduled event={event} />
           <Readers look={look} room={place.room ?? ''} event={event} />
         </>
       ) : (

@@ -13,7 +13,8 @@ import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { Collect } from './collect.tsx';
-import { Readers, Released } from './readers.tsx';
+import { Confirmations } from './confirmations.tsx';
+import { Readers, Released, Scheduled } from './readers.tsx';
 import { zonedMoment, zonedTime } from './zoned.ts';
 
 interface Props {
@@ -25,14 +26,17 @@ interface Props {
 }
 
 /** They say something about another entry. */
-const ABOUT = new Set(['redaction', 'reaction', 'reaction_ended']);
+const ABOUT = new Set(['redaction', 'reaction', 'reaction_ended', 'acknowledged', 'acknowledgement_reminded', 'schedule_cancelled', 'schedule_failed']);
 
 export function EntryLine({ entry: { event = {}, state }, look, room, isSought }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const { kind = '', seq = '', sender = '', text = '', time = '', targetSeq = '', files } = event;
   if (ABOUT.has(kind)) return <About event={event} />;
+  if (kind === 'acknowledgement_asked') {
+ return (<><About event={event} /><Confirmations look={look} room={room} seq={targetSeq} /></>);
+}
   if (kind === 'file_judged' || kind === 'file_released') return <Judged event={event} />;
-  if (kind !== 'message' && kind !== 'edit') {
+  if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
     return <SystemLine entry={entry} isActive={false} goesOn />;
   }
@@ -51,6 +55,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           </time>
           <span class="seq">{t('entry-number', { seq })}</span>
           {kind === 'edit' && <span class="tag">{t('edit-of', { seq: targetSeq })}</span>}
+{kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
           {isRedacted && <span class="tag gone">{t('redacted')}</span>}
           {isChanged && !isRedacted && kind === 'message' && <span class="tag">{t('was-edited')}</span>}
         </header>
@@ -59,6 +64,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           {files && <Files event={event} look={look} />}
         </div>
         <Released event={event} />
+<Scheduled event={event} />
         <div class="beside deeds">
           {isChanged && kind === 'message' && (
             <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
@@ -92,11 +98,11 @@ function Judged({
 }
 
 function About({ event }: { event: EventJson }): VNode {
-  const { kind = '', sender = '', targetSeq = '', reason = '', reaction = '', time = '' } = event;
+  const { kind = '', sender = '', targetSeq = '', reason = '', reaction = '', time = '', due } = event;
   const who = nameOf(personOf(sender).value);
   return (
     <p class="system">
-      {t('talk-about', { kind, who, seq: targetSeq, reaction })}
+      {t('talk-about', { kind, who, seq: targetSeq, reaction, due: due ? zonedMoment(Date.parse(due)) : '' })}
       {reason && ` · ${t('because', { reason })}`}
       <time dateTime={time}>{zonedTime(Date.parse(time))}</time>
     </p>

@@ -47,8 +47,9 @@ async function read(look: LookJson, room: string, { seq = '0', time = '', sender
 }
 
 /** It is asked for by a click, as it is a look of its own. */
-export function Readers({ look, room, event }: { look: LookJson; room: string; event: EventJson }): VNode {
+export function Readers({ look, room, event }: { look: LookJson; room: string; event: EventJson }): VNode | null {
   const [found, setFound] = useState<Found>();
+  if (event.kind === 'scheduled') return null;
   if (!found) {
     return (
       <button type="button" class="link" onClick={() => void read(look, room, event).then(setFound, tell)}>
@@ -77,4 +78,10 @@ export function Released({ event: { written, releasedBy = '' } }: { event: Event
       {t('was-held', { time: zonedMoment(Date.parse(written)), who: nameOf(personOf(releasedBy).value) })}
     </p>
   );
+}
+
+/** What was scheduled had no readers: if it was sent, that is a message of its own. */
+export function Scheduled({ event: { kind, due } }: { event: EventJson }): VNode | null {
+  if (kind !== 'scheduled' || !due) return null;
+  return <p class="released">{t('audit-scheduled-for', { time: zonedMoment(Date.parse(due)) })}</p>;
 }

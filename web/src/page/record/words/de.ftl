@@ -99,7 +99,18 @@ file-judged = { $state ->
         [FILE_STATE_INFECTED] Ein Scanner hat in einer Datei von Nr. { $seq } einen Virus gefunden
        *[other] Kein Scanner konnte in eine Datei von Nr. { $seq } sehen
     }
+audit-scheduled = Geplant
+audit-scheduled-for = Zu senden am { $time }. Kein anderes Mitglied sieht diesen Eintrag.
+audit-confirmations = Wer es bestätigt hat
+audit-confirmed-count = Bestätigt: { $confirmed } von { $people }
+audit-not-confirmed = Nicht bestätigt
+audit-confirmed-late = Verspätet
 talk-about = { $kind ->
+        [acknowledgement_asked] { $who } bat, Nr. { $seq } bis { $due } zu bestätigen
+        [acknowledged] { $who } bestätigte, Nr. { $seq } gelesen zu haben
+        [acknowledgement_reminded] Wer Nr. { $seq } nicht bestätigt hatte, wurde erinnert
+        [schedule_cancelled] { $who } nahm die geplante Nachricht Nr. { $seq } zurück
+        [schedule_failed] Die geplante Nachricht Nr. { $seq } wurde nicht gesendet
         [redaction] { $who } löschte Nr. { $seq }
         [reaction] { $who } reagierte auf Nr. { $seq } mit { $reaction }
        *[other] { $who } nahm { $reaction } von Nr. { $seq } zurück
@@ -319,6 +330,8 @@ review-reason = { $reason ->
        *[other] Zufällig gezogen
     }
 review-kind = { $kind ->
+        [renamed] neuer Name des Raums
+        [scheduled] später zu sendende Nachricht
         [edit] neuer Text von Nr. { $seq }
         [room_created] Name eines neuen Raums
         [topic] Thema des Raums

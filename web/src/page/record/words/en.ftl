@@ -99,7 +99,18 @@ file-judged = { $state ->
         [FILE_STATE_INFECTED] A scanner found a virus in a file of no. { $seq }
        *[other] No scanner could look into a file of no. { $seq }
     }
+audit-scheduled = Scheduled
+audit-scheduled-for = To be sent on { $time }. No other member sees this entry.
+audit-confirmations = Who has confirmed it
+audit-confirmed-count = Confirmed by { $confirmed } of { $people }
+audit-not-confirmed = Not confirmed
+audit-confirmed-late = Late
 talk-about = { $kind ->
+        [acknowledgement_asked] { $who } asked to confirm no. { $seq } until { $due }
+        [acknowledged] { $who } confirmed having read no. { $seq }
+        [acknowledgement_reminded] Those who had not confirmed no. { $seq } were reminded
+        [schedule_cancelled] { $who } took scheduled message no. { $seq } back
+        [schedule_failed] Scheduled message no. { $seq } was not sent
         [redaction] { $who } deleted no. { $seq }
         [reaction] { $who } reacted to no. { $seq } with { $reaction }
        *[other] { $who } took { $reaction } away from no. { $seq }
@@ -319,6 +330,8 @@ review-reason = { $reason ->
        *[other] Drawn at random
     }
 review-kind = { $kind ->
+        [renamed] new name of the room
+        [scheduled] message to be sent later
         [edit] new text of no. { $seq }
         [room_created] name of a new room
         [topic] topic of the room

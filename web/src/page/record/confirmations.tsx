@@ -1,0 +1,75 @@
+// Who has confirmed a message since when, and who has not.
+import './confirmations.css';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { AcknowledgementJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
+import type { AuditAcknowledgementsResponseJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
+import { tell } from '../room/actions.ts';
+import { call } from '../session.ts';
+import { PersonName } from '../ui/avatar.tsx';
+import { t } from '../words.ts';
+import { zonedMoment } from './zoned.ts';
+
+const PAGE = 1000;
+
+interface Props {
+  look: LookJson;
+  room: string;
+  /** The message's. */
+  seq: string;
+}
+
+interface Found {
+  people: AcknowledgementJson[];
+  due: number;
+}
+
+/** In the order of their answers; those without one come last. */
+async function read({ look, room, seq }: Props): Promise<Found> {
+  const people: AcknowledgementJson[] = [];
+  let page: AuditAcknowledgementsResponseJson = {};
+  do {
+    const pageToken = page.nextPageToken ?? '';
+    page = await call('AuditService/AuditAcknowledgements', { look, room, seq, pageSize: PAGE, pageToken });
+    people.push(...(page.people ?? []));
+  } while (page.nextPageToken);
+  const order = (one: AcknowledgementJson): number => Number(one.seq) || Number.MAX_SAFE_INTEGER;
+  return { people: people.sort((a, b) => order(a) - order(b)), due: Date.parse(page.due ?? '') };
+}
+
+/** It is asked for by a click, as it is a look of its own. */
+export function Confirmations(props: Props): VNode {
+  const [found, setFound] = useState<Found>();
+  const toggle = (): void => (found ? setFound(undefined) : void read(props).then(setFound, tell));
+  return (
+    <div class="who-confirmed">
+      <button type="button" class="link" aria-expanded={!!found} onClick={toggle}>
+        {t('audit-confirmations')}
+      </button>
+      {found && <Answers {...found} />}
+    </div>
+  );
+}
+
+function Answers({ people, due }: Found): VNode {
+  return (
+    <table>
+      <caption>
+        {t('audit-confirmed-count', { confirmed: people.filter(one => one.time).length, people: people.length })}
+      </caption>
+      <tbody>
+        {people.map(({ person = '', time, seq = '' }) => (
+          <tr key={person}>
+            <th scope="row" title={person}>
+              <PersonName id={person} />
+            </th>
+            <td>
+              {time ? `${zonedMoment(Date.parse(time))} · ${t('entry-number', { seq })} ` : t('audit-not-confirmed')}
+              {time && Date.parse(time) > due && <span class="tag gone">{t('audit-confirmed-late')}</span>}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
