@@ -95,17 +95,17 @@ impl Language {
 
     pub(crate) fn reminder_subject(self, messages: usize) -> String {
         match (self, messages) {
-            (Self::English, 1) => "Reminder: a message that you saved".to_owned(),
-            (Self::English, _) => format!("Reminder: {messages} messages that you saved"),
-            (Self::German, 1) => "Erinnerung: eine gemerkte Nachricht".to_owned(),
-            (Self::German, _) => format!("Erinnerung: {messages} gemerkte Nachrichten"),
+            (Self::English, 1) => "Reminder: a message waits for you".to_owned(),
+            (Self::English, _) => format!("Reminder: {messages} messages wait for you"),
+            (Self::German, 1) => "Erinnerung: Eine Nachricht wartet auf Sie".to_owned(),
+            (Self::German, _) => format!("Erinnerung: {messages} Nachrichten warten auf Sie"),
         }
     }
 
     pub(crate) fn reminder_intro(self) -> &'static str {
         match self {
-            Self::English => "you wanted to be reminded now of something that you saved:",
-            Self::German => "Sie wollten jetzt an etwas erinnert werden, das Sie sich gemerkt haben:",
+            Self::English => "this is to remind you of something that you saved, or are asked to confirm:",
+            Self::German => "dies erinnert Sie an etwas, das Sie sich gemerkt haben oder bestätigen sollen:",
         }
     }
 

@@ -28,7 +28,8 @@ pub(crate) struct Fields {
     pub(crate) mention: Field,
     /// The message's seq.
     pub(crate) seq: Field,
-    /// The seq of the edit that this text is from; none for the message's first text.
+    /// The seq of the edit that this text is from; none for the message's first text. A scheduled text has its own
+    /// seq here, which tells it from all that was said.
     pub(crate) edit: Field,
     /// When the message was said, microseconds UTC.
     pub(crate) time: Field,
@@ -69,7 +70,7 @@ pub(crate) fn gone(entry: &RecordEntry) -> Vec<u64> {
     }
 }
 
-/// A text that was said, or that an edit put in its place.
+/// A text that was said or scheduled, or that an edit put in its place.
 pub(crate) struct TextVersion {
     pub(crate) room: RoomId,
     /// The message.
@@ -79,6 +80,7 @@ pub(crate) struct TextVersion {
     /// When the entry was made, microseconds UTC.
     pub(crate) time_us: i64,
     sender: PersonId,
+    is_scheduled: bool,
     content: Content,
 }
 
@@ -89,11 +91,20 @@ impl TextVersion {
         let (room, own) = (header.room?, header.seq?);
         let (seq, edit) = match header.kind {
             Kind::Edit => (header.target?, Some(own)),
+            Kind::Scheduled => (own, None),
             kind if kind.is_message() => (own, None),
             _ => return None,
         };
         let content = Content::decode(&entry.content()?).ok().filter(|content| content.text.is_some())?;
-        Some(Self { room, seq, edit, time_us: header.time_us, sender: header.actor, content })
+        Some(Self {
+            room,
+            seq,
+            edit,
+            time_us: header.time_us,
+            sender: header.actor,
+            is_scheduled: header.kind == Kind::Scheduled,
+            content,
+        })
     }
 
     /// Bytes of its text.
@@ -120,7 +131,7 @@ impl TextVersion {
             document.add_bytes(fields.mention, PersonId::SYSTEM.as_bytes());
         }
         document.add_u64(fields.seq, self.seq);
-        if let Some(edit) = self.edit {
+        if let Some(edit) = self.edit.or(self.is_scheduled.then_some(self.seq)) {
             document.add_u64(fields.edit, edit);
         }
         document.add_i64(fields.time, time_us);

@@ -122,6 +122,7 @@ impl Index {
             from_us: wanted.from_us,
             until_us: wanted.until_us,
             best_first: wanted.best_first,
+            with_scheduled: wanted.with_scheduled,
             after: wanted.after,
             limit,
         };
@@ -137,6 +138,7 @@ impl Index {
             from_us: 0,
             until_us: i64::MAX,
             best_first: false,
+            with_scheduled: false,
             after: None,
             limit: 1,
         };
@@ -187,6 +189,7 @@ struct HitCollector {
     from_us: i64,
     until_us: i64,
     best_first: bool,
+    with_scheduled: bool,
     after: Option<SortKey>,
     limit: usize,
 }
@@ -204,6 +207,7 @@ struct SegmentHitCollector {
     from_us: i64,
     until_us: i64,
     best_first: bool,
+    with_scheduled: bool,
     after: Option<SortKey>,
     limit: usize,
     /// The lowest of those that are kept comes first.
@@ -236,6 +240,7 @@ impl Collector for HitCollector {
             from_us: self.from_us,
             until_us: self.until_us,
             best_first: self.best_first,
+            with_scheduled: self.with_scheduled,
             after: self.after,
             limit: self.limit,
             first: BinaryHeap::new(),
@@ -299,6 +304,10 @@ impl SegmentCollector for SegmentHitCollector {
         }
         let Some(room) = self.rooms.get(number).copied() else { return };
         let edit = edit();
+        // The record would withhold a scheduled text, but the position of the next page could tell that it is there.
+        if edit == seq && !self.with_scheduled {
+            return;
+        }
         let half = room.as_bytes().first_chunk().expect("an id has 16 bytes");
         let place = SortKey { score, time_us, room: u64::from_be_bytes(*half), text: seq.max(edit) };
         if self.after.is_some_and(|after| place >= after) {

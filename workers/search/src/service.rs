@@ -93,6 +93,7 @@ impl SearchHandler for SearchService {
     ) -> Result<wire::Found, Status> {
         let looking = looking.as_ref();
         let mut wanted = SearchQuery::read(&search)?;
+        wanted.with_scheduled = looking.is_some();
         let rooms: Vec<RoomId> =
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
         // Before the index is asked: what came in between is there as well, and more is not promised.

@@ -56,6 +56,22 @@ fn find(index: &Index, audience: &Audience, search: &Search) -> Vec<(u8, u64)> {
     found.iter().map(|found| (found.room.as_bytes()[0], found.seq)).collect()
 }
 
+// Promise sent-when-due.
+#[test]
+fn a_scheduled_text_is_a_candidate_for_auditors_alone_until_it_is_erased() {
+    let folder = tempfile::tempdir().unwrap();
+    let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
+    record.add(Kind::Scheduled, OPS, ANN, &Content::text("merger"));
+    record.add(Kind::Erased, OPS, BOB, &Content { gone: Some("1".into()), ..Content::default() });
+    let audit = SearchQuery { with_scheduled: true, ..SearchQuery::read(&search(&["merger"])).unwrap() };
+    for (entry, hits) in record.entries.chunks(1).zip([1, 0]) {
+        index.take(SHARD, entry).unwrap();
+        index.commit().unwrap();
+        assert_eq!(index.find(&audit, &whole(), 10).unwrap().len(), hits);
+        assert_eq!(find(&index, &whole(), &search(&["merger"])), []);
+    }
+}
+
 #[test]
 fn words_phrases_people_and_dates_find_what_is_in_sight() {
     let folder = tempfile::tempdir().unwrap();
