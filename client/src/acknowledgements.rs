@@ -1,6 +1,10 @@
 //! Calls about messages that ask their readers to confirm them.
 
-use hansard_proto::v1::{AskAcknowledgementRequest, AskAcknowledgementResponse, AcknowledgeRequest, AcknowledgeResponse, ListAcknowledgementRequestsRequest, ListAcknowledgementRequestsResponse, ListAcknowledgementsRequest, ListAcknowledgementsResponse, ListUnacknowledgedRequest, ListUnacknowledgedResponse, Commit};
+use hansard_proto::v1::{
+    AcknowledgeRequest, AcknowledgeResponse, AskAcknowledgementRequest, AskAcknowledgementResponse, Commit,
+    ListAcknowledgementRequestsRequest, ListAcknowledgementRequestsResponse, ListAcknowledgementsRequest,
+    ListAcknowledgementsResponse, ListUnacknowledgedRequest, ListUnacknowledgedResponse,
+};
 use prost_types::Timestamp;
 
 use crate::{Client, ClientError, rooms::required};
@@ -8,32 +12,56 @@ use crate::{Client, ClientError, rooms::required};
 impl Client {
     /// Asks the members who see an own message to confirm it until `due`. It can't be edited from then on.
     pub async fn ask_acknowledgement(&self, room: &str, seq: u64, due: Timestamp) -> Result<Commit, ClientError> {
-        let request = AskAcknowledgementRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq, due: Some(due) };
-        let response: AskAcknowledgementResponse = self.call("hansard.v1.MessageService/AskAcknowledgement", &request, Some(&request.request_id)).await?;
+        let request = AskAcknowledgementRequest {
+            request_id: self.request_id().to_string(),
+            room: room.to_owned(),
+            seq,
+            due: Some(due),
+        };
+        let response: AskAcknowledgementResponse =
+            self.call("hansard.v1.MessageService/AskAcknowledgement", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 
     /// Confirms that this person has read a message. It can't be taken back.
     pub async fn acknowledge(&self, room: &str, seq: u64) -> Result<Commit, ClientError> {
         let request = AcknowledgeRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
-        let response: AcknowledgeResponse = self.call("hansard.v1.MessageService/Acknowledge", &request, Some(&request.request_id)).await?;
+        let response: AcknowledgeResponse =
+            self.call("hansard.v1.MessageService/Acknowledge", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 
     /// A page of a room's messages that ask to be confirmed, newest first.
-    pub async fn acknowledgement_requests(&self, room: &str, page_size: i32, page_token: &str) -> Result<ListAcknowledgementRequestsResponse, ClientError> {
-        let request = ListAcknowledgementRequestsRequest { room: room.to_owned(), page_size, page_token: page_token.to_owned() };
+    pub async fn acknowledgement_requests(
+        &self,
+        room: &str,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListAcknowledgementRequestsResponse, ClientError> {
+        let request =
+            ListAcknowledgementRequestsRequest { room: room.to_owned(), page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListAcknowledgementRequests", &request, None).await
     }
 
     /// For a message's author and the room's owners: a page of who has confirmed it when, and who has not.
-    pub async fn acknowledgements(&self, room: &str, seq: u64, page_size: i32, page_token: &str) -> Result<ListAcknowledgementsResponse, ClientError> {
-        let request = ListAcknowledgementsRequest { room: room.to_owned(), seq, page_size, page_token: page_token.to_owned() };
+    pub async fn acknowledgements(
+        &self,
+        room: &str,
+        seq: u64,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListAcknowledgementsResponse, ClientError> {
+        let request =
+            ListAcknowledgementsRequest { room: room.to_owned(), seq, page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListAcknowledgements", &request, None).await
     }
 
     /// A page of the messages that this person has yet to confirm, over all rooms, newest first.
-    pub async fn unacknowledged(&self, page_size: i32, page_token: &str) -> Result<ListUnacknowledgedResponse, ClientError> {
+    pub async fn unacknowledged(
+        &self,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListUnacknowledgedResponse, ClientError> {
         let request = ListUnacknowledgedRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListUnacknowledged", &request, None).await
     }

@@ -1,19 +1,20 @@
 //! Calls of who answers for the record, of auditors, and about the notice. Request ids are filled in.
 
-use hansard_proto::v1::{AuditAcknowledgementsRequest, AuditAcknowledgementsResponse, 
-    self as whole, AskScopeResponse, CollectMessagesRequest, CollectMessagesResponse, DecideReviewRequest,
-    DecideReviewResponse, EndScopeRequest, EndScopeResponse, EraseMessagesRequest, EraseMessagesResponse,
-    ErasePersonRequest, ErasePersonResponse, ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest,
-    LiftHoldResponse, ListAcceptancesRequest, ListAcceptancesResponse, ListCasesRequest, ListCasesResponse,
-    ListCollectedRequest, ListCollectedResponse, ListCollectionsRequest, ListCollectionsResponse, ListCutsRequest,
-    ListCutsResponse, ListDeedsRequest, ListDeedsResponse, ListHoldsRequest, ListHoldsResponse, ListQuarantineRequest,
-    ListQuarantineResponse, ListRecordHashesRequest, ListRecordHashesResponse, ListRetentionRequest,
-    ListRetentionResponse, ListReviewsRequest, ListReviewsResponse, ListScopedRoomsRequest, ListScopedRoomsResponse,
-    ListScopesRequest, ListScopesResponse, ListSignersRequest, ListSignersResponse, ListTalkRequest, ListTalkResponse,
-    ListVersionsRequest, ListVersionsResponse, PlaceHoldRequest, PlaceHoldResponse, PublishNoticeRequest,
-    PublishNoticeResponse, ReleaseFileRequest, ReleaseFileResponse, SaveCaseRequest, SaveCaseResponse,
-    SaveCollectionRequest, SaveCollectionResponse, SearchRecordRequest, SearchRecordResponse, SetLeastTimeRequest,
-    SetLeastTimeResponse, SetRetentionRequest, SetRetentionResponse,
+use hansard_proto::v1::{
+    self as whole, AskScopeResponse, AuditAcknowledgementsRequest, AuditAcknowledgementsResponse,
+    CollectMessagesRequest, CollectMessagesResponse, DecideReviewRequest, DecideReviewResponse, EndScopeRequest,
+    EndScopeResponse, EraseMessagesRequest, EraseMessagesResponse, ErasePersonRequest, ErasePersonResponse,
+    ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest, LiftHoldResponse, ListAcceptancesRequest,
+    ListAcceptancesResponse, ListCasesRequest, ListCasesResponse, ListCollectedRequest, ListCollectedResponse,
+    ListCollectionsRequest, ListCollectionsResponse, ListCutsRequest, ListCutsResponse, ListDeedsRequest,
+    ListDeedsResponse, ListHoldsRequest, ListHoldsResponse, ListQuarantineRequest, ListQuarantineResponse,
+    ListRecordHashesRequest, ListRecordHashesResponse, ListRetentionRequest, ListRetentionResponse, ListReviewsRequest,
+    ListReviewsResponse, ListScopedRoomsRequest, ListScopedRoomsResponse, ListScopesRequest, ListScopesResponse,
+    ListSignersRequest, ListSignersResponse, ListTalkRequest, ListTalkResponse, ListVersionsRequest,
+    ListVersionsResponse, PlaceHoldRequest, PlaceHoldResponse, PublishNoticeRequest, PublishNoticeResponse,
+    ReleaseFileRequest, ReleaseFileResponse, SaveCaseRequest, SaveCaseResponse, SaveCollectionRequest,
+    SaveCollectionResponse, SearchRecordRequest, SearchRecordResponse, SetLeastTimeRequest, SetLeastTimeResponse,
+    SetRetentionRequest, SetRetentionResponse,
 };
 
 use crate::v1::AskScopeRequest;

@@ -9,7 +9,6 @@
 
 mod accounts;
 mod acknowledgements;
-mod schedule;
 mod addresses;
 mod as_of;
 mod audit;
@@ -39,6 +38,7 @@ mod policy;
 mod pulse;
 mod requests;
 mod rooms;
+mod schedule;
 mod search;
 mod threads;
 mod tracker;

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use hansard_proto::v1::{ListReactionsRequest, ListReactionsResponse, MarkUnreadRequest, MarkUnreadResponse, ListFilesRequest, ListFilesResponse, 
-    Commit, EditMessageRequest, EditMessageResponse, ListHistoryRequest, ListHistoryResponse, ListUnreadRequest,
-    ListUnreadResponse, MarkReadRequest, MarkReadResponse, ReactRequest, ReactResponse, RedactMessageRequest,
-    RedactMessageResponse,
+use hansard_proto::v1::{
+    Commit, EditMessageRequest, EditMessageResponse, ListFilesRequest, ListFilesResponse, ListHistoryRequest,
+    ListHistoryResponse, ListReactionsRequest, ListReactionsResponse, ListUnreadRequest, ListUnreadResponse,
+    MarkReadRequest, MarkReadResponse, MarkUnreadRequest, MarkUnreadResponse, ReactRequest, ReactResponse,
+    RedactMessageRequest, RedactMessageResponse,
 };
 
 use crate::{Client, ClientError, Draft, rooms::required};
@@ -97,13 +98,24 @@ impl Client {
     }
 
     /// A page of those who react to a message, and with what.
-    pub async fn reactions(&self, room: &str, seq: u64, page_size: i32, page_token: &str) -> Result<ListReactionsResponse, ClientError> {
+    pub async fn reactions(
+        &self,
+        room: &str,
+        seq: u64,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListReactionsResponse, ClientError> {
         let request = ListReactionsRequest { room: room.to_owned(), seq, page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListReactions", &request, None).await
     }
 
     /// A page of a room's messages that have files, newest first. It may be empty though more follow.
-    pub async fn room_files(&self, room: &str, page_size: i32, page_token: &str) -> Result<ListFilesResponse, ClientError> {
+    pub async fn room_files(
+        &self,
+        room: &str,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListFilesResponse, ClientError> {
         let request = ListFilesRequest { room: room.to_owned(), page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListFiles", &request, None).await
     }
@@ -119,7 +131,8 @@ impl Client {
     /// Marks a room as unread from a message on; 0 clears that mark. The read mark stays where it is.
     pub async fn mark_unread(&self, room: &str, seq: u64) -> Result<(), ClientError> {
         let request = MarkUnreadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
-        let _: MarkUnreadResponse = self.call("hansard.v1.MessageService/MarkUnread", &request, Some(&request.request_id)).await?;
+        let _: MarkUnreadResponse =
+            self.call("hansard.v1.MessageService/MarkUnread", &request, Some(&request.request_id)).await?;
         Ok(())
     }
 

@@ -1,12 +1,14 @@
 //! Calls about rooms and their members.
 
-use hansard_proto::v1::{OpenGroupTalkRequest, OpenGroupTalkResponse, RenameRoomRequest, RenameRoomResponse, ArchiveRoomRequest, ArchiveRoomResponse, MakeRoomPrivateRequest, MakeRoomPrivateResponse, ShareRoomHistoryRequest, ShareRoomHistoryResponse, 
-    CloseRoomRequest, CloseRoomResponse, Commit, CreateRoomRequest, CreateRoomResponse, GetRoomRequest,
-    GetRoomResponse, InviteMemberRequest, InviteMemberResponse, JoinRoomRequest, JoinRoomResponse, LeaveRoomRequest,
-    LeaveRoomResponse, ListMembersRequest, ListMembersResponse, ListRoomsRequest, ListRoomsResponse,
-    NameRoomOwnerRequest, NameRoomOwnerResponse, OpenDirectRoomRequest, OpenDirectRoomResponse, RemoveMemberRequest,
-    RemoveMemberResponse, Role, Room, RoomFilter, SetMemberRoleRequest, SetMemberRoleResponse, SetRoomTopicRequest,
-    SetRoomTopicResponse, Visibility,
+use hansard_proto::v1::{
+    ArchiveRoomRequest, ArchiveRoomResponse, CloseRoomRequest, CloseRoomResponse, Commit, CreateRoomRequest,
+    CreateRoomResponse, GetRoomRequest, GetRoomResponse, InviteMemberRequest, InviteMemberResponse, JoinRoomRequest,
+    JoinRoomResponse, LeaveRoomRequest, LeaveRoomResponse, ListMembersRequest, ListMembersResponse, ListRoomsRequest,
+    ListRoomsResponse, MakeRoomPrivateRequest, MakeRoomPrivateResponse, NameRoomOwnerRequest, NameRoomOwnerResponse,
+    OpenDirectRoomRequest, OpenDirectRoomResponse, OpenGroupTalkRequest, OpenGroupTalkResponse, RemoveMemberRequest,
+    RemoveMemberResponse, RenameRoomRequest, RenameRoomResponse, Role, Room, RoomFilter, SetMemberRoleRequest,
+    SetMemberRoleResponse, SetRoomTopicRequest, SetRoomTopicResponse, ShareRoomHistoryRequest,
+    ShareRoomHistoryResponse, Visibility,
 };
 
 use crate::{Client, ClientError};
@@ -147,29 +149,40 @@ impl Client {
     /// Gives a room another name. A group talk becomes a private room that this person owns. `confirmed` says yes to a
     /// content rule that has asked.
     pub async fn rename_room(&self, room: &str, name: &str, confirmed: bool) -> Result<Commit, ClientError> {
-        let request = RenameRoomRequest { request_id: self.request_id().to_string(), room: room.to_owned(), name: name.to_owned(), confirmed };
-        let response: RenameRoomResponse = self.call("hansard.v1.RoomService/RenameRoom", &request, Some(&request.request_id)).await?;
+        let request = RenameRoomRequest {
+            request_id: self.request_id().to_string(),
+            room: room.to_owned(),
+            name: name.to_owned(),
+            confirmed,
+        };
+        let response: RenameRoomResponse =
+            self.call("hansard.v1.RoomService/RenameRoom", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 
     /// Archives a room, which is still read and searched but takes nothing new; or brings it back.
     pub async fn archive_room(&self, room: &str, unarchive: bool) -> Result<Commit, ClientError> {
-        let request = ArchiveRoomRequest { request_id: self.request_id().to_string(), room: room.to_owned(), unarchive };
-        let response: ArchiveRoomResponse = self.call("hansard.v1.RoomService/ArchiveRoom", &request, Some(&request.request_id)).await?;
+        let request =
+            ArchiveRoomRequest { request_id: self.request_id().to_string(), room: room.to_owned(), unarchive };
+        let response: ArchiveRoomResponse =
+            self.call("hansard.v1.RoomService/ArchiveRoom", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 
     /// Makes a public room private, for good.
     pub async fn make_room_private(&self, room: &str) -> Result<Commit, ClientError> {
         let request = MakeRoomPrivateRequest { request_id: self.request_id().to_string(), room: room.to_owned() };
-        let response: MakeRoomPrivateResponse = self.call("hansard.v1.RoomService/MakeRoomPrivate", &request, Some(&request.request_id)).await?;
+        let response: MakeRoomPrivateResponse =
+            self.call("hansard.v1.RoomService/MakeRoomPrivate", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 
     /// Lets those who enter a private room from now on read what was said before; or stops that.
     pub async fn share_history(&self, room: &str, stop: bool) -> Result<Commit, ClientError> {
-        let request = ShareRoomHistoryRequest { request_id: self.request_id().to_string(), room: room.to_owned(), stop };
-        let response: ShareRoomHistoryResponse = self.call("hansard.v1.RoomService/ShareRoomHistory", &request, Some(&request.request_id)).await?;
+        let request =
+            ShareRoomHistoryRequest { request_id: self.request_id().to_string(), room: room.to_owned(), stop };
+        let response: ShareRoomHistoryResponse =
+            self.call("hansard.v1.RoomService/ShareRoomHistory", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 

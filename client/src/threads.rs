@@ -1,9 +1,10 @@
 //! Calls about threads, pins, saved messages, and what was said to this person.
 
-use hansard_proto::v1::{ListInboxRequest, ListInboxResponse, 
-    Commit, Event, ListMentionsRequest, ListMentionsResponse, ListPinsRequest, ListPinsResponse, ListSavedRequest,
-    ListSavedResponse, ListThreadRequest, ListThreadResponse, PinMessageRequest, PinMessageResponse, RoomNotify,
-    SaveMessageRequest, SaveMessageResponse, SetRoomNotifyRequest, SetRoomNotifyResponse,
+use hansard_proto::v1::{
+    Commit, Event, ListInboxRequest, ListInboxResponse, ListMentionsRequest, ListMentionsResponse, ListPinsRequest,
+    ListPinsResponse, ListSavedRequest, ListSavedResponse, ListThreadRequest, ListThreadResponse, PinMessageRequest,
+    PinMessageResponse, RoomNotify, SaveMessageRequest, SaveMessageResponse, SetRoomNotifyRequest,
+    SetRoomNotifyResponse,
 };
 use prost_types::Timestamp;
 

@@ -9,6 +9,8 @@ from typing import Any
 
 from wrong import Wrong
 
+FROM_NOW_RULES = (25, 130)
+SHARED_HISTORY_RULE = 172
 CHANGES = {"edit": "edited", "redaction": "redacted"}
 LEFT_BY_PROGRAMS = {"Thumbs.db", "desktop.ini"}
 
@@ -50,7 +52,7 @@ class States:
                     raise Wrong(f"{place}: its text is missing, and no entry says that it was erased")
             if not settled:
                 continue
-            if line["kind"] != "message":
+            if line["kind"] not in ("message", "scheduled"):
                 state, by = of_message if of_message in ("redacted", "erased") else state, 0
             is_kept = state == "erased" and "commitment" not in line
             if not is_kept and (line["state"], line.get("changed_by_seq", 0)) != (state, by):
@@ -60,6 +62,9 @@ class States:
 def members(lines: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
     """Who was in each room when, by its entries; the newest role counts."""
     rooms: dict[str, list[dict[str, Any]]] = {}
+    # Who comes into a room that will be made private comes while it is public.
+    still_public = {line["room"] for line in lines if line["kind"] == "made_private"}
+    shared_from: dict[str, int] = {}
     for line in lines:
         spells, actor, person = rooms.setdefault(line["room"], []), line["actor"], line.get("person")
         newest = {spell["person"]: spell for spell in spells}
@@ -72,6 +77,16 @@ def members(lines: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
             if not is_asked and (last is None or "to_seq" in last):
                 role = line.get("role", "owner" if line["kind"] == "room_created" else "member")
                 spells.append({"person": one, "role": role, "from_seq": line["seq"], "from": line["time"]})
+                if line["room"] in still_public and line["seq"] > 1 and not (line["level"] >= 3 and line["rule"] in FROM_NOW_RULES):
+                    spells[-1]["reads_from_seq"] = 1
+                if line["rule"] == SHARED_HISTORY_RULE:
+                    spells[-1]["reads_from_seq"] = shared_from[line["room"]]
+        if line["kind"] == "history_shared":
+            shared_from[line["room"]] = line["target_seq"]
+        if line["kind"] == "made_private":
+            still_public.discard(line["room"])
+        if line["kind"] == "renamed" and actor in newest:
+            newest[actor]["role"] = "owner"
         if went in newest and "to_seq" not in newest[went]:
             newest[went] |= {"to_seq": line["seq"], "to": line["time"], "by": line["kind"]}
         if line["kind"] in ("role", "owner_named") and person in newest:

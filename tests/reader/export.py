@@ -25,9 +25,9 @@ META = "0" * 32
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 VALUES = {"text": 1, "name": 2, "topic": 3, "reason": 4, "reaction": 5, "mentions": 6, "groups": 7, "all": 8, "automatic": 9, "gone": 13,
           "files": 14, "verdict": 15, "confirmed": 16, "written": 17, "reviewer": 18, "rules": 19, "through": 20,
-          "origin": 24, "branch": 25}
+          "origin": 24, "branch": 25, "due": 26}
 ROLES = {"owner": 1, "member": 2, "guest": 3}
-VISIBILITIES = {"public": 1, "private": 2, "direct": 3}
+VISIBILITIES = {"public": 1, "private": 2, "direct": 3, "group": 4}
 FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rule", "room", "seq", "person", "target_seq", "role", "visibility", "refused", "node",
           "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "leaf", "kind_number", "salt", "commitment"}
 
@@ -221,7 +221,7 @@ def check_words(place: str, line: Line) -> None:
     if "refused" in line and record.numbers("`reason_number`").get(line["refused"]["reason_number"]) != line["refused"]["reason"]:
         raise Wrong(f"{place}: it was refused for another reason")
     if "blackened" in line:
-        if line["kind"] not in ("message", "edit", "redaction") or "commitment" not in line or "salt" in line or line["state"] in ("erased", "withheld"):
+        if line["kind"] not in ("message", "edit", "redaction", "scheduled") or "commitment" not in line or "salt" in line or line["state"] in ("erased", "withheld"):
             raise Wrong(f"{place}: it says that a part of it is blackened, which does not fit to what it is")
     elif bool(line.get("content")) + ("content_hex" in line) + ("commitment" in line) > 1:
         raise Wrong(f"{place}: beside what was recorded it has a content that was not")

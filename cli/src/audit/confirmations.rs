@@ -14,7 +14,8 @@ use crate::output::{Output, print};
 /// Shows those who have confirmed it, in that order, and then the others.
 pub(super) async fn list(options: &ConnectArgs, MessageArgs { look, room, seq }: MessageArgs) -> Result<()> {
     let client = options.connect().await?;
-    let mut request = AuditAcknowledgementsRequest { look: look.look(), room, seq, page_size: PAGE, page_token: String::new() };
+    let mut request =
+        AuditAcknowledgementsRequest { look: look.look(), room, seq, page_size: PAGE, page_token: String::new() };
     let mut people = Vec::new();
     let due = loop {
         let page = client.audit_acknowledgements(&request).await?;

@@ -57,7 +57,11 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
         }
     }
     if face_held {
-        print::line(if options.output == Output::Json { r#"{"faceHeld":true}"# } else { "a hold keeps their picture" })?;
+        print::line(if options.output == Output::Json {
+            r#"{"faceHeld":true}"#
+        } else {
+            "a hold keeps their picture"
+        })?;
     }
     if options.output != Output::Json {
         let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);

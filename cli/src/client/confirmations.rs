@@ -44,28 +44,28 @@ pub(crate) struct ConfirmationsArgs {
 enum ConfirmationsCommand {
     /// Ask those who see a message of yours to confirm it. It can't be edited from then on; asking again moves the time.
     Ask {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
-    /// The message's seq.
-    seq: u64,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
+        /// The message's seq.
+        seq: u64,
         /// Until when: a while, such as 3d, or a time, such as "2027-03-01 17:00".
         #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
         until: Timestamp,
     },
     /// For a message's author and the room's owners: show who has confirmed it when, and who has not.
     Who {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
-    /// The message's seq.
-    seq: u64,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
+        /// The message's seq.
+        seq: u64,
         /// Only those who have not.
         #[arg(long)]
         missing: bool,
     },
     /// List a room's messages that ask to be confirmed, newest first.
     List {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
     },
 }
 
@@ -93,7 +93,8 @@ async fn waiting(client: &Client, output: Output) -> Result<()> {
         let page = client.unacknowledged(size, token).await?;
         render::note_incomplete(page.incomplete);
         Ok((page.requests, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     if output == Output::Json {
         return requests.iter().try_for_each(render::message);
     }
@@ -114,7 +115,8 @@ async fn who(client: &Client, output: Output, room: &str, seq: u64, only_missing
     let room = room_id(client, room).await?;
     let mut people: Vec<Acknowledgement> = pages::all(async |size, token| {
         client.acknowledgements(&room, seq, size, token).await.map(|page| (page.people, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     people.retain(|one| !only_missing || one.time.is_none());
     if output == Output::Json {
         return people.iter().try_for_each(render::message);
@@ -134,7 +136,8 @@ async fn list(client: &Client, output: Output, room: &str) -> Result<()> {
     let room = room_id(client, room).await?;
     let requests = pages::all(async |size, token| {
         client.acknowledgement_requests(&room, size, token).await.map(|page| (page.requests, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     if output == Output::Json {
         return requests.iter().try_for_each(render::message);
     }

@@ -28,7 +28,8 @@ pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
             eprintln!("note: there are too many people to list; some are found only by their names");
         }
         Ok((page.people, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     show(args.options.output, people)
 }
 
@@ -38,7 +39,8 @@ pub(super) fn show(output: Output, people: Vec<Person>) -> Result<()> {
         return people.iter().try_for_each(render::message);
     }
     let rows = people.into_iter().map(|person| {
-        let time = person.time_zone.parse().map(|zone: Tz| Utc::now().with_timezone(&zone).format("%a %H:%M").to_string());
+        let time =
+            person.time_zone.parse().map(|zone: Tz| Utc::now().with_timezone(&zone).format("%a %H:%M").to_string());
         let user_name = if person.user_name.is_empty() { person.subject } else { person.user_name };
         vec![user_name, person.name, person.title, person.department, person.office, time.unwrap_or_default()]
     });

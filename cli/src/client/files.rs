@@ -7,12 +7,12 @@ use clap::{Args, Subcommand};
 use hansard_client::v1::File;
 use hansard_client::{Client, Draft, FilePlace};
 
+use super::pages;
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
+use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
-use super::pages;
-use crate::lookup::people::NameCache;
 
 /// `file …`
 #[derive(Debug, Args)]
@@ -27,8 +27,8 @@ pub(crate) struct FileArgs {
 pub(crate) enum FileCommand {
     /// List a room's files, newest first.
     List {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
         /// Of how many messages.
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
         limit: u32,
@@ -61,7 +61,8 @@ async fn list(client: &Client, output: Output, room: &str, limit: u32) -> Result
     let room = room_id(client, room).await?;
     let messages = pages::first(limit as usize, async |size, token| {
         client.room_files(&room, size, token).await.map(|page| (page.events, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     if output == Output::Json {
         return messages.iter().try_for_each(render::message);
     }

@@ -90,16 +90,23 @@ pub(crate) async fn run(args: &GroupArgs) -> Result<()> {
             let group = group_id(client, group).await?;
             let people = pages::all(async |size, token| {
                 client.group_members(&group, size, token).await.map(|page| (page.people, page.next_page_token))
-            }).await?;
+            })
+            .await?;
             directory::show(output, people)?;
         }
         GroupCommand::Add { group, people } => {
-            client.change_custom_group(&group_id(client, group).await?, &person_ids(client, people).await?, &[]).await?;
+            client
+                .change_custom_group(&group_id(client, group).await?, &person_ids(client, people).await?, &[])
+                .await?;
         }
         GroupCommand::Remove { group, people } => {
-            client.change_custom_group(&group_id(client, group).await?, &[], &person_ids(client, people).await?).await?;
+            client
+                .change_custom_group(&group_id(client, group).await?, &[], &person_ids(client, people).await?)
+                .await?;
         }
-        GroupCommand::Rename { group, name } => client.rename_custom_group(&group_id(client, group).await?, name).await?,
+        GroupCommand::Rename { group, name } => {
+            client.rename_custom_group(&group_id(client, group).await?, name).await?
+        }
         GroupCommand::End { group } => client.end_custom_group(&group_id(client, group).await?).await?,
     }
     Ok(())

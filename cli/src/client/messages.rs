@@ -8,12 +8,12 @@ use hansard_client::{
 use prost_types::Timestamp;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
-use super::args::{EditArgs, MarkUnreadArgs, ReactionsArgs, ReactArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
-use super::{files, pages};
-use crate::lookup::people::NameCache;
+use super::args::{EditArgs, MarkUnreadArgs, ReactArgs, ReactionsArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
 use super::rooms::show_commit;
+use super::{files, pages};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
+use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::print::{self, ReaderGone};
 use crate::output::waiting::waiting_for;
@@ -51,7 +51,13 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
 }
 
 /// Says something now or at `send_at`, and prints where it stands.
-pub(super) async fn say(client: &Client, options: &ConnectArgs, room: &str, draft: &Draft, send_at: Option<Timestamp>) -> anyhow::Result<()> {
+pub(super) async fn say(
+    client: &Client,
+    options: &ConnectArgs,
+    room: &str,
+    draft: &Draft,
+    send_at: Option<Timestamp>,
+) -> anyhow::Result<()> {
     if let Some(send_at) = send_at {
         let commit = client.schedule(room, draft, send_at).await?;
         if options.output == Output::Json {
@@ -93,13 +99,15 @@ pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
     let room = room_id(&client, &args.room).await?;
     let people = pages::all(async |size, token| {
         client.reactions(&room, args.seq, size, token).await.map(|page| (page.people, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     if args.options.output == Output::Json {
         return people.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
     names.learn(&client, people.iter().map(|one| one.person.as_str())).await;
-    let mut rows: Vec<_> = people.iter().map(|one| vec![names.show(&one.person).to_owned(), one.reactions.join(" ")]).collect();
+    let mut rows: Vec<_> =
+        people.iter().map(|one| vec![names.show(&one.person).to_owned(), one.reactions.join(" ")]).collect();
     rows.sort();
     render::table(&["person", "reactions"], rows)
 }
@@ -150,7 +158,8 @@ pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
         let title = titles.get(&unread.room).cloned().unwrap_or_default();
         let (messages, read, head) = (unread.messages, unread.read_seq, unread.head_seq);
         let cell = |number: u64| if number > 0 { number.to_string() } else { String::new() };
-let [mentions, replies, marked] = [unread.mentions, unread.reply_seqs.len() as u64, unread.marked_seq].map(cell);
+        let [mentions, replies, marked] =
+            [unread.mentions, unread.reply_seqs.len() as u64, unread.marked_seq].map(cell);
         vec![unread.room, messages.to_string(), read.to_string(), head.to_string(), title, mentions, replies, marked]
     });
     render::table(&["room", "unread", "read", "head", "name", "mentions", "replies", "marked from"], rows)

@@ -6,27 +6,27 @@ mod advice;
 mod args;
 mod busiest;
 mod cluster;
-mod directory;
-mod groups;
-mod pictures;
 mod confirmations;
-mod pages;
-mod quote;
-mod schedule;
 mod cut_off;
+mod directory;
 mod files;
 mod forecast;
+mod groups;
 mod history;
 mod messages;
 mod offices;
 mod operator;
+mod pages;
 mod people;
+mod pictures;
 mod policy;
+mod quote;
 mod rehearse;
 mod rescue;
 mod room_args;
 mod rooms;
 mod saved;
+mod schedule;
 mod search;
 mod tail;
 mod threads;
@@ -70,10 +70,10 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Saved(options) => saved::list(&options).await,
         ClientCommand::Search(args) => search::run(&args).await,
         ClientCommand::People(args) => people::run(&args.options, &args.repeat, args.command).await,
-ClientCommand::Directory(args) => directory::run(&args).await,
-ClientCommand::Face(args) => pictures::face(&args).await,
-ClientCommand::Group(args) => groups::run(&args).await,
-ClientCommand::Emoji(args) => pictures::emoji(&args).await,
+        ClientCommand::Directory(args) => directory::run(&args).await,
+        ClientCommand::Face(args) => pictures::face(&args).await,
+        ClientCommand::Group(args) => groups::run(&args).await,
+        ClientCommand::Emoji(args) => pictures::emoji(&args).await,
         ClientCommand::Policy(args) => policy::run(args).await,
         ClientCommand::Contact(args) => policy::contact(args).await,
         ClientCommand::Operator(args) => operator::run(args.command).await,

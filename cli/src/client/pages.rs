@@ -22,6 +22,8 @@ pub(super) async fn first<T>(
 }
 
 /// All items of a list.
-pub(super) async fn all<T>(page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>) -> Result<Vec<T>, ClientError> {
+pub(super) async fn all<T>(
+    page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>,
+) -> Result<Vec<T>, ClientError> {
     first(usize::MAX, page).await
 }

@@ -115,14 +115,19 @@ pub(crate) async fn emoji(args: &EmojiArgs) -> Result<()> {
 }
 
 async fn list_emoji(client: &Client, output: Output) -> Result<()> {
-    let mut all = pages::all(async |size, token| client.emoji(size, token).await.map(|page| (page.emoji, page.next_page_token))).await?;
+    let mut all =
+        pages::all(async |size, token| client.emoji(size, token).await.map(|page| (page.emoji, page.next_page_token)))
+            .await?;
     all.sort_by(|one, other| one.name.cmp(&other.name));
     if output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
     let mut names = NameCache::default();
     names.learn(client, all.iter().map(|emoji| emoji.creator.as_str())).await;
-    render::table(&["name", "added by"], all.into_iter().map(|emoji| vec![emoji.name, names.show(&emoji.creator).to_owned()]))
+    render::table(
+        &["name", "added by"],
+        all.into_iter().map(|emoji| vec![emoji.name, names.show(&emoji.creator).to_owned()]),
+    )
 }
 
 /// The picture of a file, small enough to be sent.

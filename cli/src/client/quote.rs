@@ -66,7 +66,9 @@ async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
     let Some(message) = current(&client, &room, args.seq).await? else {
-        return Err(Failure::not_found(format!("{} is no message that you can read; see `hansard history`", args.seq)).into());
+        return Err(
+            Failure::not_found(format!("{} is no message that you can read; see `hansard history`", args.seq)).into()
+        );
     };
     let author = client.get_people(std::slice::from_ref(&message.sender)).await?.pop().unwrap_or_default();
     let author = [&author.name, &author.user_name, &author.subject].into_iter().find(|name| !name.is_empty());
@@ -83,7 +85,9 @@ async fn current(client: &Client, room: &str, seq: u64) -> Result<Option<Event>>
         anyhow::Ok(page.events.into_iter().find(|event| event.seq == seq && !event.text.is_empty()))
     };
     let Some(mut message) = entry(seq).await?.filter(|event| event.kind == "message") else { return Ok(None) };
-    if message.changed_by_seq > 0 && let Some(edit) = entry(message.changed_by_seq).await? {
+    if message.changed_by_seq > 0
+        && let Some(edit) = entry(message.changed_by_seq).await?
+    {
         message.text = edit.text;
     }
     Ok(Some(message))

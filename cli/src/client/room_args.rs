@@ -129,8 +129,8 @@ pub(crate) enum RoomCommand {
     },
     /// Give a room another name. A group talk becomes a private room by it, which you own.
     Rename {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
         /// The new name, 1 to 128 bytes.
         name: String,
         /// It is meant so, though a content rule of the company has asked.
@@ -139,23 +139,23 @@ pub(crate) enum RoomCommand {
     },
     /// Archive a room: it is still read and searched, and takes no messages, changes or members.
     Archive {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
     },
     /// Bring an archived room back.
     Unarchive {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
     },
     /// Make a public room private. There is no way back.
     MakePrivate {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
     },
     /// Let those who enter a private room from now on read what was said before.
     ShareHistory {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
         /// End that. Nobody loses sight of what they see.
         #[arg(long)]
         stop: bool,

@@ -70,11 +70,13 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
         RoomCommand::Notify { room, of } => {
             return client.set_notify(&room_id(&client, &room).await?, of.into()).await.map_err(Into::into);
         }
-RoomCommand::Rename { room, name, confirmed } => client.rename_room(&room_id(&client, &room).await?, &name, confirmed).await,
-RoomCommand::Archive { room } => client.archive_room(&room_id(&client, &room).await?, false).await,
-RoomCommand::Unarchive { room } => client.archive_room(&room_id(&client, &room).await?, true).await,
-RoomCommand::MakePrivate { room } => client.make_room_private(&room_id(&client, &room).await?).await,
-RoomCommand::ShareHistory { room, stop } => client.share_history(&room_id(&client, &room).await?, stop).await,
+        RoomCommand::Rename { room, name, confirmed } => {
+            client.rename_room(&room_id(&client, &room).await?, &name, confirmed).await
+        }
+        RoomCommand::Archive { room } => client.archive_room(&room_id(&client, &room).await?, false).await,
+        RoomCommand::Unarchive { room } => client.archive_room(&room_id(&client, &room).await?, true).await,
+        RoomCommand::MakePrivate { room } => client.make_room_private(&room_id(&client, &room).await?).await,
+        RoomCommand::ShareHistory { room, stop } => client.share_history(&room_id(&client, &room).await?, stop).await,
         RoomCommand::Topic { room, topic } => client.set_topic(&room_id(&client, &room).await?, &topic).await,
         RoomCommand::Invite { room, person, role, known } => {
             let room = room_id(&client, &room).await?;

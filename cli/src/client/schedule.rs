@@ -67,8 +67,8 @@ pub(crate) struct ScheduledArgs {
 enum ScheduledCommand {
     /// Take a scheduled message back, or take one off the list that was refused.
     Cancel {
-    /// The room: its id, or its name if only one of your rooms has it.
-    room: String,
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
         /// The seq that `hansard scheduled` shows.
         seq: u64,
     },
@@ -84,7 +84,8 @@ pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
         let page = client.scheduled(size, token).await?;
         render::note_incomplete(page.incomplete);
         Ok((page.messages, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     messages.sort_by_key(|message| message.send_at.map(|at| at.seconds));
     if args.options.output == Output::Json {
         return messages.iter().try_for_each(render::message);

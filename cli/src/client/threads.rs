@@ -26,7 +26,9 @@ impl MentionArgs {
         for person in &self.mention {
             draft = draft.mentioning(person_id(client, person).await?);
         }
-        for group in &self.mention_group { draft = draft.mentioning_group(group_id(client, group).await?); }
+        for group in &self.mention_group {
+            draft = draft.mentioning_group(group_id(client, group).await?);
+        }
         draft = if self.mention_all { draft.mentioning_all() } else { draft };
         Ok(if self.confirmed { draft.confirmed() } else { draft })
     }
@@ -90,7 +92,8 @@ pub(crate) async fn mentions(args: &MentionsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let all = pages::first(args.limit as usize, async |size, token| {
         client.mentions(size, token).await.map(|page| (page.mentions, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     show_mentions(&client, &args.options, all).await
 }
 
@@ -101,7 +104,8 @@ pub(crate) async fn inbox(args: &MentionsArgs) -> anyhow::Result<()> {
         let page = client.inbox(size, token).await?;
         render::note_incomplete(page.incomplete);
         Ok((page.mentions, page.next_page_token))
-    }).await?;
+    })
+    .await?;
     show_mentions(&client, &args.options, all).await
 }
 

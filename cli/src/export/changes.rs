@@ -130,7 +130,7 @@ impl Room {
         let edits = line.target_seq.filter(|_| kind == Kind::Edit);
         if line.state != "shown" || line.changed_by_seq > 0 || !has_text || edits.is_some() {
             let stated = EntryState { state: line.state.clone(), changed_by: line.changed_by_seq };
-            self.entries.insert(seq, Entry { stated, edits, is_message: kind.is_message(), has_text });
+            self.entries.insert(seq, Entry { stated, edits, is_message: kind.is_written(), has_text });
         }
     }
 

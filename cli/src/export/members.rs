@@ -1,6 +1,6 @@
 //! Rebuilds the membership history and the titles of rooms from the record.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use anyhow::Result;
 use hansard_domain::{Content, Kind, ShardId, Visibility};
@@ -13,7 +13,7 @@ use hansard_record::Record;
 pub(crate) async fn read(
     record: &Record,
     ends: &BTreeMap<ShardId, u64>,
-    rooms: &BTreeSet<String>,
+    last_seqs: &BTreeMap<String, u64>,
 ) -> Result<(BTreeMap<String, Vec<Spell>>, BTreeMap<String, Title>)> {
     let (mut found, mut titles) = (BTreeMap::<String, Members>::new(), BTreeMap::new());
     for (shard, end) in ends.iter().filter(|(shard, _)| **shard != ShardId::META) {
@@ -24,19 +24,32 @@ pub(crate) async fn read(
                 let header = &entry.header;
                 let (Some(room), Some(seq), true) = (header.room, header.seq, next <= *end) else { continue };
                 let room = room.to_string();
-                if header.kind == Kind::RoomCreated && rooms.contains(&room) {
-                    let content = entry.content().and_then(|content| Content::decode(&content).ok());
-                    let name = content.and_then(|content| content.name).unwrap_or_default();
-                    let is_direct = header.visibility == Some(Visibility::Direct);
-                    titles.insert(room.clone(), Title { name, is_direct });
+                let Some(last_seq) = last_seqs.get(&room) else { continue };
+                let name = || entry.content().and_then(|content| Content::decode(&content).ok()?.name);
+                if header.kind == Kind::RoomCreated {
+                    let [is_direct, is_group] =
+                        [Visibility::Direct, Visibility::Group].map(|of| header.visibility == Some(of));
+                    titles.insert(
+                        room.clone(),
+                        Title { name: name().unwrap_or_default(), is_direct, is_group, ..Title::default() },
+                    );
                 }
-                if !header.kind.is_message() && rooms.contains(&room) {
+                // Whoever the export is about may have left before later names were given.
+                if header.kind == Kind::Renamed
+                    && seq <= *last_seq
+                    && let Some(title) = titles.get_mut(&room)
+                {
+                    title.renamed.extend(name().map(|name| (seq, name)));
+                }
+                if !header.kind.is_message() {
                     found.entry(room).or_default().take(&Step {
                         seq,
                         kind: header.kind.name().to_owned(),
                         time: line::time(header.time_us),
                         actor: header.actor.to_string(),
                         level: header.level,
+                        rule: header.rule,
+                        target_seq: header.target,
                         person: header.person.map(|person| person.to_string()),
                         role: header.role.map(|role| line::role(role).to_owned()),
                     });

@@ -76,14 +76,15 @@ impl Export {
         in_room && (self.person.is_empty() || self.is_of_talk(header, is_theirs) || is_theirs)
     }
 
-    /// Whether an entry is of a direct talk of theirs: what the other one wrote was written to them.
+    /// Whether an entry is of a direct talk of theirs: what the other one wrote was written to them, unless it was
+    /// only scheduled.
     fn is_of_talk(&self, header: &Header, is_theirs: bool) -> bool {
         let Some(room) = header.room else { return false };
         let mut talks = self.talks.lock().unwrap_or_else(PoisonError::into_inner);
         if is_theirs && header.kind == Kind::RoomCreated && header.visibility == Some(Visibility::Direct) {
             talks.insert(room);
         }
-        talks.contains(&room)
+        talks.contains(&room) && !header.kind.is_concealed()
     }
 }
 

@@ -123,7 +123,9 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
             format!("the talk went on in {}: hansard room branch {} --join {}", event.name, event.room, event.branch)
         }
         "branch_rejoined" => "the room that this branches from can be reached again".to_owned(),
-        "room_created" if event.name.is_empty() && event.visibility() == Visibility::Private => "opened a group talk".to_owned(),
+        "room_created" if event.name.is_empty() && event.visibility() == Visibility::Private => {
+            "opened a group talk".to_owned()
+        }
         "room_created" => format!("created the room {}", event.name),
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),

@@ -125,7 +125,7 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
         visibility: named(
             "visibility",
             line.visibility,
-            &[Visibility::Public, Visibility::Private, Visibility::Direct],
+            &[Visibility::Public, Visibility::Private, Visibility::Direct, Visibility::Group],
             visibility,
         )?,
         refused: line.refused.map(refused).transpose()?,
@@ -135,7 +135,7 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
         ..Header::new(shard, line.index, time_us, kind, actor, request)
     };
     let is_black = !line.blackened.is_empty();
-    let can_be = kind.is_message() || matches!(kind, Kind::Edit | Kind::Redaction);
+    let can_be = kind.is_written() || matches!(kind, Kind::Edit | Kind::Redaction);
     if is_black && !(can_be && line.commitment.is_some()) {
         return Err("it says that a part of it is blackened, which does not fit to what it is".to_owned());
     }

@@ -312,7 +312,8 @@ fn wants(manifest: &Manifest, header: &Header, chosen: &SelectedEntries) -> bool
         let is_one = |one: PersonId| one.to_string() == *person;
         // Of their direct talks it has also what the other one wrote.
         let talks = |room: RoomId| manifest.titles.get(&room.to_string()).is_some_and(|title| title.is_direct);
-        in_room && (is_one(header.actor) || header.person.is_some_and(is_one) || header.room.is_some_and(talks))
+        let is_to_them = header.room.is_some_and(talks) && !header.kind.is_concealed();
+        in_room && (is_one(header.actor) || header.person.is_some_and(is_one) || is_to_them)
     } else if collection.is_some() {
         // It has messages with all that has become of them.
         let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);

@@ -107,8 +107,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         };
         let mut manifest = block_in_place(|| manifest.counted(&args.folder, &read_to))?;
         if !manifest.has_whole_rooms() {
-            let rooms = manifest.last_seqs.keys().cloned().collect();
-            (manifest.members, manifest.titles) = members::read(&record, &read_to, &rooms).await?;
+            (manifest.members, manifest.titles) = members::read(&record, &read_to, &manifest.last_seqs).await?;
         }
         let people = write_people(&record, &args.folder, &mut manifest, &read_to).await?;
         if !person.is_empty() {

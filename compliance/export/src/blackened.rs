@@ -114,7 +114,7 @@ impl Blackened {
 /// The message that an entry is a version of, or hides.
 fn message_of(header: &Header) -> Option<(RoomId, u64)> {
     let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
-    let seq = if changes { header.target } else { header.seq.filter(|_| header.kind.is_message()) };
+    let seq = if changes { header.target } else { header.seq.filter(|_| header.kind.is_written()) };
     header.room.zip(seq)
 }
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use hansard_domain::level::OWN_WISH;
+use hansard_domain::RuleId;
+use hansard_domain::level::{OWN_WISH, SECOND_PEOPLE};
 use serde::{Deserialize, Serialize};
 
 /// One period of a person's membership in a room.
@@ -20,6 +21,10 @@ pub struct Spell {
     pub to_seq: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
+    /// The room is private, and they could also read what was said before they came, from this seq on: its history was
+    /// shared then, or it was still public.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reads_from_seq: Option<u64>,
 }
 
 impl Spell {
@@ -38,8 +43,19 @@ pub struct Step {
     pub actor: String,
     #[serde(default)]
     pub level: u64,
+    #[serde(default)]
+    pub rule: u16,
+    pub target_seq: Option<u64>,
     pub person: Option<String>,
     pub role: Option<String>,
+}
+
+impl Step {
+    /// Whether the rule book keeps what was said before from whoever comes in by it.
+    fn hides_earlier(&self) -> bool {
+        self.level >= SECOND_PEOPLE
+            && [RuleId::ContactsTalk, RuleId::SeenFromNow].map(RuleId::number).contains(&self.rule)
+    }
 }
 
 /// A room's people, entry by entry.
@@ -48,6 +64,10 @@ pub struct Members {
     spells: Vec<Spell>,
     /// Where the newest spell of each person is, and whether they left by their own wish: then an invitation only asks them back.
     newest: BTreeMap<String, (usize, bool)>,
+    /// From which seq on the history was shared last.
+    shared_from: Option<u64>,
+    /// The spells from which the rule book kept nothing. If the room is made private, they began while it was public.
+    unrestricted: Vec<usize>,
 }
 
 impl Members {
@@ -77,6 +97,14 @@ impl Members {
                     self.spells[*at].role = role.unwrap_or("owner").to_owned();
                 }
             }
+            // Only owners rename a room, and whoever names a group talk becomes its owner.
+            "renamed" => {
+                if let Some((at, _)) = self.newest.get(&step.actor) {
+                    "owner".clone_into(&mut self.spells[*at].role);
+                }
+            }
+            "made_private" => self.unrestricted.iter().for_each(|at| self.spells[*at].reads_from_seq = Some(1)),
+            "history_shared" => self.shared_from = step.target_seq,
             _ => {}
         }
     }
@@ -91,6 +119,9 @@ impl Members {
             return;
         }
         self.newest.insert(person.to_owned(), (self.spells.len(), false));
+        if step.seq > 1 && !step.hides_earlier() {
+            self.unrestricted.push(self.spells.len());
+        }
         self.spells.push(Spell {
             person: person.to_owned(),
             role: role.to_owned(),
@@ -98,6 +129,7 @@ impl Members {
             from: step.time.clone(),
             to_seq: None,
             to: None,
+            reads_from_seq: self.shared_from.filter(|_| step.rule == RuleId::ReadsSharedHistory.number()),
         });
     }
 
@@ -114,6 +146,36 @@ impl Members {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn who_came_while_a_room_was_public_or_shared_reads_what_was_before() {
+        let (mut members, walled) = (Members::default(), RuleId::SeenFromNow.number());
+        let steps = [
+            ("room_created", "ann", 0),
+            ("joined", "public", 0),
+            ("joined", "walled", walled),
+            ("made_private", "ann", 0),
+            ("joined", "private", 0),
+            ("history_shared", "ann", 0),
+            ("joined", "shared", RuleId::ReadsSharedHistory.number()),
+            ("joined", "walled too", walled),
+            ("history_unshared", "ann", 0),
+            ("joined", "unshared", 0),
+        ];
+        for ((kind, actor, rule), seq) in steps.into_iter().zip(1..) {
+            members.take(&Step {
+                seq,
+                kind: kind.into(),
+                actor: actor.into(),
+                level: 3,
+                rule,
+                target_seq: Some(2),
+                ..Step::default()
+            });
+        }
+        let readers = members.into_spells().into_iter().filter_map(|spell| Some((spell.person, spell.reads_from_seq?)));
+        assert_eq!(readers.collect::<Vec<_>>(), [("public".into(), 1), ("shared".into(), 2)]);
+    }
 
     #[test]
     fn people_are_there_from_when_they_came_until_they_went() {
@@ -136,6 +198,8 @@ mod tests {
                 time: format!("t{seq}"),
                 actor: actor.to_owned(),
                 level: 2,
+                rule: 0,
+                target_seq: None,
                 person: person.map(str::to_owned),
                 role: role.map(str::to_owned),
             });

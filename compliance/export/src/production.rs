@@ -36,9 +36,15 @@ pub struct Remark {
 /// What a room is called whose first entry is not there.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Title {
-    /// Empty for a direct talk.
+    /// Empty for a direct talk and a group talk.
     pub name: String,
     pub is_direct: bool,
+    /// It began as a group talk.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_group: bool,
+    /// Its later names, by the seq from which on it had them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub renamed: BTreeMap<u64, String>,
 }
 
 /// The number of each entry, by room and seq.

@@ -49,7 +49,15 @@ pub(super) async fn readers<C: Cluster>(
                 continue;
             }
             let role = u8::try_from(role).ok().and_then(Role::from_number).map_or("-", line::role).to_owned();
-            spells.push(Spell { person, role, from_seq: seq, from: time.clone(), to_seq, to: to.clone() });
+            spells.push(Spell {
+                person,
+                role,
+                from_seq: seq,
+                from: time.clone(),
+                to_seq,
+                to: to.clone(),
+                reads_from_seq: None,
+            });
         }
     }
     Ok(rooms)
@@ -69,7 +77,7 @@ pub(super) async fn titles<C: Cluster>(
             cluster.call("hansard.v1.AuditService/ListScopedRooms", &request).await?;
         for room in page.rooms.into_iter().filter(|room| rooms.contains_key(&room.room)) {
             let is_direct = room.visibility() == v1::Visibility::Direct;
-            found.insert(room.room, Title { name: room.name, is_direct });
+            found.insert(room.room, Title { name: room.name, is_direct, ..Title::default() });
         }
         request.page_token = page.next_page_token;
         if request.page_token.is_empty() {

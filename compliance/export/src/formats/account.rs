@@ -3,6 +3,7 @@
 
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::MetaAction;
+use hansard_domain::meta::accounts::social::SocialAction;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::{Kind, ShardId};
 use serde::Deserialize;
@@ -52,7 +53,25 @@ fn details(action: &MetaAction) -> String {
             | AccountAction::MakeCredential { attributes, .. },
         ) => words(attributes),
         MetaAction::Account(AccountAction::KeepNotes { text, .. }) => text.clone(),
+        MetaAction::Account(AccountAction::Social(action)) => social_details(action),
         _ => String::new(),
+    }
+}
+
+/// Of pictures the record has the hash alone.
+fn social_details(action: &SocialAction) -> String {
+    match action {
+        SocialAction::SetFace { picture, .. } => format!("SHA-256 {}", HEXLOWER.encode(&picture.digest)),
+        SocialAction::RemoveFace { .. } => String::new(),
+        SocialAction::EraseFace { ground, .. } => ground.clone(),
+        SocialAction::CreateGroup { group, name, .. } | SocialAction::RenameGroup { group, name } => {
+            format!("{name} ({group})")
+        }
+        SocialAction::ChangeMembers { group, add, remove } => {
+            format!("{} added to and {} removed from {group}", add.len(), remove.len())
+        }
+        SocialAction::EndGroup { group } => group.to_string(),
+        SocialAction::AddEmoji { name, .. } | SocialAction::RemoveEmoji { name } => name.clone(),
     }
 }
 

@@ -83,6 +83,7 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
         "" => said,
         reason => format!("{said}: {reason}"),
     };
+    let due = || entry.text("due").parse().map_or_else(|_| "a time".to_owned(), |due_us| utc(&line::time(due_us)));
     match entry.kind.as_str() {
         "message" => {
             let answers = entry.target_seq.map(|target| format!("[in answer to {target}]"));
@@ -106,6 +107,7 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
             let files = entry.files().into_iter().map(file);
             said.into_iter().chain(files).chain(answers).chain(released).chain(told).collect::<Vec<_>>().join("\n")
         }
+        "scheduled" if entry.state == "erased" => format!("[scheduled a message]\n{}", changes.told(entry, people)),
         _ if matches!(entry.state.as_str(), "erased" | "withheld") => "[erased]".to_owned(),
         "edit" => format!("[message {target} now reads] {text}"),
         "redaction" => why(format!("[deleted message {target}]")),
@@ -115,11 +117,24 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
             format!("[opened a branch of room {}] {}", entry.text("origin"), entry.text("name"))
         }
         "branch_linked" => format!("[the talk went on in branch {}] {}", entry.text("branch"), entry.text("name")),
+        "room_created" if entry.visibility.as_deref() == Some("group") => "[opened a group talk]".to_owned(),
         "room_created" => match entry.text("name") {
             "" => format!("[opened a direct talk with {}]", whom()),
             room => format!("[created the room] {room}"),
         },
         "topic" => format!("[set the topic] {}", entry.text("topic")),
+        "renamed" => format!("[renamed the room] {}", entry.text("name")),
+        "archived" => "[archived the room]".to_owned(),
+        "unarchived" => "[brought the room back from the archive]".to_owned(),
+        "made_private" => "[made the room private]".to_owned(),
+        "history_shared" => format!("[let new members read what was said before, back to entry {target}]"),
+        "history_unshared" => "[no longer lets new members read what was said before]".to_owned(),
+        "acknowledgement_asked" => format!("[asked to confirm message {target} until {}]", due()),
+        "acknowledged" => format!("[confirmed having read message {target}]"),
+        "acknowledgement_reminded" => format!("[reminded those who had not confirmed message {target}]"),
+        "scheduled" => format!("[scheduled for {}; no other member sees this entry] {text}", due()),
+        "schedule_cancelled" => format!("[took scheduled message {target} back]"),
+        "schedule_failed" => why(format!("[scheduled message {target} was not sent]")),
         "joined" => "[came in]".to_owned(),
         "left" => "[left]".to_owned(),
         "invited" => format!("[invited {}]", whom()),

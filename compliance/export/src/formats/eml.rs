@@ -1,4 +1,5 @@
-//! The EML format: one e-mail for each message that was sent, changed or hidden.
+//! The EML format: one e-mail for each message that was sent, scheduled, changed, hidden or confirmed, and for
+//! each change of what a room is called or who can read it.
 
 use std::io::Write;
 
@@ -14,12 +15,31 @@ const BOUNDARY: &str = "hansard-eml";
 /// Readers whom a mail's head names. Few programs open longer ones.
 const MOST_RECIPIENTS: usize = 500;
 
+/// The kinds of entries that become e-mails.
+const KINDS: &[&str] = &[
+    "message",
+    "edit",
+    "redaction",
+    "scheduled",
+    "schedule_cancelled",
+    "schedule_failed",
+    "acknowledgement_asked",
+    "acknowledged",
+    "acknowledgement_reminded",
+    "renamed",
+    "archived",
+    "unarchived",
+    "made_private",
+    "history_shared",
+    "history_unshared",
+];
+
 /// Writes the EML format.
 pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
 
 impl Writer for EmlWriter<'_> {
     fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
-        if !matches!(entry.kind.as_str(), "message" | "edit" | "redaction") {
+        if !KINDS.contains(&entry.kind.as_str()) {
             return Ok(());
         }
         let OutputContext { people, manifest, export, most, .. } = self.0;
@@ -39,13 +59,22 @@ impl Writer for EmlWriter<'_> {
             count => format!("\n[{count} people could read it: manifest.json names the members of the room]"),
         };
         let ids = if more.is_empty() { readers.join(",\r\n ") } else { String::new() };
-        let reply =
-            entry.target_seq.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
+        let later = self.0.later_readers(entry);
+        let later = match later.len() {
+            0 => String::new(),
+            1..=MOST_RECIPIENTS => {
+                let names: Vec<String> = later.iter().map(|reader| people.name(reader, time)).collect();
+                format!("\n[came in later and could read it] {}", names.join(", "))
+            }
+            count => format!("\n[{count} people came in later and could read it: manifest.json names them]"),
+        };
+        let answered = entry.target_seq.filter(|_| entry.kind != "history_shared");
+        let reply = answered.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
         // Who wrote what was held had said all by then. It was read later.
         let written = written(entry);
         let released = written.as_ref().map_or_else(String::new, |_| format!("X-Hansard-Released: {time}\r\n"));
         let parts = Parts::of(entry, most);
-        let text = text_body(&(self.0.in_words(entry) + &parts.told() + &more));
+        let text = text_body(&(self.0.in_words(entry) + &parts.told() + &more + &later));
         let number = self.0.numbered.of(id, *seq);
         let number = number.map_or_else(String::new, |number| format!("X-Hansard-Number: {number}\r\n"));
         let mut out = self.0.open(&format!("{id}/{seq:09}.eml"), true)?;

@@ -77,11 +77,12 @@ fn write_members(page: &mut String, place: &OutputContext<'_>, room: &str) -> st
             }
             _ => "the end".to_owned(),
         };
+        let earlier = spell.reads_from_seq.map_or_else(String::new, |seq| format!(", and back to {seq}"));
         let (name, id, role) = (place.people.name(&spell.person, &spell.from), &spell.person, &spell.role);
         let (name, id, role, from) = (escaped(&name), escaped(id), escaped(role), escaped(&utc(&spell.from)));
         writeln!(
             page,
-            "<tr><td><bdi>{name}</bdi><td><code>{id}</code><td>{role}<td>{} &middot; {from}<td>{until}",
+            "<tr><td><bdi>{name}</bdi><td><code>{id}</code><td>{role}<td>{} &middot; {from}{earlier}<td>{until}",
             spell.from_seq
         )?;
     }
@@ -93,7 +94,7 @@ impl Writer for HtmlWriter<'_> {
         let page = self.waiting.entry(entry.room.clone()).or_default();
         let before = page.len();
         if self.index.take(&self.place, room, entry)? {
-            let name = escaped(&room.name);
+            let name = escaped(&room.last_name);
             write!(page, "{HEAD}<title>{name}</title>\n<h1 dir=\"auto\">{name}</h1>\n")?;
             write_members(page, &self.place, &entry.room)?;
         }

@@ -47,7 +47,7 @@ impl Index {
             (listed.entries, listed.until) = (listed.entries + 1, entry.time.clone());
             return Ok(false);
         }
-        let (name, from, until) = (room.name.clone(), entry.time.clone(), entry.time.clone());
+        let (name, from, until) = (room.last_name.clone(), entry.time.clone(), entry.time.clone());
         self.rooms.insert(entry.room.clone(), RoomSummary { name, entries: 1, from, until });
         Ok(true)
     }

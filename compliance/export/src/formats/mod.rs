@@ -9,6 +9,7 @@ mod index;
 mod mail;
 mod out;
 mod parts;
+mod room;
 mod rsmf;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +23,7 @@ use tokio::task::yield_now;
 
 use self::describe::Changes;
 use self::out::{Comparison, OutputFile};
+use self::room::{Room, Rooms};
 use crate::attached::Present;
 use crate::error::Result;
 use crate::folder::Folder;
@@ -90,18 +92,15 @@ impl Entry {
         self.content.get(name).map_or("", |text| text)
     }
 
+    /// Whether it is about a message that was to be sent later, which the room's members are never shown.
+    fn is_concealed(&self) -> bool {
+        matches!(self.kind.as_str(), "scheduled" | "schedule_cancelled" | "schedule_failed")
+    }
+
     /// The files that came with it.
     fn files(&self) -> Vec<Attached> {
         Content { files: self.content.get("files").cloned(), ..Content::default() }.attached()
     }
-}
-
-/// A room, as far as pages and mails name it.
-#[derive(Debug, Clone, Default)]
-struct Room {
-    /// What people call it.
-    name: String,
-    is_direct: bool,
 }
 
 /// Writes one format.
@@ -172,14 +171,16 @@ async fn write_to(
 ) -> Result<()> {
     let mut shards = manifest.shards.keys().map(|shard| shard.parse()).collect::<Result<Vec<ShardId>, _>>()?;
     shards.retain(|shard| *shard != ShardId::META);
-    let mut changes = Changes::default();
+    let (mut changes, mut rooms) = (Changes::default(), Rooms::new(manifest, people));
     let formats = BTreeSet::from_iter(formats.iter().copied().filter(|format| format.folder().is_some()));
     if formats.is_empty() {
         return Ok(());
     }
     for shard in &shards {
         for line in folder.lines(&lines_of(*shard))? {
-            changes.take(&line?);
+            let line = line?;
+            changes.take(&line);
+            rooms.take(&line);
         }
         yield_now().await;
     }
@@ -205,16 +206,12 @@ async fn write_to(
             _ => Box::new(rsmf::RsmfWriter::new(place)),
         });
     }
-    let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     for shard in &shards {
         for line in folder.lines(&lines_of(*shard))? {
             // Entries of no room are in the lines alone.
             let Ok(mut entry) = serde_json::from_str::<Entry>(&line?) else { continue };
             entry.present = files.get(shard).and_then(|of| of.get(&entry.index)).copied().unwrap_or_default();
-            let room = rooms.entry(entry.room.clone()).or_insert_with(|| Room::titled(&entry, manifest, people));
-            if entry.kind == "room_created" {
-                *room = Room::of(&entry, manifest, people);
-            }
+            let room = rooms.at(&entry);
             writers.iter_mut().try_for_each(|writer| writer.take(room, &entry))?;
             // Files take their time: whoever stops the export is heard between two mails.
             yield_now().await;
@@ -226,33 +223,6 @@ async fn write_to(
         }
     }
     Ok(())
-}
-
-impl Room {
-    /// By the entry that made it.
-    fn of(entry: &Entry, manifest: &Manifest, people: &People) -> Self {
-        let is_direct = entry.visibility.as_deref() == Some("direct");
-        Self::called(entry.text("name"), is_direct, entry, manifest, people)
-    }
-
-    /// By the first of its entries that is there: where only some are, the one with the name may be missing.
-    fn titled(entry: &Entry, manifest: &Manifest, people: &People) -> Self {
-        match manifest.titles.get(&entry.room) {
-            Some(title) => Self::called(&title.name, title.is_direct, entry, manifest, people),
-            None => Self { name: format!("Room {}", entry.room), is_direct: false },
-        }
-    }
-
-    /// A direct talk is called by its people.
-    fn called(name: &str, is_direct: bool, entry: &Entry, manifest: &Manifest, people: &People) -> Self {
-        if !name.is_empty() {
-            return Self { name: name.to_owned(), is_direct };
-        }
-        let members = manifest.members.get(&entry.room).into_iter().flatten().map(|spell| spell.person.as_str());
-        let members = BTreeSet::from_iter(members.chain([entry.actor.as_str()]).chain(entry.person.as_deref()));
-        let names: Vec<String> = members.into_iter().map(|person| people.name(person, &entry.time)).collect();
-        Self { name: format!("Direct talk of {}", names.join(" and ")), is_direct }
-    }
 }
 
 impl OutputContext<'_> {
@@ -268,7 +238,13 @@ impl OutputContext<'_> {
 
     /// What an entry says, in words; then its number, and what was noted of it.
     fn in_words(&self, entry: &Entry) -> String {
-        let said = describe::in_words(entry, self.people, self.changes);
+        let mut said = describe::in_words(entry, self.people, self.changes);
+        if matches!(entry.kind.as_str(), "joined" | "invited")
+            && let Some(spell) = self.members(&entry.room).iter().find(|spell| spell.from_seq == entry.seq)
+            && let Some(seq) = spell.reads_from_seq
+        {
+            said = format!("{said}\n[the new member can read back to entry {seq}]");
+        }
         let number = self.numbered.of(&entry.room, entry.seq).map_or_else(String::new, |at| format!("\n[number] {at}"));
         said + &number + &self.remark(entry).map_or_else(String::new, Remark::told)
     }
@@ -279,8 +255,27 @@ impl OutputContext<'_> {
 
     /// Who could read an entry, but for whoever made it.
     fn readers(&self, entry: &Entry) -> Vec<&str> {
+        if entry.is_concealed() {
+            return Vec::new();
+        }
         let members = self.members(&entry.room).iter().filter(|spell| spell.has(entry.seq));
         members.map(|spell| spell.person.as_str()).filter(|person| *person != entry.actor).collect()
+    }
+
+    /// Who else could read an entry of a private room once they had come in.
+    fn later_readers(&self, entry: &Entry) -> BTreeSet<&str> {
+        if entry.is_concealed() {
+            return BTreeSet::new();
+        }
+        let spells = self.members(&entry.room);
+        let later = spells
+            .iter()
+            .filter(|spell| spell.reads_from_seq.is_some_and(|from| (from..spell.from_seq).contains(&entry.seq)));
+        let mut later: BTreeSet<&str> = later.map(|spell| spell.person.as_str()).collect();
+        for spell in spells.iter().filter(|spell| spell.has(entry.seq)) {
+            later.remove(spell.person.as_str());
+        }
+        later
     }
 
     /// Who was in a room when.

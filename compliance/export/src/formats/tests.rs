@@ -36,6 +36,7 @@ fn manifest(members: &[PersonId]) -> Manifest {
         from: "2026-03-01T10:00:00.000001Z".to_owned(),
         to_seq: None,
         to: None,
+        reads_from_seq: None,
     };
     Manifest {
         cluster: "08".to_owned(),
@@ -218,7 +219,7 @@ async fn a_production_has_numbers_notes_and_a_first_page() {
         collection: Some("The offer".into()),
         numbers: Some(Numbers { prefix: "ACME".into(), first: 7 }),
         remarks: BTreeMap::from([("05".into(), BTreeMap::from([(2, remark)]))]),
-        titles: BTreeMap::from([("05".into(), Title { name: "plans".into(), is_direct: false })]),
+        titles: BTreeMap::from([("05".into(), Title { name: "plans".into(), ..Title::default() })]),
         ..manifest(&[ANN, BOB])
     };
     let (people, formats) = (people(&[(ANN, "ann"), (BOB, "bob")]), [Format::Eml, Format::Html, Format::Rsmf]);

@@ -134,6 +134,7 @@ impl Writer for RsmfWriter<'_> {
         let ends = |day: &Day| {
             let date = |entry: &Entry| entry.time.get(..10).map(str::to_owned);
             day.entries.len() + day.files.0 >= MOST
+                || day.room.name != room.name
                 || day.files.1 + bytes > self.place.most
                 || day.entries.last().is_some_and(|(last, _)| date(last) != date(entry))
         };

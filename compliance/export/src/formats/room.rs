@@ -1,0 +1,84 @@
+//! What pages and mails call a room, entry by entry.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use super::Entry;
+use crate::Manifest;
+use crate::people::People;
+
+/// A room, as far as pages and mails name it.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Room {
+    /// What people called it at the entry that is being written.
+    pub(super) name: String,
+    /// What they called it at the end of the export.
+    pub(super) last_name: String,
+    pub(super) is_direct: bool,
+}
+
+/// The names of all rooms of an export.
+pub(super) struct Rooms<'a> {
+    manifest: &'a Manifest,
+    people: &'a People,
+    /// The later names of each room, by the seq from which on it had them.
+    renamed: HashMap<String, BTreeMap<u64, String>>,
+    current: HashMap<String, Room>,
+}
+
+impl<'a> Rooms<'a> {
+    pub(super) fn new(manifest: &'a Manifest, people: &'a People) -> Self {
+        let renamed = manifest.titles.iter().map(|(room, title)| (room.clone(), title.renamed.clone())).collect();
+        Self { manifest, people, renamed, current: HashMap::new() }
+    }
+
+    /// Takes in a line that may rename a room. All lines pass here first, since a page begins with the last name.
+    pub(super) fn take(&mut self, line: &str) {
+        if line.contains("\"kind\":\"renamed\"")
+            && let Ok(mut entry) = serde_json::from_str::<Entry>(line)
+            && let Some(name) = entry.content.remove("name")
+        {
+            self.renamed.entry(entry.room).or_default().insert(entry.seq, name);
+        }
+    }
+
+    /// The room as it was called at its next entry.
+    pub(super) fn at(&mut self, entry: &Entry) -> &Room {
+        let renamed = self.renamed.get(&entry.room);
+        let name_at = |seq| Some(renamed?.range(..=seq).next_back()?.1);
+        let room = self.current.entry(entry.room.clone()).or_insert_with(|| {
+            let named_at = renamed.and_then(|names| names.keys().next().copied()).unwrap_or(u64::MAX);
+            let (name, is_direct) = first_name(entry, self.manifest, self.people, named_at);
+            Room { last_name: name_at(u64::MAX).unwrap_or(&name).clone(), name, is_direct }
+        });
+        if let Some(name) = name_at(entry.seq) {
+            room.name.clone_from(name);
+        }
+        room
+    }
+}
+
+/// A room's first name, and whether it is a direct talk, by the first of its entries that is there: where only some are,
+/// the one with the name may be missing. Talks without a name are called by those who came before the seq `named_at`.
+fn first_name(entry: &Entry, manifest: &Manifest, people: &People, named_at: u64) -> (String, bool) {
+    let (name, is_direct, is_group) = match manifest.titles.get(&entry.room) {
+        _ if entry.kind == "room_created" => {
+            let visibility = entry.visibility.as_deref();
+            (entry.text("name"), visibility == Some("direct"), visibility == Some("group"))
+        }
+        Some(title) => (title.name.as_str(), title.is_direct, title.is_group),
+        None => return (format!("Room {}", entry.room), false),
+    };
+    if !name.is_empty() {
+        return (name.to_owned(), is_direct);
+    }
+    let spells = manifest.members.get(&entry.room).into_iter().flatten().filter(|spell| spell.from_seq < named_at);
+    let members =
+        spells.map(|spell| spell.person.as_str()).chain([entry.actor.as_str()]).chain(entry.person.as_deref());
+    let mut names: Vec<String> =
+        BTreeSet::from_iter(members).into_iter().map(|person| people.name(person, &entry.time)).collect();
+    if is_group {
+        names.sort_unstable();
+        return (format!("Group talk of {}", names.join(", ")), false);
+    }
+    (format!("Direct talk of {}", names.join(" and ")), is_direct)
+}
