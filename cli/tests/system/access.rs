@@ -39,6 +39,7 @@ const CALLS: &[(&str, &str)] = &[
     ("AuditService/ListScopedRooms", r#"{"look":LOOK}"#),
     ("AuditService/ListTalk", r#"{"look":LOOK,"room":"ROOM"}"#),
     ("AuditService/ListVersions", r#"{"look":LOOK,"room":"ROOM","seq":"SEQ"}"#),
+    ("AuditService/AuditAcknowledgements", r#"{"look":LOOK,"room":"ROOM","seq":"SEQ"}"#),
     ("AuditService/ListDeeds", r#"{}"#),
     ("AuditService/PlaceHold", r#"{"case":"x","reason":"x","extent":{"rooms":["ROOM"]}}"#),
     ("AuditService/LiftHold", r#"{"id":"BOB"}"#),
@@ -94,6 +95,18 @@ const CALLS: &[(&str, &str)] = &[
     ("MessageService/SaveMessage", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("MessageService/ListSaved", r#"{}"#),
     ("MessageService/ReadAsOf", r#"{"listHistory":{"room":"ROOM"}}"#),
+    ("MessageService/ListReactions", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/MarkUnread", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/ListInbox", r#"{}"#),
+    ("MessageService/ListFiles", r#"{"room":"ROOM"}"#),
+    ("MessageService/ScheduleMessage", r#"{"room":"ROOM","text":"x","sendAt":"SOON"}"#),
+    ("MessageService/CancelScheduled", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/ListScheduled", r#"{}"#),
+    ("MessageService/AskAcknowledgement", r#"{"room":"ROOM","seq":"SEQ","due":"SOON"}"#),
+    ("MessageService/Acknowledge", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/ListAcknowledgementRequests", r#"{"room":"ROOM"}"#),
+    ("MessageService/ListAcknowledgements", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/ListUnacknowledged", r#"{}"#),
     ("OperatorService/CutPerson", r#"{"person":"BOB","reason":"x"}"#),
     ("OperatorService/ReadmitPerson", r#"{"person":"BOB"}"#),
     ("OperatorService/ListSent", r#"{"person":"BOB","since":"TODAY"}"#),
@@ -112,6 +125,18 @@ const CALLS: &[(&str, &str)] = &[
     ("PersonService/SetProfile", r#"{"office":"x"}"#),
     ("PersonService/ListGroups", r#"{}"#),
     ("PersonService/ListGroupMembers", r#"{"group":"BOB"}"#),
+    ("PersonService/ListDirectory", r#"{}"#),
+    ("PersonService/SetFace", r#"{"picture":"HASH"}"#),
+    ("PersonService/RemoveFace", r#"{"person":"BOB"}"#),
+    ("PersonService/GetPictures", r#"{"people":["BOB"]}"#),
+    ("PersonService/CreateCustomGroup", r#"{"name":"xx","members":["BOB"]}"#),
+    ("PersonService/RenameCustomGroup", r#"{"group":"BOB","name":"xx"}"#),
+    ("PersonService/ChangeCustomGroupMembers", r#"{"group":"BOB","add":["BOB"]}"#),
+    ("PersonService/EndCustomGroup", r#"{"group":"BOB"}"#),
+    ("PersonService/ListCustomGroups", r#"{"member":"BOB"}"#),
+    ("PersonService/AddEmoji", r#"{"name":"xx","picture":"HASH"}"#),
+    ("PersonService/RemoveEmoji", r#"{"name":"xx"}"#),
+    ("PersonService/ListEmoji", r#"{}"#),
     ("PolicyService/GetPolicy", r#"{}"#),
     ("PolicyService/ProposePolicy", r#"{"text":"wrong"}"#),
     ("PolicyService/CheckPolicy", r#"{}"#),
@@ -137,11 +162,16 @@ const CALLS: &[(&str, &str)] = &[
     ("RoomService/CloseRoom", r#"{"room":"ROOM"}"#),
     ("RoomService/NameRoomOwner", r#"{"room":"ROOM","person":"BOB"}"#),
     ("RoomService/SetRoomNotify", r#"{"room":"ROOM","notify":"ROOM_NOTIFY_NOTHING"}"#),
+    ("RoomService/OpenGroupTalk", r#"{"people":["BOB","ANN"]}"#),
+    ("RoomService/RenameRoom", r#"{"room":"ROOM","name":"x"}"#),
+    ("RoomService/ArchiveRoom", r#"{"room":"ROOM"}"#),
+    ("RoomService/MakeRoomPrivate", r#"{"room":"ROOM"}"#),
+    ("RoomService/ShareRoomHistory", r#"{"room":"ROOM"}"#),
     ("SearchService/SearchMessages", r#"{"text":"bird"}"#),
 ];
 
 /// What can be learned, and the word by which it is recognised. What is `later` came after some people had gone.
-const SECRETS: [(&str, &str); 8] = [
+const SECRETS: [(&str, &str); 10] = [
     ("name", "heron"),
     ("text", "falcon"),
     ("reply", "plover"),
@@ -150,19 +180,24 @@ const SECRETS: [(&str, &str); 8] = [
     ("later-edit", "merlin"),
     ("later-reaction", "osprey"),
     ("later-topic", "puffin"),
+    ("later-name", "egret"),
+    ("scheduled", "avocet"),
 ];
 
 /// Who learns what by which method. Whoever is not named learns nothing by any: a stranger, somebody behind a wall, a
 /// guest, a member's bot, a member who is locked out. `id`: the answer names the room, though the request did not.
 const MATRIX: &str = "\
-member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic
+member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic later-name
 member, ListThread: text reply later-reply later-reaction
 member, ListPins: text
 member, ListMentions: id later-text
 member, ListSaved: id text
-member, ReadAsOf: text reply later-text later-reply later-edit later-reaction later-topic
-member, GetRoom: name later-topic
-member, ListRooms: id name later-topic
+member, ReadAsOf: text reply later-text later-reply later-edit later-reaction later-topic later-name
+member, ListReactions: later-reaction
+member, ListInbox: id later-text
+member, ListUnacknowledged: id text
+member, GetRoom: name later-topic later-name
+member, ListRooms: id name later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
 leaver's bot, GetRoom: name
 leaver's bot, ListRooms: id name
@@ -182,6 +217,7 @@ struct About {
     room: String,
     seq: String,
     bob: String,
+    ann: String,
 }
 
 /// What somebody is answered: all of it, as text.
@@ -192,6 +228,7 @@ fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
         ("SEQ\"", format!("{}\"", about.seq)),
         ("ITEM", format!("{}.1", about.room)),
         ("BOB", about.bob.clone()),
+        ("ANN", about.ann.clone()),
         ("LOOK", r#"{"case":"x","reason":"x"}"#.to_owned()),
         ("SOON", in_days(1)),
         ("TODAY", in_days(0)),
@@ -245,6 +282,10 @@ async fn every_method_says_who_learns_what() {
         |text: &str| ann.ok("MessageService/SendMessage", json!({"room": room, "text": text, "threadSeq": seq}));
     reply("bird plover");
     ann.ok("MessageService/PinMessage", json!({"room": room, "targetSeq": seq}));
+    ann.ok("MessageService/AskAcknowledgement", json!({"room": room, "seq": seq, "due": in_days(9)}));
+    let scheduled =
+        json!({"room": room, "text": "bird avocet", "threadSeq": seq, "mentionAll": true, "sendAt": in_days(9)});
+    ann.ok("MessageService/ScheduleMessage", scheduled);
     for who in [&bob, &carl, &leas_bot] {
         who.ok("MessageService/SaveMessage", json!({"room": room, "seq": seq}));
     }
@@ -258,6 +299,7 @@ async fn every_method_says_who_learns_what() {
     ann.ok("MessageService/React", json!({"room": room, "targetSeq": seq, "reaction": "osprey"}));
     ann.ok("MessageService/EditMessage", json!({"room": room, "targetSeq": edited, "text": "bird merlin"}));
     ann.ok("RoomService/SetRoomTopic", json!({"room": room, "topic": "puffin"}));
+    ann.ok("RoomService/RenameRoom", json!({"room": room, "name": "heron egret"}));
     reply("bird curlew");
     ann.ok("MessageService/SendMessage", json!({"room": room, "text": "bird kestrel", "mentionAll": true}));
     eventually("all of it is found", || {
@@ -265,8 +307,8 @@ async fn every_method_says_who_learns_what() {
     })
     .await;
 
-    let nowhere = About { room: request_id(), seq: seq.clone(), bob: bob.id.clone() };
-    let here = About { room, seq, bob: bob.id.clone() };
+    let nowhere = About { room: request_id(), seq: seq.clone(), bob: bob.id.clone(), ann: ann.id.clone() };
+    let here = About { room, seq, bob: bob.id.clone(), ann: ann.id.clone() };
     let mut matrix = String::new();
     for (name, who, standing) in [
         ("member", &bob, Standing::Inside),

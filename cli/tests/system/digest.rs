@@ -140,6 +140,15 @@ async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
     cluster.run("ann", 0, &["read", "Bridges", "4"]);
     cluster.run("alice", 0, &["send", "Bridges", "and more"]);
     eventually("Ann is written to for her second absence", || server.to("ann@example.com").len() == 2).await;
+
+    // A room goes by its newest name, and a group talk by the other people.
+    cluster.run("alice", 0, &["room", "rename", "Tunnels", "Subways"]);
+    cluster.run("alice", 0, &["dm", "ben", "cid"]);
+    cluster.run("alice", 0, &["send", "ben,cid", "lunch?"]);
+    cluster.run("ben", 0, &["people", "digest"]);
+    eventually("Ben is written to", || server.to("ben@example.com").len() == 1).await;
+    let letter = server.to("ben@example.com").remove(0);
+    assert!(letter.contains("- Subways: 1") && letter.contains("cid <b>"), "{letter}");
 }
 
 // Promise people-are-told: A reminder comes once, by e-mail, though all of the person's devices are off, the cluster was
@@ -201,10 +210,13 @@ async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_th
     eventually("Cid is reminded", || !server.to("cid@example.com").is_empty()).await;
     let letters = server.to("ann@example.com");
     assert_eq!((letters.len(), server.to("ben@example.com").len()), (1, 0));
-    assert!(letters[0].contains("Subject: Reminder: a message that you saved"), "{}", letters[0]);
+    assert!(letters[0].contains("Subject: Reminder: a message waits for you"), "{}", letters[0]);
     assert!(letters[0].contains("https://chat.example.com/saved"), "{}", letters[0]);
     assert!(!letters[0].contains("nobody else") && !letters[0].contains("Bridges"), "{}", letters[0]);
     assert!(saved(&cluster, "ann")[1]["remindAt"].is_string(), "it stays due until she changes it");
+
+    cluster.run("alice", 0, &["confirmations", "ask", "Bridges", "5", "--until", "2s"]);
+    eventually("Ben is reminded to confirm", || !server.to("ben@example.com").is_empty()).await;
 }
 
 /// Opens a link, chooses a password, and signs in by it in another browser, which is handed back.

@@ -38,6 +38,7 @@ mod load;
 mod looks;
 mod manager;
 mod manual;
+mod messaging;
 mod metrics;
 mod office_alone;
 mod offices;

@@ -9,7 +9,7 @@ use crate::harness::{Cluster, eventually};
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 /// What is typed in the page's console blocks.
-fn commands(page: &str) -> Vec<String> {
+pub fn commands(page: &str) -> Vec<String> {
     let mut inside = false;
     let mut found = vec![];
     for line in page.lines().map(str::trim_start) {

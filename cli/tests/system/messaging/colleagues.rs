@@ -1,0 +1,56 @@
+//! The directory, faces, and the groups and emoji that people make.
+
+use data_encoding::BASE64;
+use serde_json::json;
+
+use super::{PICTURE, newcomers};
+use crate::harness::shared;
+
+#[test]
+fn colleagues_find_each_other_with_pictures_that_only_their_owners_change() {
+    let [ann, ben] = newcomers(["ann", "ben"]);
+    let profile = json!({"name": "Ann Lee", "title": "Glassblower", "office": "Denver", "timeZone": "America/Denver"});
+    ann.api.ok("PersonService/SetProfile", profile);
+    ben.sees("directory glassb denv", &["Ann Lee", "Glassblower", "LOCAL TIME"], &[&ben.name]);
+
+    let folder = tempfile::tempdir().unwrap();
+    let get = |what: &str, file: &str| format!("{what} '{}'", folder.path().join(file).display());
+    let svg = json!({"picture": BASE64.encode(b"<svg xmlns='http://www.w3.org/2000/svg'/>")});
+    assert_eq!(ann.api.refusal("PersonService/SetFace", svg), "INVALID_ARGUMENT");
+    ann.refused("face set Cargo.toml", "no picture");
+    ann.run(&format!("face set '{PICTURE}'"));
+    ann.run(&format!("emoji add vase '{PICTURE}'"));
+    for line in [get(&format!("face get {ann}"), "face"), get("emoji get vase", "vase")] {
+        let picture = std::fs::read(ben.run(&line)).unwrap();
+        assert!(picture.len() <= 16 << 10 && (picture.starts_with(b"\x89PNG") || picture.starts_with(b"\xff\xd8")));
+        ben.refused(&line, "can't write");
+    }
+    ben.refused(&format!("face remove {ann}"), "NOT_OPERATOR");
+    shared().run("alice", 0, &["face", "remove", &ann.name]);
+    ben.refused(&get(&format!("face get {ann}"), "gone"), "no picture");
+    ben.refused(&format!("emoji add vase '{PICTURE}'"), "NAME_TAKEN");
+    ben.refused("emoji remove vase", "NOT_CREATOR");
+    ann.run("emoji remove vase");
+    ann.refused("emoji remove vase", "EMOJI_UNKNOWN");
+}
+
+// Promise counts-are-right.
+#[test]
+fn a_group_that_somebody_made_is_mentioned_by_its_name() {
+    let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
+    ann.room("ops", &[&ben, &cid]);
+    ann.refused(&format!("group create 'On Call' {ben}"), "BAD_NAME");
+    ann.refused(&format!("group create everyone {ben}"), "NAME_TAKEN");
+    let group = ann.run(&format!("group create on-call {ben}"));
+    ann.run("send ops alarm --mention-group on-call");
+    assert_eq!([&ben, &cid].map(|who| who.json("mentions").len()), [1, 0]);
+    cid.refused(&format!("group add on-call {cid}"), "NOT_CREATOR");
+    ben.refused("group end on-call", "NOT_CREATOR");
+    ben.run(&format!("group add on-call {cid}"));
+    ben.run(&format!("group remove on-call {ben}"));
+    ann.run("group rename on-call night-shift");
+    ann.sees("group members night-shift", &[&cid.name], &[&ben.name]);
+    cid.sees(&format!("group list --member {cid}"), &["night-shift", "you are in it"], &[]);
+    ann.run("group end night-shift");
+    ann.refused(&format!("group end {group}"), "GROUP_UNKNOWN");
+}

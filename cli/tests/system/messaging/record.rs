@@ -1,0 +1,152 @@
+//! Group talks, new names, scheduled messages and confirmations in audits, holds, erasure and exports.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use data_encoding::BASE64;
+
+use super::{PICTURE, User, assert_has};
+use crate::audit::by_two;
+use crate::caller::text;
+use crate::evidence::reads;
+use crate::harness::{Cluster, eventually, hansard};
+use crate::record::export;
+
+const SMALL: &[&str] = &["--nodes", "1", "--routers", "1", "--shards", "1"];
+const LOOK: &str = "--case c1 --reason 'who knew'";
+
+/// Asserts that both `audit verify` and the independent reader accept an export.
+#[track_caller]
+fn verify(folder: &Path) {
+    for output in [hansard().args(["audit", "verify"]).arg(folder).output().unwrap(), reads(folder)] {
+        assert!(output.status.success(), "{output:?}");
+    }
+}
+
+/// The folder of a verified export in all formats.
+#[track_caller]
+fn exported(cluster: &Cluster, name: &str, choice: &[&str]) -> PathBuf {
+    let folder = cluster.data().join(name);
+    let output = export(cluster, &folder, &[choice, &["--format", "eml,html,rsmf"]].concat());
+    assert!(output.status.success(), "{output:?}");
+    verify(&folder);
+    folder
+}
+
+fn page(folder: &Path, room: &str) -> String {
+    fs::read_to_string(folder.join(format!("html/{room}.html"))).unwrap()
+}
+
+/// The head and the decoded text of an entry's e-mail.
+fn mail(folder: &Path, room: &str, seq: &str) -> String {
+    let mail = fs::read_to_string(folder.join(format!("eml/{room}/{seq:0>9}.eml"))).unwrap();
+    let (head, body) = mail.split_once("\r\n\r\n").unwrap();
+    format!("{head}\n{}", String::from_utf8(BASE64.decode(body.replace("\r\n", "").as_bytes()).unwrap()).unwrap())
+}
+
+// Promise exports-are-whole.
+#[test]
+fn exports_say_what_a_room_was_called_and_who_could_read_it() {
+    let cluster = Cluster::start(SMALL);
+    let [ann, ben, cid, _dan] = ["ann", "ben", "cid", "dan"].map(|name| User::new(&cluster, name));
+    let talk = ann.run("dm ben cid");
+    let early = cid.seq("send ann,ben early");
+    ben.run("room rename ann,cid launch");
+    let late = cid.seq("send launch late");
+    ben.run("room share-history launch");
+    ben.run("room invite launch dan");
+    let scheduled = ben.seq("send launch surprise --at 1d");
+    ben.run(&format!("scheduled cancel launch {scheduled}"));
+    cid.run("room leave launch");
+    ben.run("room rename launch orbit");
+    ben.run("room archive orbit");
+    let lobby = ann.run("room create lobby --public");
+    let hello = ann.seq("send lobby hello");
+    ben.run("room join lobby");
+    ann.run("room make-private lobby");
+    ann.run("room invite lobby dan");
+    let direct = ann.run("dm cid");
+    ann.run("send cid 'not yet said' --at 1d");
+    cid.run("send ann 'own words' --at 1d");
+    cid.run(&format!("face set '{PICTURE}'"));
+    cid.run(&format!("emoji add rocket-fuel '{PICTURE}'"));
+    for line in [
+        "group create crew ann",
+        "group add crew ben",
+        "group rename crew pilots",
+        "group end pilots",
+        "emoji remove rocket-fuel",
+        "face remove",
+    ] {
+        cid.run(line);
+    }
+
+    let all = exported(&cluster, "all", &[]);
+    let entries = ["<title>orbit", "[opened a group talk]", "[renamed the room] launch", "[archived the room]"];
+    assert_has(&page(&all, &talk), &entries, &[]);
+    assert_has(&mail(&all, &talk, &early), &["Group talk of ann, ben, cid", "could read it] dan"], &["cid, dan"]);
+    assert_has(&mail(&all, &talk, &scheduled), &["[scheduled for", "surprise"], &[&ann.api.id, "could read"]);
+    assert_has(&mail(&all, &lobby, &hello), &["could read it] ben"], &[", dan"]);
+    assert!(fs::read_dir(all.join("rsmf").join(&talk)).unwrap().count() >= 3, "each name has a file");
+
+    let own = exported(&cluster, "own", &["--person", &cid.api.id]);
+    assert_has(&mail(&own, &talk, &early), &["Group talk of ann, ben, cid"], &[]);
+    assert_has(&mail(&own, &talk, &late), &["launch"], &[]);
+    assert_has(&page(&own, &direct), &["own words"], &["not yet said"]);
+    assert_has(&page(&own, "index"), &["face set", "pilots", "rocket-fuel"], &["orbit"]);
+}
+
+// Promise confirmed-is-proved.
+// Promise audits-are-scoped.
+// Promise holds-keep.
+// Promise erased-is-gone.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erased_like_messages() {
+    let cluster = Cluster::start(SMALL);
+    let [alice, ann, ben, cid, dana, erin] =
+        ["alice", "ann", "ben", "cid", "dana", "erin"].map(|name| User::new(&cluster, name));
+    let room = ann.room("ops", &[&ben, &cid]);
+    let rule = ann.seq("send ops 'no gifts'");
+    ann.run(&format!("confirmations ask ops {rule} --until 3d"));
+    let yes = ben.seq(&format!("confirm ops {rule}"));
+    let scheduled = cid.seq("send ops 'a case of wine' --at 1d");
+    ben.run("send ops 'home address' --at 1d");
+    ann.run("send ops 'phone number' --at 1s");
+    alice.run("audit case open c1 Gifts");
+    by_two(&cluster, &["audit", "scope", "give", "dana", "--case", "c1", "--room", &room]);
+    by_two(&cluster, &["audit", "scope", "give", "erin", "--case", "c1", "--person", "ben"]);
+
+    let confirmations = format!("audit confirmations {room} {rule} {LOOK}");
+    let answers: Vec<_> =
+        dana.json(&confirmations).iter().map(|one| [text(&one["person"]), text(&one["seq"])]).collect();
+    assert_eq!(answers, [[&ben.api.id, &*yes], [&cid.api.id, "0"]]);
+    dana.sees(&confirmations, &["to be confirmed until", "ben", "not yet"], &["late"]);
+    alice.sees("audit log --case c1 --kind auditor_read", &["who knew", &room], &[]);
+    let search = format!("audit search wine {LOOK}");
+    eventually("it is found", || String::from_utf8_lossy(&dana.try_run(&search).stdout).contains("scheduled")).await;
+    erin.sees(&search, &[], &["wine"]);
+    erin.sees(&format!("audit read {room} {LOOK}"), &["no gifts", "home address"], &["wine"]);
+
+    let folder = cluster.data().join("collection");
+    dana.run("audit collection make gifts --case c1");
+    dana.run(&format!("audit collection add gifts {room} {rule} {yes} {scheduled} {LOOK}"));
+    dana.run(&format!("audit export --collection gifts --folder '{}' --format html {LOOK}", folder.display()));
+    verify(&folder);
+    assert_has(&page(&folder, &room), &["a case of wine", &format!("[confirmed having read message {rule}]")], &[]);
+
+    for who in [&ben, &cid] {
+        who.run(&format!("face set '{PICTURE}'"));
+    }
+    eventually("it is sent", || ben.api.reads(&room, "phone number")).await;
+    let sent = ben.json("history ops").into_iter().find(|event| event["text"] == "phone number").unwrap();
+    alice.run(&format!("audit erase {room} {} --ground asked", text(&sent["seq"])));
+    alice.run("audit forget ben --ground asked");
+    alice.run("audit hold place --case c1 --reason suit --person cid");
+    let kept = alice.try_run("audit forget cid --ground asked");
+    assert_eq!(kept.status.code(), Some(3));
+    assert_has(&String::from_utf8_lossy(&kept.stdout), &[&format!("holds keep {scheduled}"), "their picture"], &[]);
+    assert_eq!(["ben", "cid"].map(|name| ann.json(&format!("directory {name}"))[0]["face"] == ""), [true, false]);
+    ben.sees("scheduled", &[], &["home address"]);
+    let present = ["a case of wine", "erased for good by", "asked to confirm", "confirmed having read"];
+    assert_has(&page(&exported(&cluster, "all", &[]), &room), &present, &["home address", "phone number"]);
+}

@@ -1,0 +1,82 @@
+//! Group talks, and rooms that are renamed, archived, made private and share their history.
+
+use super::newcomers;
+
+// Promise members-only.
+#[test]
+fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
+    let [ann, ben, cid, dan, others @ .., eighth] = newcomers(["ann", "ben", "cid", "dan", "eva", "fay", "gus", "hal"]);
+    let talk = ann.run(&format!("dm {ben} {cid}"));
+    assert_eq!(cid.run(&format!("dm {ben} {ann}")), talk);
+    ann.run(&format!("send {cid},{ben} 'a gift for Dan'"));
+    ben.sees("room list", &[&format!("{ann},{cid}"), "group"], &["owner"]);
+    ben.sees(&format!("history {ann},{cid}"), &["a gift for Dan"], &[]);
+    dan.refused(&format!("room join {talk}"), "ROOM_UNKNOWN");
+    ann.refused(&format!("room remove {talk} {ben}"), "NOT_ALLOWED");
+
+    ben.run(&format!("room invite {talk} {dan}"));
+    cid.run(&format!("send {talk} welcome"));
+    dan.sees(&format!("history {talk}"), &["welcome"], &["gift"]);
+    assert_ne!(ann.run(&format!("dm {ben} {cid}")), talk, "the three are not alone there any more");
+    for other in others {
+        dan.run(&format!("room invite {talk} {other}"));
+    }
+    dan.refused(&format!("room invite {talk} {eighth}"), "GROUP_TALK_FULL");
+
+    dan.run(&format!("room rename {talk} party"));
+    dan.sees("room list", &["party", "private", "owner"], &["group"]);
+    ann.refused("room rename party mine", "NOT_ALLOWED");
+    // Nobody shares more than they see.
+    dan.run("room share-history party");
+    dan.run(&format!("room invite party {eighth}"));
+    eighth.sees("history party", &["welcome", "renamed the room to party"], &["gift"]);
+}
+
+// Promise roles-are-enforced.
+#[test]
+fn an_archived_room_is_read_and_takes_nothing_until_an_owner_brings_it_back() {
+    let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
+    ann.room("fair", &[&ben]);
+    let seq = ben.seq("send fair 'hall 4'");
+    for change in ["archive fair", "rename fair show", "share-history fair"] {
+        ben.refused(&format!("room {change}"), "NOT_ALLOWED");
+    }
+    ann.run("room archive fair");
+    for line in [
+        "send fair more",
+        "send fair more --at 1h",
+        &format!("edit fair {seq} more"),
+        &format!("react fair {seq} yes"),
+        &format!("room invite fair {cid}"),
+        &format!("confirmations ask fair {seq} --until 1d"),
+    ] {
+        ben.refused(line, "ROOM_ARCHIVED");
+    }
+    ben.sees("room list", &["archived"], &[]);
+    ben.sees("history fair", &["hall 4", "archived the room"], &[]);
+    ben.run(&format!("read fair {seq}"));
+    ann.run("room unarchive fair");
+    ann.refused("room unarchive fair", "NOTHING_TO_CHANGE");
+    ben.run("send fair again");
+}
+
+// Promise members-only.
+#[test]
+fn a_room_that_was_made_private_shows_its_past_only_while_that_is_shared() {
+    let [ann, ben, cid, dan, eva] = newcomers(["ann", "ben", "cid", "dan", "eva"]);
+    let room = ann.run("room create plans --public");
+    ann.run("send plans 'first thoughts'");
+    ben.run(&format!("room join {room}"));
+    cid.sees("room list --public", &[&room], &[]);
+    ben.refused("room make-private plans", "NOT_ALLOWED");
+    ann.run("room make-private plans");
+    cid.sees("room list --public", &[], &[&room]);
+    cid.refused(&format!("room join {room}"), "ROOM_UNKNOWN");
+    cid.refused(&format!("history {room}"), "ROOM_UNKNOWN");
+    ann.run(&format!("room invite plans {cid}"));
+    ann.run("room share-history plans");
+    ann.run(&format!("room invite plans {dan}"));
+    ann.run("room share-history plans --stop");
+    ann.run(&format!("room invite plans {eva}"));
+    assert_eq!([ben, cid, dan, eva].map(|who| who.api.reads(&room, "first thoughts")), [true, false, true, false]);
+}

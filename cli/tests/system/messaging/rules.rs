@@ -1,0 +1,110 @@
+//! The rule book holds for names, group talks, shared histories and scheduled messages.
+
+use std::time::Duration;
+
+use hansard_patience::within;
+
+use super::{PICTURE, User};
+use crate::harness::{Cluster, eventually};
+use crate::policy::{WALL, put_up, staff};
+
+const SMALL: &[&str] = &["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"];
+
+const WORDS: &str = r#"
+[[content]]
+name = "Projects"
+words = ["falcon"]
+answer = "refuse"
+
+[[content]]
+name = "Customers"
+words = ["acme"]
+answer = "ask"
+"#;
+
+/// Puts the wall and the content rules up, and waits until they are in force.
+async fn enforce(cluster: &Cluster) {
+    put_up(cluster, &format!("{WALL}{WORDS}"));
+    let probe = User::new(cluster, "probe");
+    probe.room("probe", &[]);
+    eventually("the book is in force", || !probe.try_run("send probe falcon").status.success()).await;
+}
+
+// Promise walls-hold.
+// Promise content-is-judged-first.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_talk_name_or_history_leads_around_the_rule_book() {
+    let cluster = Cluster::start(SMALL);
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    let [ann, ben, rita, sam] = ["ann", "ben", "rita", "sam"].map(|name| User::new(&cluster, name));
+    enforce(&cluster).await;
+
+    let opened = ann.try_run("dm ben rita sam");
+    assert!(String::from_utf8_lossy(&opened.stderr).contains("KEPT_APART"), "{opened:?}");
+    assert_eq!(rita.json("room list").len() + sam.json("room list").len(), 1);
+    ann.run("dm ben rita");
+    ben.refused("room invite ann,rita sam", "KEPT_APART");
+
+    let room = ann.room("lab", &[&rita]);
+    rita.run("send lab findings");
+    rita.run("room leave lab");
+    ann.run("room share-history lab");
+    ann.run("room invite lab ben");
+    ann.run("room invite lab sam");
+    assert_eq!([&ben, &sam].map(|who| who.api.reads(&room, "findings")), [true, false]);
+
+    for line in ["room rename lab falcon", "send lab falcon --at 1h", "group create falcon ben"] {
+        ann.refused(line, "CONTENT_REFUSED");
+    }
+    ann.refused("room rename lab acme", "CONFIRM");
+    ann.run("room rename lab acme --confirmed");
+    ann.run("send acme 'call acme' --at 1s --confirmed");
+    eventually("the writer's yes still holds", || ben.api.reads(&room, "call acme")).await;
+
+    rita.run("group create chemists rita");
+    rita.run(&format!("emoji add flask '{PICTURE}'"));
+    rita.run(&format!("face set '{PICTURE}'"));
+    for line in ["directory", "group list", "emoji list"] {
+        ann.sees(line, &["rita"], &[]);
+        sam.sees(line, &[], &["rita", "chemists", "flask"]);
+    }
+    sam.refused(&format!("face get {} '{}'", rita.api.id, cluster.data().join("face").display()), "no picture");
+    rita.refused(&format!("group add chemists {}", sam.api.id), "PERSON_UNKNOWN");
+}
+
+// Promise sent-when-due: A message is judged by the rules of the moment at which it is due.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_may_not_be_said_any_more_is_not_sent() {
+    let cluster = Cluster::start(SMALL);
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    let [alice, ann, ben, cid, rita, sam] =
+        ["alice", "ann", "ben", "cid", "rita", "sam"].map(|name| User::new(&cluster, name));
+    let (room, archived, talk) = (ann.room("ops", &[&ben, &cid]), ann.room("old", &[]), rita.run("dm sam"));
+    let due = chrono::Utc::now() + within(Duration::from_secs(6));
+    let later =
+        |who: &User, room: &str, text: &str| who.seq(&format!("send {room} 'late {text}' --at {}", due.to_rfc3339()));
+    let [banned, cancelled, erased] = ["falcon", "cancelled", "erased"].map(|text| later(&ann, &room, text));
+    for (who, room) in [(&ben, &room), (&cid, &room), (&ann, &archived), (&rita, &talk)] {
+        later(who, room, "news");
+    }
+    ann.run(&format!("scheduled cancel ops {cancelled}"));
+    alice.run(&format!("audit erase {room} {erased} --ground asked"));
+    ann.run("room remove ops ben");
+    alice.run("people lock cid");
+    ann.run("room archive old");
+    enforce(&cluster).await;
+    ann.run(&format!("send ops harmless --at {}", (due + Duration::from_millis(1)).to_rfc3339()));
+
+    eventually("their time has come", || ann.api.reads(&room, "harmless")).await;
+    eventually("all are judged", || {
+        [&ann, &rita].iter().flat_map(|who| who.json("scheduled")).all(|message| message["refusal"] != "")
+    })
+    .await;
+    for (who, room) in [(&ann, &room), (&ann, &archived), (&sam, &talk)] {
+        who.sees(&format!("history {room}"), &[], &["late"]);
+    }
+    ann.sees("scheduled", &["late falcon", "CONTENT_REFUSED", "ROOM_ARCHIVED"], &["late erased", "late cancelled"]);
+    rita.sees("scheduled", &["KEPT_APART"], &[]);
+    ann.run(&format!("scheduled cancel ops {banned}"));
+    ann.sees("scheduled", &[], &["falcon"]);
+}

@@ -1,0 +1,81 @@
+//! Messages that are sent later.
+
+use chrono::{Duration, Utc};
+use hansard_client::v1::GapReason;
+use serde_json::json;
+
+use super::{User, newcomers};
+use crate::caller::text;
+use crate::harness::{Cluster, Item, Over, Person, eventually, shared};
+
+// Promise sent-when-due.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_member_learns_what_is_scheduled_before_it_is_sent() {
+    let [ann, ben] = newcomers(["ann", "ben"]);
+    let room = ann.room("ops", &[&ben]);
+    let mut follower = Person::connect(shared(), Over::Grpc, 1, &ben.name).await;
+    follower.follow(&room, 2).await;
+    let root = ben.seq("send ops news?");
+    follower.next_event(&room).await;
+    ann.refused(&format!("send ops hello --morning-of {ben}"), "time zone");
+    ann.refused("send ops hello --at 400d", "send_at");
+    let seq = ann.seq(&format!("reply ops {root} 'merger tomorrow' --at 1d --mention {ben}"));
+    let item = follower.next_item(&room).await;
+    assert!(matches!(&item, Item::Gap(gap) if gap.reason() == GapReason::Withheld), "{item:?}");
+    let unread = &ben.json("unread ops")[0];
+    assert_eq!(json!([unread["messages"], unread["mentions"], unread["replySeqs"]]), json!(["0", "0", []]));
+
+    ann.run("send ops 'no merger'");
+    eventually("the index has come past it", || {
+        String::from_utf8_lossy(&ben.try_run("search merger").stdout).contains("no merger")
+    })
+    .await;
+    for line in [
+        "history ops",
+        "tail ops --from 3 --count 2",
+        "search merger",
+        "inbox",
+        "scheduled",
+        &format!("thread ops {root}"),
+    ] {
+        ben.sees(line, &[], &["tomorrow", "scheduled", "1 reply"]);
+    }
+    for line in [format!("save ops {seq}"), format!("pin ops {seq}"), format!("reply ops {seq} what")] {
+        ben.refused(&line, "TARGET_UNKNOWN");
+    }
+    ben.refused(&format!("scheduled cancel ops {seq}"), "NOT_SCHEDULED");
+    ann.sees("scheduled", &["merger tomorrow"], &[]);
+    ann.run(&format!("scheduled cancel ops {seq}"));
+
+    let seq = ann.seq(&format!("reply ops {root} 'all is well' --at 1s --mention {ben}"));
+    eventually("it is sent", || ben.api.reads(&room, "all is well")).await;
+    let sent = &ben.json("mentions")[0]["event"];
+    assert_eq!(json!([sent["sender"], sent["threadSeq"]]), json!([ann.api.id, root]));
+    ann.refused(&format!("scheduled cancel ops {seq}"), "NOT_SCHEDULED");
+    assert!(ann.json("scheduled").is_empty());
+}
+
+// Promise sent-when-due.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_is_sent_once_and_never_early_though_nodes_are_killed_and_restarted() {
+    const MESSAGES: i64 = 30;
+    let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1", "--no-search"]);
+    let ann = User::new(&cluster, "ann");
+    let (room, start) = (ann.room("ops", &[]), Utc::now());
+    let times: Vec<String> = (1..=MESSAGES).map(|n| (start + Duration::milliseconds(n * 250)).to_rfc3339()).collect();
+    for time in &times {
+        ann.api.ok("MessageService/ScheduleMessage", json!({"room": room, "text": time, "sendAt": time}));
+    }
+    for (node, number) in cluster.ready.nodes.iter().zip(1..) {
+        eventually("more are sent", || ann.run(&format!("history {room}")).contains(&times[4 * number])).await;
+        cluster.kill(node.pid);
+        cluster.restart_child(&format!("node{number}"));
+    }
+    cluster.restart();
+    let ann = User::new(&cluster, "ann");
+    eventually("none waits any more", || ann.json("scheduled").is_empty()).await;
+    let sent: Vec<_> = ann.json("history ops").into_iter().filter(|event| event["kind"] == "message").collect();
+    assert_eq!(sent.iter().map(|event| text(&event["text"])).collect::<Vec<_>>(), times);
+    let micros = |time| chrono::DateTime::parse_from_rfc3339(&text(time)).unwrap().timestamp_micros();
+    assert!(sent.iter().all(|event| micros(&event["time"]) >= micros(&event["text"])), "{sent:?}");
+}
