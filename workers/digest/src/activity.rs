@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Content, PersonId, ShardId};
+use hansard_domain::{Content, Kind, PersonId, ShardId};
 use hansard_record::{Record, RecordError, Worker};
 use hansard_runtime::Clock;
 use tokio::sync::mpsc;
@@ -74,8 +74,11 @@ impl Worker for ActivityTracker {
     }
 }
 
-/// Whether it is the answer of somebody who is away.
+/// Whether it was made without its actor: the answer of somebody who is away, or what became of a scheduled message.
 fn is_automatic(entry: &RecordEntry) -> bool {
+    if entry.header.request.scheduled_seq().is_some() || entry.header.kind == Kind::ScheduleFailed {
+        return true;
+    }
     let content = entry.content().filter(|_| entry.header.kind.is_message());
     content.and_then(|content| Content::decode(&content).ok()).is_some_and(|content| content.automatic.is_some())
 }

@@ -147,6 +147,7 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     assert_has(&String::from_utf8_lossy(&kept.stdout), &[&format!("holds keep {scheduled}"), "their picture"], &[]);
     assert_eq!(["ben", "cid"].map(|name| ann.json(&format!("directory {name}"))[0]["face"] == ""), [true, false]);
     ben.sees("scheduled", &[], &["home address"]);
-    let present = ["a case of wine", "erased for good by", "asked to confirm", "confirmed having read"];
+    let present =
+        ["a case of wine", "erased for good by", "[scheduled at", "asked to confirm", "confirmed having read"];
     assert_has(&page(&exported(&cluster, "all", &[]), &room), &present, &["home address", "phone number"]);
 }

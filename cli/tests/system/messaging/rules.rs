@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use hansard_patience::within;
+use serde_json::json;
 
 use super::{PICTURE, User};
+use crate::caller::text;
 use crate::harness::{Cluster, eventually};
 use crate::policy::{WALL, put_up, staff};
 
@@ -75,25 +76,36 @@ async fn no_talk_name_or_history_leads_around_the_rule_book() {
 // Promise sent-when-due: A message is judged by the rules of the moment at which it is due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_may_not_be_said_any_more_is_not_sent() {
+    let in_time = judged_after(Duration::from_secs(4)).await || judged_after(Duration::from_secs(40)).await;
+    assert!(in_time, "the rules could not be changed before the messages were due");
+}
+
+/// Schedules messages `lead` ahead, and forbids each in another way. False if a busy machine took longer for that.
+async fn judged_after(lead: Duration) -> bool {
     let cluster = Cluster::start(SMALL);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let [alice, ann, ben, cid, rita, sam] =
         ["alice", "ann", "ben", "cid", "rita", "sam"].map(|name| User::new(&cluster, name));
     let (room, archived, talk) = (ann.room("ops", &[&ben, &cid]), ann.room("old", &[]), rita.run("dm sam"));
-    let due = chrono::Utc::now() + within(Duration::from_secs(6));
-    let later =
-        |who: &User, room: &str, text: &str| who.seq(&format!("send {room} 'late {text}' --at {}", due.to_rfc3339()));
-    let [banned, cancelled, erased] = ["falcon", "cancelled", "erased"].map(|text| later(&ann, &room, text));
+    let due = chrono::Utc::now() + lead;
+    let later = |who: &User, room: &str, words: &str| {
+        let request = json!({"room": room, "text": format!("late {words}"), "sendAt": due.to_rfc3339()});
+        text(&who.api.ok("MessageService/ScheduleMessage", request)["commit"]["seq"])
+    };
+    let [banned, cancelled, erased] = ["falcon", "cancelled", "erased"].map(|words| later(&ann, &room, words));
     for (who, room) in [(&ben, &room), (&cid, &room), (&ann, &archived), (&rita, &talk)] {
         later(who, room, "news");
     }
-    ann.run(&format!("scheduled cancel ops {cancelled}"));
+    ann.try_run(&format!("scheduled cancel ops {cancelled}"));
     alice.run(&format!("audit erase {room} {erased} --ground asked"));
     ann.run("room remove ops ben");
     alice.run("people lock cid");
     ann.run("room archive old");
     enforce(&cluster).await;
-    ann.run(&format!("send ops harmless --at {}", (due + Duration::from_millis(1)).to_rfc3339()));
+    if chrono::Utc::now() >= due {
+        return false;
+    }
+    later(&ann, &room, "and harmless");
 
     eventually("their time has come", || ann.api.reads(&room, "harmless")).await;
     eventually("all are judged", || {
@@ -101,10 +113,11 @@ async fn what_may_not_be_said_any_more_is_not_sent() {
     })
     .await;
     for (who, room) in [(&ann, &room), (&ann, &archived), (&sam, &talk)] {
-        who.sees(&format!("history {room}"), &[], &["late"]);
+        who.sees(&format!("history {room}"), &[], &["news", "late falcon", "late cancelled", "late erased"]);
     }
     ann.sees("scheduled", &["late falcon", "CONTENT_REFUSED", "ROOM_ARCHIVED"], &["late erased", "late cancelled"]);
     rita.sees("scheduled", &["KEPT_APART"], &[]);
     ann.run(&format!("scheduled cancel ops {banned}"));
     ann.sees("scheduled", &[], &["falcon"]);
+    true
 }

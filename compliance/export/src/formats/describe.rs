@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use data_encoding::HEXLOWER;
-use hansard_domain::{File, Verdict};
+use hansard_domain::{File, RequestId, Verdict};
 use serde::Deserialize;
 
 use super::Entry;
@@ -11,9 +11,13 @@ use crate::blackened::is_black;
 use crate::line;
 use crate::people::People;
 
-/// Who has edited, hidden or erased messages, by the seqs at which they did.
+/// What other entries tell of messages, by the rooms and seqs of these entries.
 #[derive(Default)]
-pub(super) struct Changes(HashMap<(String, u64), Change>);
+pub(super) struct Changes {
+    /// Who has edited, hidden or erased them.
+    later: HashMap<(String, u64), Change>,
+    scheduled: HashMap<(String, u64), Entry>,
+}
 
 #[derive(Deserialize)]
 struct Change {
@@ -34,12 +38,24 @@ struct Reason {
 impl Changes {
     /// Takes in a line that may tell of one.
     pub(super) fn take(&mut self, line: &str) {
+        if line.contains("\"kind\":\"scheduled\"")
+            && let Ok(entry) = serde_json::from_str::<Entry>(line)
+        {
+            self.scheduled.insert((entry.room.clone(), entry.seq), entry);
+        }
         // Most lines tell of none, and are not read twice.
         let may = ["\"edit\"", "\"redaction\"", "\"erased\"", "\"expired\""].iter().any(|kind| line.contains(kind));
         let Some(change) = may.then(|| serde_json::from_str::<Change>(line).ok()).flatten() else { return };
         if matches!(change.kind.as_str(), "edit" | "redaction" | "erased" | "expired") {
-            self.0.insert((change.room.clone(), change.seq), change);
+            self.later.insert((change.room.clone(), change.seq), change);
         }
+    }
+
+    /// The entry that scheduled a message. Clients choose request ids, so author and text have to fit as well.
+    fn scheduled(&self, message: &Entry) -> Option<&Entry> {
+        let seq = message.request_id.parse::<RequestId>().ok()?.scheduled_seq()?;
+        let fits = |entry: &&Entry| entry.actor == message.actor && entry.text("text") == message.text("text");
+        self.scheduled.get(&(message.room.clone(), seq)).filter(fits)
     }
 
     /// What has become of an entry, by whom and when.
@@ -51,7 +67,7 @@ impl Changes {
             _ => return String::new(),
         };
         let by = entry.changed_by_seq;
-        let Some(change) = self.0.get(&(entry.room.clone(), by)) else {
+        let Some(change) = self.later.get(&(entry.room.clone(), by)) else {
             return if by > 0 { format!("[{done} in {by}]") } else { format!("[{done}]") };
         };
         let Change { time, actor, content, .. } = change;
@@ -103,9 +119,18 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
                     utc(&entry.time)
                 )
             });
+            let scheduled =
+                changes.scheduled(entry).map(|by| format!("[scheduled at {}, in {}]", utc(&by.time), by.seq));
             let told = Some(changes.told(entry, people)).filter(|told| !told.is_empty());
             let files = entry.files().into_iter().map(file);
-            said.into_iter().chain(files).chain(answers).chain(released).chain(told).collect::<Vec<_>>().join("\n")
+            said.into_iter()
+                .chain(files)
+                .chain(answers)
+                .chain(scheduled)
+                .chain(released)
+                .chain(told)
+                .collect::<Vec<_>>()
+                .join("\n")
         }
         "scheduled" if entry.state == "erased" => format!("[scheduled a message]\n{}", changes.told(entry, people)),
         _ if matches!(entry.state.as_str(), "erased" | "withheld") => "[erased]".to_owned(),

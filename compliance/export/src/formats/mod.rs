@@ -69,6 +69,8 @@ struct Entry {
     time: String,
     kind: String,
     actor: String,
+    #[serde(default)]
+    request_id: String,
     person: Option<String>,
     target_seq: Option<u64>,
     role: Option<String>,
