@@ -61,7 +61,7 @@ fn details(action: &MetaAction) -> String {
 /// Of pictures the record has the hash alone.
 fn social_details(action: &SocialAction) -> String {
     match action {
-        SocialAction::SetFace { picture, .. } => format!("SHA-256 {}", HEXLOWER.encode(&picture.digest)),
+        SocialAction::SetFace { picture, .. } => format!("SHA-256 {}", picture.digest),
         SocialAction::RemoveFace { .. } => String::new(),
         SocialAction::EraseFace { ground, .. } => ground.clone(),
         SocialAction::CreateGroup { group, name, .. } | SocialAction::RenameGroup { group, name } => {
