@@ -153,7 +153,7 @@ pub const MAX_PICTURE_BYTES: usize = 16 * 1_024;
 pub const MAX_PICTURES_AT_ONCE: usize = 50;
 /// Faces, names and additions to custom groups by one person in a day: each goes to every node.
 pub const MAX_SOCIAL_CHANGES_A_DAY: u64 = 200;
-/// People that one request of the directory looks through, so that it ends in a fraction of a second.
+/// People that one request of the directory looks through: it holds their names in memory to sort them.
 pub const MAX_DIRECTORY_SCAN: usize = 50_000;
 /// Acts of two people that wait: more than anybody decides about.
 pub const MAX_OPEN_ACTS: usize = 100;

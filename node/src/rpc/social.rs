@@ -47,7 +47,7 @@ impl Guard<'_> {
             SocialAction::ChangeMembers { add, remove, .. } if add.is_empty() && *remove == [self.actor] => None,
             _ if self.sight.is_from_outside()? => Some(Refusal::InsideOnly),
             SocialAction::CreateGroup { name, .. } | SocialAction::RenameGroup { name, .. }
-                if social::is_reserved(self.rows, name)? =>
+                if !social::may_be_named(self.rows, name)? =>
             {
                 Some(Refusal::NameTaken)
             }

@@ -14,7 +14,7 @@ mod rows;
 mod tests;
 
 pub use action::{SocialAction, is_handle};
-pub use read::{emoji, emoji_picture, face, group, is_reserved, list_emoji, list_groups};
+pub use read::{emoji, emoji_picture, face, group, is_reserved, list_emoji, list_groups, may_be_named};
 pub use rows::{CustomEmoji, CustomGroup, Digest, Picture, Usage};
 
 pub(super) use faces::remove as remove_face;

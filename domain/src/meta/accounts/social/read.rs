@@ -3,9 +3,10 @@
 use super::rows::name_key;
 use super::{CustomEmoji, CustomGroup, Picture};
 use crate::base::ids::{GroupId, PersonId};
+use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
 use crate::meta::accounts::audit::decode;
-use crate::meta::accounts::{find_group, person_by_user_name};
+use crate::meta::accounts::{Attribute, find_group, find_groups, names, person_by_user_name};
 use crate::model::field::Field;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -80,6 +81,15 @@ pub fn is_reserved<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
         }
     }
     Ok(false)
+}
+
+/// Whether a custom group may be given this name. Beyond [`is_reserved`], which is cheap enough for lists, it compares
+/// with the company's groups without their accents and punctuation.
+pub fn may_be_named<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
+    let alike = find_groups(rows, name, &[], MAX_PAGE)?.items;
+    let is_taken =
+        alike.iter().any(|(_, group)| names::words(group.attributes.text(Attribute::Name)).eq(names::words(name)));
+    Ok(!is_taken && !is_reserved(rows, name)?)
 }
 
 fn get<R: Rows, T: Field>(rows: &R, table: Table, key: &[u8]) -> Result<Option<T>, R::Error> {

@@ -125,6 +125,16 @@ fn a_custom_group_is_none_of_the_company_and_keeps_no_name_from_it() {
     for name in ["legal-team", "legal__team-", "olga", "here"] {
         assert_eq!(is_reserved(&world.rows, name), Ok(true), "{name}");
     }
+    let changes = Attributes::default().with(Attribute::Name, "Büro & Recht");
+    world.ok(
+        OLGA,
+        RuleId::DirectoryKeepsPeople,
+        AccountAction::ChangeGroup { group: GroupId::default(), revision: 0, changes },
+    );
+    assert_eq!(
+        ["buro-recht", "here", "buro"].map(|name| may_be_named(&world.rows, name)),
+        [Ok(false), Ok(false), Ok(true)]
+    );
 }
 
 // Promise resources-are-bounded.
