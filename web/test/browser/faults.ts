@@ -27,13 +27,17 @@ export function faults(world: () => { cluster: Cluster; people: People }): void 
 
   test('without any router the page opens and takes messages, which arrive once when there is one again', async () => {
     const { cluster, people } = world();
+    await cluster.room('elsewhere', ['alice']);
     const path = `/rooms/${await cluster.room('cut off', ['alice', 'bob'])}`;
     const alice = await people.sit('alice', { path });
     await write(alice, 'before');
     await hears(alice, 'before');
     await alice.evaluate(() => navigator.serviceWorker.ready);
     // What is shown is kept for such a time when one looks away.
-    await alice.getByRole('link', { name: /talk/ }).first().click();
+    await alice
+      .getByRole('link', { name: /elsewhere/ })
+      .first()
+      .click();
     await alice.goBack();
     await hears(alice, 'before');
     for (const router of ['router1', 'router2']) cluster.command('kill', router);

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Cluster } from '../cluster.ts';
+import { type People, PHONE } from '../people.ts';
+import { button } from '../sidebar.ts';
+
+export function language(world: () => { cluster: Cluster; people: People }): void {
+  test('a browser keeps the words of its own language only, and speaks another where these can’t be had', async () => {
+    const { cluster, people } = world();
+    await cluster.room('Lager', ['dora']);
+    const dora = await people.sit('dora', { ...PHONE, locale: 'de-DE' });
+    await button(dora, 'Neue Nachricht').tap();
+    await dora.getByText('für ein Gruppengespräch').waitFor();
+    const kept = await dora.evaluate(async () => {
+      await navigator.serviceWorker.ready;
+      const cache = await caches.open((await caches.keys())[0] ?? '');
+      return (await cache.keys()).flatMap(({ url }) => /words-(\w+)-/.exec(url)?.[1] ?? []);
+    });
+    assert.deepEqual(kept, ['de']);
+    const other = await people.sit('dora', {
+      serviceWorkers: 'block',
+      prepare: page => page.route('**/words-en-*', route => route.abort()),
+    });
+    await button(other, 'Neue Nachricht').waitFor();
+    await Promise.all([dora, other].map(page => page.context().close()));
+  });
+}
