@@ -176,7 +176,7 @@ function One({
             {files && <Files event={event} look={look} />}
           </div>
           <Released event={event} />
-<Scheduled event={event} />
+          <Scheduled event={event} />
           <Readers look={look} room={place.room ?? ''} event={event} />
         </>
       ) : (

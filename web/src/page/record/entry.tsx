@@ -26,15 +26,28 @@ interface Props {
 }
 
 /** They say something about another entry. */
-const ABOUT = new Set(['redaction', 'reaction', 'reaction_ended', 'acknowledged', 'acknowledgement_reminded', 'schedule_cancelled', 'schedule_failed']);
+const ABOUT = new Set([
+  'redaction',
+  'reaction',
+  'reaction_ended',
+  'acknowledged',
+  'acknowledgement_reminded',
+  'schedule_cancelled',
+  'schedule_failed',
+]);
 
 export function EntryLine({ entry: { event = {}, state }, look, room, isSought }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const { kind = '', seq = '', sender = '', text = '', time = '', targetSeq = '', files } = event;
   if (ABOUT.has(kind)) return <About event={event} />;
   if (kind === 'acknowledgement_asked') {
- return (<><About event={event} /><Confirmations look={look} room={room} seq={targetSeq} /></>);
-}
+    return (
+      <>
+        <About event={event} />
+        <Confirmations look={look} room={room} seq={targetSeq} />
+      </>
+    );
+  }
   if (kind === 'file_judged' || kind === 'file_released') return <Judged event={event} />;
   if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
@@ -55,7 +68,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           </time>
           <span class="seq">{t('entry-number', { seq })}</span>
           {kind === 'edit' && <span class="tag">{t('edit-of', { seq: targetSeq })}</span>}
-{kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
+          {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
           {isRedacted && <span class="tag gone">{t('redacted')}</span>}
           {isChanged && !isRedacted && kind === 'message' && <span class="tag">{t('was-edited')}</span>}
         </header>
@@ -64,7 +77,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           {files && <Files event={event} look={look} />}
         </div>
         <Released event={event} />
-<Scheduled event={event} />
+        <Scheduled event={event} />
         <div class="beside deeds">
           {isChanged && kind === 'message' && (
             <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>

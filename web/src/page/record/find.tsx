@@ -163,7 +163,7 @@ function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): 
             <span>
               {talk} · <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
             </span>
-{kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
+            {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
             {kind === 'edit' && <span class="tag">{t('edit')}</span>}
             {entry?.state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
           </p>

@@ -155,10 +155,14 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
         {close => {
           const then = (act: () => void) => () => {
             close();
-            // A dialog gives the focus back to where it was, and these buttons may be gone by then.
-            toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
             act();
           };
+          // A dialog gives the focus back to where it was, and these buttons may be gone by then.
+          const fromMessage = (act: () => void) =>
+            then(() => {
+              toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
+              act();
+            });
           return (
             <>
               {isOwn && mayChange && !extras?.requestAt(entry) && (
@@ -196,7 +200,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
                       {t('save-for-later')}
                     </MenuItem>
                   )}
-                  <MenuItem icon={<Icon of={AlarmClock} />} onClick={then(() => (reminding.value = place))}>
+                  <MenuItem icon={<Icon of={AlarmClock} />} onClick={fromMessage(() => (reminding.value = place))}>
                     {t('remind-me')}
                   </MenuItem>
                 </>
@@ -205,7 +209,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
                 <extras.MessageItems
                   entry={entry}
                   place={isInThread ? threadPlaceOf(entry) : place.room}
-                  closing={then}
+                  closing={fromMessage}
                 />
               )}
               <MenuItem icon={<Icon of={Link} />} onClick={then(() => copyLink(entry))}>
