@@ -196,11 +196,11 @@ member, ReadAsOf: text reply later-text later-reply later-edit later-reaction la
 member, ListReactions: later-reaction
 member, ListInbox: id later-text
 member, ListUnacknowledged: id text
-member, GetRoom: name later-topic later-name
-member, ListRooms: id name later-topic later-name
+member, GetRoom: later-topic later-name
+member, ListRooms: id later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
-leaver's bot, GetRoom: name
-leaver's bot, ListRooms: id name
+leaver's bot, GetRoom: later-name
+leaver's bot, ListRooms: id later-name
 operator, ListDeeds: id
 operator, ListRetention: id
 removed, ListHistory: text reply
@@ -299,7 +299,7 @@ async fn every_method_says_who_learns_what() {
     ann.ok("MessageService/React", json!({"room": room, "targetSeq": seq, "reaction": "osprey"}));
     ann.ok("MessageService/EditMessage", json!({"room": room, "targetSeq": edited, "text": "bird merlin"}));
     ann.ok("RoomService/SetRoomTopic", json!({"room": room, "topic": "puffin"}));
-    ann.ok("RoomService/RenameRoom", json!({"room": room, "name": "heron egret"}));
+    ann.ok("RoomService/RenameRoom", json!({"room": room, "name": "egret"}));
     reply("bird curlew");
     ann.ok("MessageService/SendMessage", json!({"room": room, "text": "bird kestrel", "mentionAll": true}));
     eventually("all of it is found", || {

@@ -81,16 +81,17 @@ fn exports_say_what_a_room_was_called_and_who_could_read_it() {
         cid.run(line);
     }
 
+    let subject = format!("Subject: =?utf-8?B?{}?=", BASE64.encode(b"Group talk of ann, ben, cid"));
     let all = exported(&cluster, "all", &[]);
     let entries = ["<title>orbit", "[opened a group talk]", "[renamed the room] launch", "[archived the room]"];
     assert_has(&page(&all, &talk), &entries, &[]);
-    assert_has(&mail(&all, &talk, &early), &["Group talk of ann, ben, cid", "could read it] dan"], &["cid, dan"]);
+    assert_has(&mail(&all, &talk, &early), &[&subject, "could read it] dan"], &[]);
     assert_has(&mail(&all, &talk, &scheduled), &["[scheduled for", "surprise"], &[&ann.api.id, "could read"]);
     assert_has(&mail(&all, &lobby, &hello), &["could read it] ben"], &[", dan"]);
     assert!(fs::read_dir(all.join("rsmf").join(&talk)).unwrap().count() >= 3, "each name has a file");
 
     let own = exported(&cluster, "own", &["--person", &cid.api.id]);
-    assert_has(&mail(&own, &talk, &early), &["Group talk of ann, ben, cid"], &[]);
+    assert_has(&mail(&own, &talk, &early), &[&subject], &[]);
     assert_has(&mail(&own, &talk, &late), &["launch"], &[]);
     assert_has(&page(&own, &direct), &["own words"], &["not yet said"]);
     assert_has(&page(&own, "index"), &["face set", "pilots", "rocket-fuel"], &["orbit"]);
