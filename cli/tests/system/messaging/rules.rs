@@ -38,6 +38,9 @@ async fn no_talk_name_or_history_leads_around_the_rule_book() {
     let cluster = Cluster::start(SMALL);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let [ann, ben, rita, sam] = ["ann", "ben", "rita", "sam"].map(|name| User::new(&cluster, name));
+    let room = ann.room("lab", &[&rita]);
+    rita.run("send lab findings");
+    rita.run("room leave lab");
     enforce(&cluster).await;
 
     let opened = ann.try_run("dm ben rita sam");
@@ -46,9 +49,6 @@ async fn no_talk_name_or_history_leads_around_the_rule_book() {
     ann.run("dm ben rita");
     ben.refused("room invite ann,rita sam", "KEPT_APART");
 
-    let room = ann.room("lab", &[&rita]);
-    rita.run("send lab findings");
-    rita.run("room leave lab");
     ann.run("room share-history lab");
     ann.run("room invite lab ben");
     ann.run("room invite lab sam");
