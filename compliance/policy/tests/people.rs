@@ -95,6 +95,7 @@ fn matrix(book: &Book) -> String {
         topic_seq: 1,
         pair: None,
         origin: None,
+        settings: hansard_domain::RoomSettings::default(),
     };
     let owner = Member { intervals: vec![Interval { from: 1, to: None }], ..Member::new(Role::Owner, 1, 1) };
     let none = Content::default();

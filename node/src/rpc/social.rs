@@ -88,7 +88,7 @@ impl Guard<'_> {
     fn content_note(&self, action: &SocialAction) -> Result<Option<String>, StoreError> {
         let (Some(name), Some(screen)) = (action.new_name(), self.rules.screen()) else { return Ok(None) };
         // Rules have blanks between words where names can't.
-        let found = screen.find(&Content::text(&format!("{name}\n{}", name.replace(['-', '_'], " "))));
+        let found = screen.find(&Content::text(format!("{name}\n{}", name.replace(['-', '_'], " "))));
         let found = screen.judge(&found, self.rules.standings(&[self.actor])?[0], Segments::ANYBODY);
         Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| found.note))
     }
