@@ -42,7 +42,7 @@ export function Confirmations(props: Props): VNode {
   const [found, setFound] = useState<Found>();
   const toggle = (): void => (found ? setFound(undefined) : void read(props).then(setFound, tell));
   return (
-    <div class="who-confirmed">
+    <div class="system goes-on who-confirmed">
       <button type="button" class="link" aria-expanded={!!found} onClick={toggle}>
         {t('audit-confirmations')}
       </button>

@@ -106,7 +106,7 @@ audit-confirmed-count = Confirmed by { $confirmed } of { $people }
 audit-not-confirmed = Not confirmed
 audit-confirmed-late = Late
 talk-about = { $kind ->
-        [acknowledgement_asked] { $who } asked to confirm no. { $seq } until { $due }
+        [acknowledgement_asked] { $who } gave members until { $due } to confirm no. { $seq }
         [acknowledged] { $who } confirmed having read no. { $seq }
         [acknowledgement_reminded] Those who had not confirmed no. { $seq } were reminded
         [schedule_cancelled] { $who } took scheduled message no. { $seq } back
