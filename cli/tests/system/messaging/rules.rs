@@ -71,6 +71,12 @@ async fn no_talk_name_or_history_leads_around_the_rule_book() {
     }
     sam.refused(&format!("face get {} '{}'", rita.api.id, cluster.data().join("face").display()), "no picture");
     rita.refused(&format!("group add chemists {}", sam.api.id), "PERSON_UNKNOWN");
+
+    // The company's groups keep their names, and take those that people have used.
+    ann.refused("group create research ben", "NAME_TAKEN");
+    staff(&cluster, &[("Chemists", &[])]);
+    ann.sees("group list", &["needs another name"], &[]);
+    ann.refused("send acme hello --mention-group chemists", "give the id");
 }
 
 // Promise sent-when-due: A message is judged by the rules of the moment at which it is due.

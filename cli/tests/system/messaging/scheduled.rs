@@ -58,19 +58,25 @@ async fn no_member_learns_what_is_scheduled_before_it_is_sent() {
 // Promise sent-when-due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_is_sent_once_and_never_early_though_nodes_are_killed_and_restarted() {
-    const MESSAGES: i64 = 30;
+    const MESSAGES: i64 = 8;
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1", "--no-search"]);
     let ann = User::new(&cluster, "ann");
-    let (room, start) = (ann.room("ops", &[]), Utc::now());
-    let times: Vec<String> = (1..=MESSAGES).map(|n| (start + Duration::milliseconds(n * 250)).to_rfc3339()).collect();
-    for time in &times {
-        ann.api.ok("MessageService/ScheduleMessage", json!({"room": room, "text": time, "sendAt": time}));
-    }
+    let (room, mut times) = (ann.room("ops", &[]), Vec::new());
+    // Each fault has messages of its own, which become due just before it and while it lasts. Their texts are their times.
+    let mut schedule = || {
+        for n in 1..=MESSAGES {
+            let time = (Utc::now() + Duration::milliseconds(100 * n)).to_rfc3339();
+            ann.api.ok("MessageService/ScheduleMessage", json!({"room": room, "text": time, "sendAt": time}));
+            times.push(time);
+        }
+    };
     for (node, number) in cluster.ready.nodes.iter().zip(1..) {
-        eventually("more are sent", || ann.run(&format!("history {room}")).contains(&times[4 * number])).await;
+        schedule();
         cluster.kill(node.pid);
         cluster.restart_child(&format!("node{number}"));
+        eventually("they are sent", || ann.json("scheduled").is_empty()).await;
     }
+    schedule();
     cluster.restart();
     let ann = User::new(&cluster, "ann");
     eventually("none waits any more", || ann.json("scheduled").is_empty()).await;
