@@ -5,8 +5,8 @@ use std::time::Duration;
 use hansard_proto::v1::{
     Commit, EditMessageRequest, EditMessageResponse, ListFilesRequest, ListFilesResponse, ListHistoryRequest,
     ListHistoryResponse, ListReactionsRequest, ListReactionsResponse, ListUnreadRequest, ListUnreadResponse,
-    MarkReadRequest, MarkReadResponse, MarkUnreadRequest, MarkUnreadResponse, ReactRequest, ReactResponse,
-    RedactMessageRequest, RedactMessageResponse,
+    MarkReadRequest, MarkReadResponse, MarkRepliesReadRequest, MarkRepliesReadResponse, MarkUnreadRequest,
+    MarkUnreadResponse, ReactRequest, ReactResponse, RedactMessageRequest, RedactMessageResponse,
 };
 
 use crate::{Client, ClientError, Draft, rooms::required};
@@ -126,6 +126,15 @@ impl Client {
         let response: MarkReadResponse =
             self.call("hansard.v1.MessageService/MarkRead", &request, Some(&request.request_id)).await?;
         Ok(response.seq)
+    }
+
+    /// Marks the replies in this person's inbox as read up to `seq`: those of one thread, or with `root_seq` 0 of all.
+    pub async fn mark_replies_read(&self, room: &str, root_seq: u64, seq: u64) -> Result<(), ClientError> {
+        let request =
+            MarkRepliesReadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), root_seq, seq };
+        let _: MarkRepliesReadResponse =
+            self.call("hansard.v1.MessageService/MarkRepliesRead", &request, Some(&request.request_id)).await?;
+        Ok(())
     }
 
     /// Marks a room as unread from a message on; 0 clears that mark. The read mark stays where it is.

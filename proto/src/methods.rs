@@ -53,6 +53,7 @@ macro_rules! with_methods {
             ListReactionsRequest: Chat, Page, Room, texts;
             MarkUnreadRequest: Chat, Small, Router;
             ListInboxRequest: Chat, Page, NewestFirst(mentions by time), texts;
+            MarkRepliesReadRequest: Chat, Small, Router;
             ListFilesRequest: Chat, Page, Room, texts;
             ScheduleMessageRequest: Chat, Small, Router;
             CancelScheduledRequest: Chat, Small, Router;

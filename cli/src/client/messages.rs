@@ -126,7 +126,12 @@ pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
 /// Moves the read mark.
 pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
-    let seq = client.mark_read(&room_id(&client, &args.room).await?, args.seq).await?;
+    let room = room_id(&client, &args.room).await?;
+    let seq = client.mark_read(&room, args.seq).await?;
+    // A terminal shows replies among the room's messages. Clusters of earlier releases name none here.
+    if client.unread(std::slice::from_ref(&room), 1, "").await?.unread.iter().any(|it| !it.reply_seqs.is_empty()) {
+        client.mark_replies_read(&room, 0, seq).await?;
+    }
     match args.options.output {
         Output::Json => render::message(&MarkReadResponse { seq }),
         Output::Table => print::line(&format!("read up to {seq}")),

@@ -122,6 +122,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("save", Action::Save { room: ROOM, target: 5, remind_us: 0 }, none(), target(OTHER)),
         ("take off the saved", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
         ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5, end: false }, none(), nothing),
+        ("mark replies read", Action::MarkRepliesRead { room: ROOM, root: 0, seq: 3 }, none(), nothing),
         ("mark unread", Action::MarkUnread { room: ROOM, seq: 3 }, none(), nothing),
         ("rename", Action::Rename { room: ROOM }, Content { name: Some("x".into()), ..none() }, nothing),
         ("archive", Action::Archive { room: ROOM }, none(), nothing),

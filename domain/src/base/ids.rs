@@ -335,6 +335,26 @@ fn parse_hex(text: &str) -> Result<[u8; 16], IdError> {
     Ok(out)
 }
 
+/// How the request id of a scheduled message begins. It is low, since clients' ids ascend with the time, and are known
+/// to be new without a read only while none is above them.
+const SCHEDULED_PREFIX: &[u8; 8] = b"\0\0\0later";
+
+impl RequestId {
+    /// The id by which every leader sends the message that this entry has scheduled, so that it is sent once.
+    pub fn of_scheduled(seq: u64) -> Self {
+        let mut id = [0; 16];
+        id[..8].copy_from_slice(SCHEDULED_PREFIX);
+        id[8..].copy_from_slice(&seq.to_be_bytes());
+        Self::from_bytes(id)
+    }
+
+    /// The entry that has scheduled the message with this id. A client can use such an id too, so a proof needs that
+    /// entry as well.
+    pub fn scheduled_seq(&self) -> Option<u64> {
+        self.as_bytes().strip_prefix(SCHEDULED_PREFIX)?.first_chunk().copied().map(u64::from_be_bytes)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

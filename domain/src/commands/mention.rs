@@ -58,10 +58,15 @@ fn change(
         }
     }
     for person in before.iter().filter(|person| !now.contains(person)) {
-        list(stage, Table::Mentioned, room, *person, |all| all.retain(|mention| mention.message != message))?;
+        list(stage, room, *person, |all| all.retain(|mention| mention.message != message))?;
     }
     for person in now.iter().filter(|person| !before.contains(person)) {
-        list(stage, Table::Mentioned, room, *person, |all| all.push(mention))?;
+        list(stage, room, *person, |all| {
+            if all.len() == MAX_MENTIONS_KEPT {
+                all.remove(0);
+            }
+            all.push(mention);
+        })?;
     }
     let row = (!now.is_empty()).then(|| encode_people(&now));
     stage.put(Table::Mentions, &keys::event(room.id(), message), row);
@@ -73,20 +78,18 @@ pub(super) fn is_inside(stage: &mut Stage<'_>, room: RoomAt, person: PersonId) -
     Ok(stage.member(member).is_some_and(Member::is_current))
 }
 
-/// Changes the list of messages that mention or answer somebody in a room, and keeps the newest.
-pub(super) fn list(
+/// Changes the list of messages that mention somebody in a room.
+fn list(
     stage: &mut Stage<'_>,
-    table: Table,
     room: RoomAt,
     person: PersonId,
     work: impl FnOnce(&mut Vec<Mention>),
 ) -> Result<(), ReadFailed> {
     let key = keys::person_room(person, room.id());
-    let row = stage.get(table, &key)?;
-    let mut all = row.map(|row| expect_intact(mentions::decode(&row), table)).unwrap_or_default();
+    let row = stage.get(Table::Mentioned, &key)?;
+    let mut all = row.map(|row| expect_intact(mentions::decode(&row), Table::Mentioned)).unwrap_or_default();
     work(&mut all);
-    all.drain(..all.len().saturating_sub(MAX_MENTIONS_KEPT));
-    stage.put(table, &key, (!all.is_empty()).then(|| mentions::encode(&all)));
+    stage.put(Table::Mentioned, &key, (!all.is_empty()).then(|| mentions::encode(&all)));
     Ok(())
 }
 

@@ -153,6 +153,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::SettleScheduled { person, seq, refusal, .. }, _) => {
             schedule::settle(stage, allowed, (person, room), seq, refusal)
         }
+        (Action::MarkRepliesRead { root, seq, .. }, _) => inbox::mark_read(stage, allowed, room, root, seq),
         (Action::MarkUnread { seq, .. }, _) => Ok(mark_read::unread(stage, allowed, room, seq)),
         (Action::Erase { holds, changed, .. } | Action::Expire { holds, changed, .. }, _) => {
             erase::apply(stage, allowed, room, (holds, changed))

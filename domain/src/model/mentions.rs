@@ -8,6 +8,8 @@
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_MENTIONED, MAX_MENTIONS_KEPT};
+use crate::model::field::{Field, coded};
+use crate::model::row::Row;
 
 const VERSION: u8 = 1;
 
@@ -23,6 +25,21 @@ pub(crate) struct Mention {
     /// Who.
     pub(crate) author: PersonId,
 }
+
+coded! {
+    /// A reply in a thread of somebody's. A row of [`crate::Table::Replied`] is a list of these, the newest last.
+    #[derive(Copy)]
+    #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
+    struct InboxReply {
+        seq: u64,
+        /// The message that began the thread.
+        root: u64,
+        time_us: i64,
+        is_read: bool,
+    }
+}
+
+impl Row for InboxReply {}
 
 pub(crate) fn encode(mentions: &[Mention]) -> Vec<u8> {
     let mut out = Vec::with_capacity(1 + mentions.len() * 32);

@@ -1,7 +1,6 @@
 //! A message that is sent later. Its text stands in an entry of the room, so that holds and erasure find it as they
 //! find messages (ADR 33).
 
-use crate::base::ids::RequestId;
 use crate::base::wire::{CodecError, Reader};
 use crate::model::field::{Field, coded};
 use crate::model::row::Row;
@@ -22,23 +21,3 @@ coded! {
 }
 
 impl Row for Schedule {}
-
-/// How the request id of a scheduled message begins. It is low, since clients' ids ascend with the time, and are known
-/// to be new without a read only while none is above them.
-const MARKER: &[u8; 8] = b"\0\0\0later";
-
-impl RequestId {
-    /// The id by which every leader sends the message that this entry has scheduled, so that it is sent once.
-    pub fn of_scheduled(seq: u64) -> Self {
-        let mut id = [0; 16];
-        id[..8].copy_from_slice(MARKER);
-        id[8..].copy_from_slice(&seq.to_be_bytes());
-        Self::from_bytes(id)
-    }
-
-    /// The entry that has scheduled the message with this id. A client can use such an id too, so a proof needs that
-    /// entry as well.
-    pub fn scheduled_seq(&self) -> Option<u64> {
-        self.as_bytes().strip_prefix(MARKER)?.first_chunk().copied().map(u64::from_be_bytes)
-    }
-}

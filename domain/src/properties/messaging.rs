@@ -25,6 +25,7 @@ fn story() -> Vec<Command> {
         (BOB, Action::CancelScheduled { room, seq: 4 }, none()),
         (system, Action::SettleScheduled { room, person: BOB, seq: 5, refusal: 45 }, none()),
         (BOB, Action::Reply { room, target: 3 }, Content::text("hi")),
+        (ANN, Action::MarkRepliesRead { room, root: 3, seq: 9 }, none()),
         (BOB, Action::MarkUnread { room, seq: 3 }, none()),
         (ANN, Action::Rename { room }, named("room")),
         (ANN, Action::ShareHistory { room }, none()),
@@ -64,7 +65,7 @@ fn their_commands_and_rows() {
 proptest! {
     /// The story's commands in any order, by anybody, and also by the request ids of scheduled messages.
     #[test]
-    fn batches_change_no_outcome_and_nobody_sees_what_is_scheduled(dice in prop::collection::vec((1..24usize, 0..6usize, 0..24u64), 1..80)) {
+    fn batches_change_no_outcome_and_nobody_sees_what_is_scheduled(dice in prop::collection::vec((1..25usize, 0..6usize, 0..24u64), 1..80)) {
         let story = story();
         let mut commands = story[..6].to_vec();
         for (number, (step, actor, id)) in (100..).zip(dice) {

@@ -26,6 +26,7 @@ const CLAIM_REMINDER: u16 = 261;
 const NOTE_LEASE: u16 = 264;
 const MARK_UNREAD: u16 = 270;
 const REMIND: u16 = 271;
+const MARK_REPLIES_READ: u16 = 272;
 
 actions! {
     /// Creates a room; direct rooms name the other person.
@@ -185,6 +186,14 @@ actions! {
         /// From here on; 0 clears the mark.
         seq: u64,
     } makes nothing as MARK_UNREAD, takes NOTHING, since 3;
+
+    /// Marks replies in the actor's inbox as read. Replicated, but no record entry.
+    MarkRepliesRead(room) {
+        /// The message that began their thread; 0 for all threads.
+        root: u64,
+        /// Up to here.
+        seq: u64,
+    } makes nothing as MARK_REPLIES_READ, takes NOTHING, since 3;
 
     /// Closes a room for good, by an operator.
     Close(room) {} makes Closed, takes MAYBE_REASON, since 2;

@@ -9,7 +9,8 @@ use crate::lookup::listing::Listing;
 use crate::lookup::mark;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
-use crate::model::mentions::{Mention, decode};
+use crate::model::mentions::{InboxReply, Mention, decode};
+use crate::model::row::Row;
 use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -23,7 +24,7 @@ pub struct MentionView {
     pub entry: Entry,
     /// When it came to mention the person, microseconds UTC: unique in a shard.
     pub told_us: i64,
-    /// It is above the person's read mark.
+    /// The person has not read it.
     pub unread: bool,
     /// It does not mention the person, but replies in a thread of theirs.
     pub is_reply: bool,
@@ -51,31 +52,36 @@ pub fn inbox<R: Rows>(
     let of_room = |room| {
         let Some(member) = super::member(rows, room, person)?.filter(Member::is_current) else { return Ok(Vec::new()) };
         let mentions = in_room(rows, person, room, &member)?;
-        let replies = if with_replies { replies_in_room(rows, person, room, &member, &mentions)? } else { Vec::new() };
-        let timed = |is_reply| move |mention: Mention| (mention.time_us, (mention, is_reply));
-        Ok(mentions.into_iter().map(timed(false)).chain(replies.into_iter().map(timed(true))).collect())
+        let replies = if with_replies { replies_in_room(rows, person, room, &member, false)? } else { Vec::new() };
+        let read = if mentions.is_empty() { 0 } else { mark::of(rows, person, room)? };
+        let mentions = mentions.iter().map(|it| (it.time_us, (it.message, it.time_us, it.by > read, false)));
+        Ok(mentions.chain(replies.iter().map(|it| (it.time_us, (it.seq, it.time_us, !it.is_read, true)))).collect())
     };
-    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, |room, (mention, is_reply)| {
+    let load = |room, (seq, told_us, unread, is_reply)| {
         let Some(member) = super::member(rows, room, person)? else { return Ok(None) };
-        let unread = mention.by > mark::of(rows, person, room)?;
-        Ok(current::message(rows, room, &Sight::from(&member), mention.message)?.map(|entry| {
+        Ok(current::message(rows, room, &Sight::from(&member), seq)?.map(|entry| {
             let bytes = entry.content.len();
-            (MentionView { room, entry, told_us: mention.time_us, unread, is_reply }, bytes)
+            (MentionView { room, entry, told_us, unread, is_reply }, bytes)
         }))
-    })
+    };
+    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, load)
 }
 
-/// The replies in a member's threads of a room, but for those among `mentions`; ascending.
+/// The replies in a member's threads of a room, but for those that mention the member; ascending.
 pub(super) fn replies_in_room<R: Rows>(
     rows: &R,
     person: PersonId,
     room: RoomId,
     member: &Member,
-    mentions: &[Mention],
-) -> Result<Vec<Mention>, R::Error> {
+    only_unread: bool,
+) -> Result<Vec<InboxReply>, R::Error> {
     let row = rows.get(Table::Replied, &keys::person_room(person, room))?;
-    let mut found = row.map(|row| expect_intact(decode(&row), Table::Replied)).unwrap_or_default();
-    found.retain(|reply| member.sees(reply.message) && mentions.iter().all(|mention| mention.message != reply.message));
+    let mut found: Vec<InboxReply> = Row::stored(Table::Replied, row).unwrap_or_default();
+    found.retain(|reply| member.sees(reply.seq) && !(only_unread && reply.is_read));
+    if !found.is_empty() {
+        let mentions = in_room(rows, person, room, member)?;
+        found.retain(|reply| mentions.iter().all(|mention| mention.message != reply.seq));
+    }
     Ok(found)
 }
 

@@ -37,7 +37,7 @@ pub struct Unread {
     pub thread_messages: u64,
     /// The messages that mention the person since the mark, ascending.
     pub mentions: Vec<u64>,
-    /// The other replies since the mark in the person's threads, ascending.
+    /// The other unread replies in the person's threads, ascending.
     pub replies: Vec<u64>,
     /// From where the person has marked the room as unread; 0 if not.
     pub marked: u64,
@@ -97,7 +97,7 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
         messages: room.messages.saturating_sub(base),
         thread_messages: 0,
         mentions: Vec::new(),
-        replies: Vec::new(),
+        replies: mentions::replies_in_room(rows, person, id, &member, true)?.iter().map(|reply| reply.seq).collect(),
         marked: marked.map_or(0, |row| row.seq),
     };
     if counts.messages > 0 {
@@ -107,8 +107,6 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
     if after < room.head {
         let mentions = mentions::in_room(rows, person, id, &member)?;
         counts.mentions.extend(mentions.iter().filter(|mention| mention.by > after).map(|mention| mention.message));
-        let replies = mentions::replies_in_room(rows, person, id, &member, &mentions)?;
-        counts.replies.extend(replies.iter().map(|reply| reply.message).filter(|seq| *seq > after));
     }
     Ok(Some(counts))
 }

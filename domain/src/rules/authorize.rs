@@ -127,7 +127,9 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         }
         Action::CreateRoom { visibility, peer, .. } => create(actor, visibility, peer, facts),
         Action::Join { .. } => join(actor, facts),
-        Action::MarkRead { .. } | Action::MarkUnread { .. } => read(facts).map(|()| RuleId::MembersMark),
+        Action::MarkRead { .. } | Action::MarkUnread { .. } | Action::MarkRepliesRead { .. } => {
+            read(facts).map(|()| RuleId::MembersMark)
+        }
         Action::SetNotify { .. } => read(facts).map(|()| RuleId::MembersSetNotify),
         Action::Save { target, .. } => {
             read(facts)?;

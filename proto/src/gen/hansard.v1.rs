@@ -1089,7 +1089,7 @@ pub enum OwnState {
     RoomNotify = 2,
     /// The saved messages: see ListSaved.
     Saved = 3,
-    /// The mark "unread from here" in a room: see ListUnread.
+    /// The mark "unread from here" in a room, or which replies are read there: see ListUnread.
     UnreadMark = 4,
     /// The scheduled messages: see ListScheduled.
     Scheduled = 5,
@@ -5659,7 +5659,7 @@ pub struct Mention {
     /// The message as it reads now.
     #[prost(message, optional, tag = "2")]
     pub event: ::core::option::Option<Event>,
-    /// It is above the caller's read mark.
+    /// It is above the caller's read mark. Of a `reply`: see MarkRepliesRead.
     #[prost(bool, tag = "3")]
     pub unread: bool,
     /// When it came to mention the caller, which may have been by an edit.
@@ -5903,7 +5903,7 @@ pub struct Unread {
     /// The messages that `mentions` counts, ascending.
     #[prost(uint64, repeated, tag = "22")]
     pub mention_seqs: ::prost::alloc::vec::Vec<u64>,
-    /// The replies above the mark in threads that the caller has begun or written in, but for those of `mention_seqs`; ascending, at most 100.
+    /// The unread replies in the caller's inbox (see MarkRepliesRead), but for those that mention the caller; ascending, at most 100.
     #[prost(uint64, repeated, tag = "23")]
     pub reply_seqs: ::prost::alloc::vec::Vec<u64>,
     /// The message from which on the caller has marked the room as unread; 0 if none. No count depends on it.
@@ -6174,6 +6174,45 @@ impl ::prost::Name for ListInboxResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.ListInboxResponse".into()
+    }
+}
+/// See MarkRepliesRead.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkRepliesReadRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message that began the thread; 0: all threads of the room.
+    #[prost(uint64, tag = "3")]
+    pub root_seq: u64,
+    /// The replies up to here are read.
+    #[prost(uint64, tag = "4")]
+    pub seq: u64,
+}
+impl ::prost::Name for MarkRepliesReadRequest {
+    const NAME: &'static str = "MarkRepliesReadRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MarkRepliesReadRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MarkRepliesReadRequest".into()
+    }
+}
+/// See MarkRepliesRead.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkRepliesReadResponse {}
+impl ::prost::Name for MarkRepliesReadResponse {
+    const NAME: &'static str = "MarkRepliesReadResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MarkRepliesReadResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MarkRepliesReadResponse".into()
     }
 }
 /// See ListFiles.
@@ -6723,6 +6762,31 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "ListInbox"));
             self.inner.unary(req, path, codec).await
         }
+        /// Marks replies in the caller's inbox as read. The room's read mark does not, since clients may show replies in their threads alone.
+        pub async fn mark_replies_read(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MarkRepliesReadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MarkRepliesReadResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/MarkRepliesRead",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "MarkRepliesRead"));
+            self.inner.unary(req, path, codec).await
+        }
         /// The messages of a room that have files, newest first.
         pub async fn list_files(
             &mut self,
@@ -7106,6 +7170,14 @@ pub mod message_service_server {
             request: tonic::Request<super::ListInboxRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListInboxResponse>,
+            tonic::Status,
+        >;
+        /// Marks replies in the caller's inbox as read. The room's read mark does not, since clients may show replies in their threads alone.
+        async fn mark_replies_read(
+            &self,
+            request: tonic::Request<super::MarkRepliesReadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MarkRepliesReadResponse>,
             tonic::Status,
         >;
         /// The messages of a room that have files, newest first.
@@ -8007,6 +8079,52 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListInboxSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/MarkRepliesRead" => {
+                    #[allow(non_camel_case_types)]
+                    struct MarkRepliesReadSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::MarkRepliesReadRequest>
+                    for MarkRepliesReadSvc<T> {
+                        type Response = super::MarkRepliesReadResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MarkRepliesReadRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::mark_replies_read(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MarkRepliesReadSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

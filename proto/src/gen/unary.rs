@@ -147,6 +147,10 @@ impl Unary for v1::ListInboxRequest {
     type Response = v1::ListInboxResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListInbox";
 }
+impl Unary for v1::MarkRepliesReadRequest {
+    type Response = v1::MarkRepliesReadResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/MarkRepliesRead";
+}
 impl Unary for v1::ListFilesRequest {
     type Response = v1::ListFilesResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListFiles";

@@ -112,6 +112,7 @@ handlers! {
     PinMessageRequest => changes::pin as PinMessageResponse,
     SaveMessageRequest => messages::save,
     MarkUnreadRequest => messages::mark_unread,
+    MarkRepliesReadRequest => messages::mark_replies_read,
     ScheduleMessageRequest => timed::schedule,
     CancelScheduledRequest => timed::cancel,
     AskAcknowledgementRequest => timed::ask_acknowledgement,

@@ -108,6 +108,17 @@ pub(super) async fn mark_unread(cx: &Cx<'_>, asked: v1::MarkUnreadRequest) -> Re
     Ok(v1::MarkUnreadResponse {})
 }
 
+pub(super) async fn mark_replies_read(
+    cx: &Cx<'_>,
+    asked: v1::MarkRepliesReadRequest,
+) -> Result<v1::MarkRepliesReadResponse, Fault> {
+    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    let action = Action::MarkRepliesRead { room, root: asked.root_seq, seq: asked.seq };
+    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
+    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    Ok(v1::MarkRepliesReadResponse {})
+}
+
 pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let seq = fields::seq("seq", asked.seq)?;

@@ -32,7 +32,9 @@ export const inboxCount = ({ mentions, replies = [] }: Room): number => mentions
 export function unreadCount(room: Room): number {
   const { unread, inThreads = 0, replies = [], archived } = room;
   if (archived) return 0;
-  return isTalk(room) ? unread : Math.max(unread - inThreads + replies.length, inboxCount(room));
+  return isTalk(room)
+    ? Math.max(unread, replies.length)
+    : Math.max(unread - inThreads + replies.length, inboxCount(room));
 }
 
 export const isForReader = (room: Room): boolean => (isTalk(room) ? room.unread : inboxCount(room)) > 0;

@@ -1,8 +1,16 @@
-// The reader's own mark "unread from here", which holds on all devices until they next open the room.
+// The reader's own marks beside the read mark, which hold on all devices: "unread from here", and which replies they have seen.
 import { tell } from './room/actions.ts';
-import { request } from './session.ts';
+import { hasLevel3 } from './server.ts';
+import { request, roomOf } from './session.ts';
 
 /** With seq 0 the mark is cleared. */
 export function markUnread(room: string, seq: number): void {
   request('MessageService/MarkUnread', { room, seq: String(seq) }).catch(tell);
+}
+
+/** The reader has seen the replies of a thread up to a seq; with root 0, those of all threads. */
+export function markRepliesRead(room: string, seq: number, root = 0): void {
+  if (!hasLevel3.peek() && !roomOf(room).peek()?.replies?.length) return;
+  // If it fails they stay new, which loses nothing.
+  request('MessageService/MarkRepliesRead', { room, rootSeq: String(root), seq: String(seq) }).catch(() => undefined);
 }

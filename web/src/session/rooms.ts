@@ -238,7 +238,9 @@ export class Rooms {
     // Only the record knows who is in a group or a thread, and what a deleted message was.
     const isUnclear =
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
-    if ((isUnclear || (isReply && !isMentioned)) && known.room.unread) this.recount(known.room.id);
+    const isDue = (isUnclear || event.threadSeq) && (known.room.unread || known.room.replies?.length);
+    // All members ask after the same event, so they spread out to about one a millisecond.
+    if (isDue) this.recount(known.room.id, Math.random() * known.room.members);
     if (!OF_MESSAGES.has(event.kind ?? '')) void this.reread(known.room.id);
   }
 
@@ -286,7 +288,7 @@ export class Rooms {
     const known = this.known.get(id);
     if (!known || seq <= known.room.read) return;
     const isAll = seq >= known.room.head;
-    this.change(known, isAll ? { read: seq, ...countsOf() } : { read: seq });
+    this.change(known, isAll ? { read: seq, ...countsOf(), replies: known.room.replies } : { read: seq });
     if (!isAll) this.recount(id);
   }
 
@@ -299,7 +301,8 @@ export class Rooms {
     this.recount(id);
   }
 
-  private recount(id: string): void {
+  /** Reads the counts of a room anew, soon. */
+  recount(id: string, laterMs = 0): void {
     if (this.recounts.has(id)) return;
     const count = async (): Promise<void> => {
       this.recounts.delete(id);
@@ -307,7 +310,8 @@ export class Rooms {
       const known = this.known.get(id);
       const found = unread?.[0];
       const marked = Number(found?.markedSeq ?? 0);
-      if (known && found && marked !== known.room.marked) this.change(known, { marked });
+      // These two do not depend on the read mark.
+      if (known && found) this.change(known, { marked, replies: countsOf(found).replies });
       // What was read since the answer was made is read, and what came since is counted by its event.
       if (!known || !found || known.room.asOf || Number(found.readSeq ?? 0) < known.room.read) return;
       if (Number(found.headSeq) === known.room.head) {
@@ -318,7 +322,7 @@ export class Rooms {
     };
     this.recounts.set(
       id,
-      setTimeout(() => void count().catch(() => undefined), 200),
+      setTimeout(() => void count().catch(() => undefined), 200 + laterMs),
     );
   }
 }

@@ -218,6 +218,7 @@ export class Session {
       const { room, seq } = body as { room: string; seq: string };
       if (method === 'MessageService/MarkRead') this.rooms.readUpTo(room, Number(seq));
       if (method === 'MessageService/MarkUnread') this.rooms.markUnread(room, Number(seq));
+      if (method === 'MessageService/MarkRepliesRead') this.rooms.recount(room);
       // Routers tell the person's other sessions only, and all tabs share this one.
       if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
       if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });

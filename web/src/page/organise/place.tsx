@@ -10,7 +10,7 @@ import { request, roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
-import { markUnread } from '../unread.ts';
+import { markRepliesRead, markUnread } from '../unread.ts';
 import { t } from '../words.ts';
 import { closeDialog, moveRoom, organise } from './open.ts';
 import { mayAddSection } from './sections.tsx';
@@ -36,6 +36,7 @@ export function RoomDialog({ id }: { id: string }): VNode | null {
   };
   const markRead = (): void => {
     request('MessageService/MarkRead', { room: id, seq: String(room.head) }).catch(tell);
+    markRepliesRead(id, room.head);
     if (room.marked) markUnread(id, 0);
     closeDialog();
   };

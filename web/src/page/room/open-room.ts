@@ -16,7 +16,7 @@ import { asked } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { call, erased, me, request, roomOf, unwatch, type Watcher, watch } from '../session.ts';
 import type { Hold } from '../ui/anchored.ts';
-import { markUnread } from '../unread.ts';
+import { markRepliesRead, markUnread } from '../unread.ts';
 import { ownWords, t } from '../words.ts';
 
 const PAGE = 100;
@@ -46,8 +46,6 @@ export class OpenRoom implements Watcher {
   private readonly seenInThreads = new Map<number, number>();
   /** The replies that the reader has not seen, by the seq of their thread. */
   readonly newReplies = signal<ReadonlyMap<number, readonly Entry[]>>(new Map());
-  /** The replies that have been in the reader's inbox. The room's counts forget them once the read mark has passed. */
-  readonly inboxReplies = signal<ReadonlySet<number>>(new Set());
   /** The reply that somebody came for, until its thread has led to it. */
   readonly soughtReply = signal(0);
   private readonly heedErasures: () => void;
@@ -76,8 +74,7 @@ export class OpenRoom implements Watcher {
     });
     let wasAway = false;
     this.heedRoom = effect(() => {
-      const replies = roomOf(id).value?.replies;
-      if (replies?.length) this.inboxReplies.value = new Set([...this.inboxReplies.peek(), ...replies]);
+      this.countReplies();
       const isAway = Boolean(roomOf(id).value?.asOf);
       // What was read in the meantime is of an earlier time.
       if (wasAway && !isAway) queueMicrotask(() => this.reset());
@@ -264,7 +261,11 @@ export class OpenRoom implements Watcher {
   }
 
   private countReplies(): void {
-    const replies = this.timeline.unseen(this.repliesAbove, this.seenInThreads).filter(({ event }) => event.threadSeq);
+    const inInbox = roomOf(this.id).peek()?.replies ?? [];
+    const replies = this.timeline
+      .unseen(Math.min(this.repliesAbove, ...inInbox.map(seq => seq - 1)), this.seenInThreads)
+      .filter(({ seq, event }) => event.threadSeq && (seq > this.repliesAbove || inInbox.includes(seq)));
+    if (!replies.length && !this.newReplies.peek().size) return;
     this.newReplies.value = Map.groupBy(replies, ({ event }) => Number(event.threadSeq));
   }
 
@@ -312,6 +313,7 @@ export class OpenRoom implements Watcher {
   sawThread(root: number, seq: number): void {
     if (seq <= (this.seenInThreads.get(root) ?? 0)) return;
     this.seenInThreads.set(root, seq);
+    if (seq > root) markRepliesRead(this.id, seq, root);
     this.countReplies();
     if (this.loading.peek() === 'ready') this.markRead(this.firstUnread() - 1);
   }

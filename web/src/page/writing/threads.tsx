@@ -7,7 +7,7 @@ import type { Entry } from '../../model/timeline.ts';
 import { panel } from '../panel/open.ts';
 import { showThread } from '../room/actions.ts';
 import { type OpenRoom, openedRoom } from '../room/open-room.ts';
-import { me } from '../session.ts';
+import { me, roomOf } from '../session.ts';
 import { PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
@@ -55,7 +55,7 @@ export function NewReplies({ open }: { open: OpenRoom }): VNode {
   const threads = [...open.newReplies.value].filter(([root, replies]) => {
     const first = open.find(root);
     const isOwn = first?.event.sender === me.value || first?.thread?.people.includes(me.value);
-    return !isBeside(root) && (isOwn || replies.some(({ seq }) => open.inboxReplies.value.has(seq)));
+    return !isBeside(root) && (isOwn || replies.some(({ seq }) => roomOf(open.id).value?.replies?.includes(seq)));
   });
   return (
     <div role="status">

@@ -15,8 +15,9 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
       await cluster.say('ivo', room, 'Fire drill at noon'),
     ];
     await reply('ines', joined, 'Monday');
-    await cluster.call('ines', 'MessageService/MarkRead', { room, seq: String(other) });
     await reply('ivo', joined, 'Monday is full');
+    // She has read the room to its end, which does not show the reply.
+    await cluster.call('ines', 'MessageService/MarkRead', { room, seq: '999' });
     const ines = await people.sit('ines', { path: '/mentions' });
     const counts = (count: number) => ines.getByRole('link', { name: `Inbox ${count} unread` }).waitFor();
     await counts(1);
