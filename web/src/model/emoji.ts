@@ -1,7 +1,7 @@
 /** An emoji with its name, and further words and names from elsewhere by which people look for it. */
 export type Emoji = [emoji: string, name: string, words: string];
 
-/** How well a word fits, best first: it is the name, a word of it, or another word; or one of these begins so. */
+/** How well a word fits, best first: it is the name, a word of it, or another word; or one of these begins so. -1: not at all. */
 function rank([, name, words]: Emoji, wanted: string): number {
   const own = name.split(/[\s:-]+/);
   const others = words.split(' ');
@@ -9,18 +9,18 @@ function rank([, name, words]: Emoji, wanted: string): number {
     name === wanted || others.includes(`:${wanted}`),
     own[0] === wanted,
     own.includes(wanted),
+    name.startsWith(wanted),
     own.some(word => word.startsWith(wanted)),
     others.includes(wanted),
     others.some(word => word.replace(':', '').startsWith(wanted)),
     name.includes(wanted),
   ];
-  const at = fits.indexOf(true);
-  return at < 0 ? fits.length : at;
+  return fits.indexOf(true);
 }
 
 export function findEmoji(all: readonly Emoji[], wanted: string, most: number): Emoji[] {
   const word = wanted.trim().toLowerCase();
-  const ranked = all.map(emoji => [rank(emoji, word), emoji] as const).filter(([at]) => at < 7);
+  const ranked = all.map(emoji => [rank(emoji, word), emoji] as const).filter(([at]) => at >= 0);
   return ranked
     .sort(([a], [b]) => a - b)
     .slice(0, most)

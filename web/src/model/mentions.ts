@@ -1,5 +1,6 @@
 // Mentions are written as @ and a name, and travel as the person's id beside the text. Whom somebody has chosen from a list stays chosen: the
 // place of the name in the text is kept with the id, as two people may have one name.
+import { fold, matches } from './find.ts';
 import { characterAt, characterBefore, isOfWord, isUnspaced } from './letters.ts';
 
 /** A person, a group, or everybody. */
@@ -19,6 +20,8 @@ export interface Chosen {
 
 /** Whoever is meant by everybody in the room. */
 export const EVERYBODY = 'here';
+/** With the names that people know from other messengers. */
+export const NAMES_OF_EVERYBODY = [EVERYBODY, 'channel', 'everyone'];
 
 /** The places of `@name` in a text: the longest name that fits, ending where a word ends. */
 export function findMentions(text: string, people: readonly Named[]): { from: number; to: number; named: Named }[] {
@@ -41,8 +44,10 @@ export function findMentions(text: string, people: readonly Named[]): { from: nu
 
 /** Whom a text means: who was chosen, and of the names that were typed by hand everybody who bears one. */
 export function meantBy(text: string, people: readonly Named[], chosen: readonly Chosen[]): Set<string> {
-  // A quote repeats what somebody else said, and must not call everybody whom that mentioned once more.
-  const own = text.replace(/^> \[.*\):(?:\n>.*)*/gm, quote => ' '.repeat(quote.length));
+  // A quote repeats what somebody else said, and must not call everybody whom that mentioned once more. Code calls nobody either.
+  const own = text.replace(/^> \[.*\):(?:\n>.*)*|```[\s\S]*?```|(?<!\p{L})`[^`\n]+`/gmu, part =>
+    ' '.repeat(part.length),
+  );
   const typed = findMentions(own, people).filter(({ from }) => !chosen.some(one => one.from === from));
   const names = new Set(typed.map(({ named }) => named.name.toLowerCase()));
   const bearers = people.filter(({ name }) => names.has(name.toLowerCase())).map(({ id }) => id);
@@ -64,9 +69,18 @@ export function moveChosen(chosen: readonly Chosen[], before: string, after: str
   });
 }
 
-/** What somebody is about to complete before the cursor: `@na` or `:smi`. */
+const ONE_WORD = /([@:])([\p{L}\p{M}\p{N}._+-]*)$/u;
+const LONGER_NAME = /(@)((?:[\p{L}\p{M}\p{N}._-]+[ '’]){1,3}[\p{L}\p{M}\p{N}._-]*)$/u;
+
+/** Behind a blank the sentence may have gone on, so from there on a name has to begin with just what was typed. */
+export function completes(name: string, typed: string): boolean {
+  return typed.includes(' ') ? fold(name).startsWith(fold(typed)) : matches(name, typed);
+}
+
+/** What somebody is about to complete before the cursor: `@na`, `@ann van d` or `:smi`. */
 export function wordBefore(text: string, cursor: number): { mark: '@' | ':'; word: string; from: number } | undefined {
-  const [, mark, word = ''] = /([@:])([\p{L}\p{M}\p{N}._+-]*)$/u.exec(text.slice(0, cursor)) ?? [];
+  const typed = text.slice(0, cursor);
+  const [, mark, word = ''] = ONE_WORD.exec(typed) ?? LONGER_NAME.exec(typed) ?? [];
   if (!mark) return undefined;
   const from = cursor - word.length - 1;
   const before = characterBefore(text, from);

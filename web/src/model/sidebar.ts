@@ -37,7 +37,7 @@ export function unreadCount(room: Room): number {
     : Math.max(unread - inThreads + replies.length, inboxCount(room));
 }
 
-export const isForReader = (room: Room): boolean => (isTalk(room) ? room.unread : inboxCount(room)) > 0;
+export const isForReader = (room: Room): boolean => (isTalk(room) ? unreadCount(room) : inboxCount(room)) > 0;
 
 /** Whether the sidebar marks it: for what was said there, on the reader's wish, or as a whole. */
 export const hasNews = (room: Room): boolean => unreadCount(room) > 0 || Boolean(room.marked) || isNewTo(room);

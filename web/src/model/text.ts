@@ -80,6 +80,13 @@ function code(lines: string[], at: number): Taken {
   ];
 }
 
+/** Whether a block of code was begun and not ended: a further line would be part of it. */
+export const endsInCode = (text: string): boolean =>
+  text.includes('```') && blocksOf(`${text}\n.`).at(-1)?.kind === 'code';
+
+/** Whether what follows this text stands between backticks. */
+export const isInCode = (before: string): boolean => before.split(/`+/).length % 2 === 0;
+
 /** `# of boxes` and `# 5` speak of numbers. Comments of scripts follow one another, and headings don't. */
 function heading(lines: string[], at: number): Taken {
   const [, words] = /^#{1,3} ([\p{Lu}\p{Lo}][^\t]*)$/u.exec(lines[at] as string) ?? [];

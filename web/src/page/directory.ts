@@ -6,7 +6,7 @@ import { matches } from '../model/find.ts';
 import { readAll } from './colleagues/lists.ts';
 import { remembered } from './remembered.ts';
 import { hasAccounts } from './server.ts';
-import { call, learnPeople } from './session.ts';
+import { call, learnPeople, personOf, rooms } from './session.ts';
 import { byName, nameOf } from './ui/name.ts';
 
 const PAGE = 1000;
@@ -20,7 +20,7 @@ export async function readEverybody(): Promise<PersonJson[]> {
 
 export const everybody = remembered(readEverybody);
 
-async function roomsBy(filter: RoomFilterJson): Promise<RoomJson[]> {
+export async function roomsBy(filter: RoomFilterJson): Promise<RoomJson[]> {
   const all: RoomJson[] = [];
   let pageToken = '';
   for (let page = 0; page < MOST_PAGES; page++) {
@@ -66,5 +66,11 @@ export function useFoundPeople(words: string, most: number): PersonJson[] {
       isWanted = false;
     };
   }, [words]);
-  return found.words === words ? found.people : found.people.filter(person => fits(person, words));
+  if (found.words === words) return found.people;
+  // Group talks are found at once, and must not stand there without their people meanwhile.
+  const ids = [...found.people.map(({ id = '' }) => id), ...rooms.peek().flatMap(({ peers = [] }) => peers)];
+  return [...new Set(ids)]
+    .flatMap(id => personOf(id).peek() ?? [])
+    .filter(person => fits(person, words))
+    .slice(0, most);
 }

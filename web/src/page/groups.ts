@@ -43,6 +43,8 @@ export const namedGroups = (): Named[] =>
 
 export const groupName = (id: string): string => known.value.get(id)?.name ?? '…';
 
+export const groupSize = (id: string): number => known.peek().get(id)?.members ?? 0;
+
 export const readGroupMembers = (group: string): Promise<PersonJson[]> =>
   readAll('ListGroupMembers', 'people', { group });
 

@@ -5,6 +5,7 @@ import { drawId } from '../shared/id.ts';
 import { creating } from './creating.ts';
 import { HomeChoice } from './offices/lazy.ts';
 import { messageOf } from './room/open-room.ts';
+import { refuseTakenName } from './room-name.ts';
 import { go } from './route.ts';
 import { office, refresh, request } from './session.ts';
 import { Dialog } from './ui/dialog.tsx';
@@ -20,8 +21,9 @@ export function NewRoom(): VNode {
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const [name, topic, visibility] = ['name', 'topic', 'visibility'].map(field => String(form.get(field)).trim());
+    const [name = '', topic, visibility] = ['name', 'topic', 'visibility'].map(field => String(form.get(field)).trim());
     try {
+      await refuseTakenName(name);
       const body = { requestId, name, topic, visibility, ...(form.has('home') ? { home: form.get('home') } : {}) };
       const { room } = await request<{ room: RoomJson }>('RoomService/CreateRoom', body);
       refresh();

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
+import { absenceAt } from '../model/absence.ts';
 import { dayAndTimeOf, localTime } from '../model/time.ts';
 import { clusterNow } from '../shared/clock.ts';
 import { personOf, presenceOf, rereadPerson } from './session.ts';
@@ -19,9 +20,9 @@ export function reachOf(
   person: PersonJson | undefined,
   presence: string | undefined,
 ): { word: string; until: number; note: string } {
-  const { availability = '', until = '', note = '' } = person?.absence ?? {};
+  const { availability = '', until = '', note = '' } = absenceAt(person?.absence, clusterNow()) ?? {};
   const end = Date.parse(until) || 0;
-  const isKept = availability in WORDS && availability !== 'AVAILABILITY_AVAILABLE' && (!end || end > clusterNow());
+  const isKept = availability in WORDS && availability !== 'AVAILABILITY_AVAILABLE';
   if (isKept) return { word: WORDS[availability] ?? '', until: end, note };
   return { word: WORDS[presence ?? ''] ?? '', until: 0, note: '' };
 }
@@ -34,10 +35,11 @@ export function PersonSummary({ id }: { id: string }): VNode {
   const time = useLocalTime(person?.timeZone ?? '');
   const parts = [
     word && (until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word)),
+    // A phone has space for the first two only.
+    time && t('local-time', { time }),
     note,
     person?.title,
     person?.office,
-    time && t('local-time', { time }),
   ];
   return <p>{parts.filter(Boolean).join(' · ')}</p>;
 }

@@ -3,6 +3,8 @@ import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import type { AbsenceJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { AvailabilityJson } from '../gen/hansard/v1/session_pb.ts';
+import { absenceAt } from '../model/absence.ts';
+import { clusterNow } from '../shared/clock.ts';
 import { tell } from './room/actions.ts';
 import { hasAccounts } from './server.ts';
 import { learnPeople, me, personOf, request, setPresence } from './session.ts';
@@ -28,7 +30,7 @@ export function become(availability: AvailabilityJson, more: AbsenceJson = {}): 
 }
 
 export function StatusMenu({ close }: { close: () => void }): VNode {
-  const now = personOf(me.value).value?.absence?.availability ?? own.value;
+  const now = absenceAt(personOf(me.value).value?.absence, clusterNow())?.availability ?? own.value;
   return (
     <>
       {CHOICES.map(([availability, word]) => (

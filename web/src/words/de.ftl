@@ -177,6 +177,7 @@ replies = { $replies ->
        *[other] { $replies } Antworten
     }
 completions = Vorschläge
+not-in-room = nicht in diesem Raum
 everybody-here = Alle in diesem Raum
 pins = Angeheftete Nachrichten
 pin = Für alle anheften

@@ -177,6 +177,7 @@ replies = { $replies ->
        *[other] { $replies } replies
     }
 completions = Suggestions
+not-in-room = not in this room
 everybody-here = Everybody in this room
 pins = Pinned messages
 pin = Pin for everybody

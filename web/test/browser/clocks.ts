@@ -21,7 +21,7 @@ export function clocks(world: () => { cluster: Cluster; people: People }): void 
     await cleo.getByRole('menuitemradio', { name: 'Busy' }).click();
     await cleo.getByRole('button', { name: '30 minutes' }).click();
     await cleo.getByRole('button', { name: 'Save' }).click();
-    await cleo.locator('.own').getByText('Busy until').waitFor();
+    await cleo.locator('.sidebar-foot').getByText('Busy until').waitFor();
     await cleo.getByRole('heading', { name: 'Today' }).waitFor();
 
     await cleo.clock.fastForward(24 * HOUR_MS);

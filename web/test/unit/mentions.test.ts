@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matches } from '../../src/model/find.ts';
-import { findMentions, meantBy, moveChosen, type Named, wordBefore } from '../../src/model/mentions.ts';
+import { completes, findMentions, meantBy, moveChosen, type Named, wordBefore } from '../../src/model/mentions.ts';
 
 const people: Named[] = [
   { id: 'a', name: 'Ann' },
@@ -57,4 +57,16 @@ test('names are found without their accents, and as they are spelt without umlau
     assert.ok(matches('José Müller', word), word);
   assert.ok(matches('Weiß', 'weiss'));
   assert.ok(!matches('José Müller', 'ose'));
+});
+
+test('a name is completed past its blanks, but the sentence behind it is not', () => {
+  assert.deepEqual(wordBefore('hi @ann m', 9), { mark: '@', word: 'ann m', from: 3 });
+  for (const text of ['meet @ noon', '@ann\nm', '@ann, m', ':smi le', '@ann can you do it'])
+    assert.equal(wordBefore(text, text.length), undefined, text);
+  for (const typed of ['mil', 'ann ', 'ann m']) assert.ok(completes('Ann Miller', typed), typed);
+  for (const typed of ['ann a', 'Ann Miller ', 'ann more']) assert.ok(!completes('Ann Miller', typed), typed);
+});
+
+test('names in code mention nobody', () => {
+  assert.deepEqual([...meantBy('`@Ann`\n```\n@Ann Miller\n```\n@Çağla', people, [])], ['c']);
 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Inline, inlinesOf, safeLink } from '../../src/model/inline.ts';
-import { type Block, blocksOf, isEmojiOnly, plainText } from '../../src/model/text.ts';
+import { type Block, blocksOf, endsInCode, isEmojiOnly, plainText } from '../../src/model/text.ts';
 
 /** What stands there for readers, with marks as `<em>`. */
 const shown = (text: string): string => {
@@ -144,4 +144,10 @@ test('a few emoji alone are large', () => {
   assert.ok(isEmojiOnly('👩‍💻 ❤️'));
   assert.ok(!isEmojiOnly('ok 👏'));
   assert.ok(!isEmojiOnly('12'));
+});
+
+test('a block of code is open until its closing backticks', () => {
+  for (const text of ['```', 'see\n```js\ncode', '```\na\n```\n```']) assert.ok(endsInCode(text), text);
+  for (const text of ['', '```js\ncode\n```', '```a```', '```a\nb```', 'type ``` first'])
+    assert.ok(!endsInCode(text), text);
 });

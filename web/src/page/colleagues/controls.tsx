@@ -1,10 +1,11 @@
 // What the tabs of the directory have in common.
 import type { ComponentChildren, VNode } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { tell } from '../room/actions.ts';
 import { isOperator } from '../server.ts';
 import { me } from '../session.ts';
 import { refused } from '../ui/form-dialog.tsx';
+import { isTouch } from '../ui/keys.ts';
 import { t } from '../words.ts';
 
 /** Rows that are shown at first, and with each *Show more*. */
@@ -35,9 +36,15 @@ export function SearchBar({
   onWords: (words: string) => void;
   children?: ComponentChildren;
 }): VNode {
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    // A phone's keyboard would cover the list.
+    if (!isTouch()) field.current?.focus();
+  }, []);
   return (
     <div class="directory-bar">
       <input
+        ref={field}
         type="search"
         aria-label={label}
         placeholder={label}

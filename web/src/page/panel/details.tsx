@@ -132,19 +132,27 @@ function Notify({ id }: { id: string }): VNode {
 function Topic({ id, mayChange }: { id: string; mayChange: boolean }): VNode | null {
   const topic = roomOf(id).value?.topic ?? '';
   if (!mayChange) return topic ? <p class="topic">{topic}</p> : null;
+  const save = (wanted: string): void => {
+    if (wanted !== topic) request('RoomService/SetRoomTopic', { room: id, topic: wanted }).catch(tell);
+  };
   return (
     <form
       class="topic"
       onSubmit={event => {
         event.preventDefault();
-        const wanted = String(new FormData(event.currentTarget).get('topic')).trim();
-        if (wanted !== topic) request('RoomService/SetRoomTopic', { room: id, topic: wanted }).catch(tell);
         (document.activeElement as HTMLElement).blur();
       }}
     >
       <label>
         {t('topic')}
-        <input name="topic" key={topic} defaultValue={topic} placeholder={t('topic-hint')} autocomplete="off" />
+        <input
+          name="topic"
+          key={topic}
+          defaultValue={topic}
+          placeholder={t('topic-hint')}
+          autocomplete="off"
+          onChange={event => save(event.currentTarget.value.trim())}
+        />
       </label>
     </form>
   );

@@ -1,6 +1,7 @@
 // What changes a room for all its members. Each change says what follows from it before it is made.
 import type { VNode } from 'preact';
 import type { Room } from '../../shared/news.ts';
+import { refuseTakenName } from '../room-name.ts';
 import { request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { t } from '../words.ts';
@@ -45,7 +46,9 @@ function Rename({ room }: { room: Room }): VNode {
   const before = room.peers ? '' : room.name;
   const submit = async (form: FormData): Promise<void> => {
     const name = String(form.get('name')).trim();
-    if (name !== before) await request('RoomService/RenameRoom', { room: room.id, name });
+    if (name === before) return;
+    await refuseTakenName(name, room.id);
+    await request('RoomService/RenameRoom', { room: room.id, name });
   };
   return (
     <FormDialog

@@ -3,9 +3,11 @@ import { UsersRound } from 'lucide';
 import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { findEmoji } from '../../model/emoji.ts';
-import { fold, matches } from '../../model/find.ts';
-import { EVERYBODY, wordBefore } from '../../model/mentions.ts';
-import { readMentionableGroups } from '../groups.ts';
+import { fold } from '../../model/find.ts';
+import { completes, EVERYBODY, NAMES_OF_EVERYBODY, wordBefore } from '../../model/mentions.ts';
+import { isInCode } from '../../model/text.ts';
+import { findPeople } from '../directory.ts';
+import { namedGroups, readMentionableGroups } from '../groups.ts';
 import { canTalk } from '../server.ts';
 import { me, personOf } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
@@ -13,9 +15,9 @@ import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { readEmoji } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
-import { whatOf } from '../ui/name.ts';
+import { nameOf, whatOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { membersOf, readMembers } from './members.ts';
+import { isNonMember, membersOf, readMembers } from './members.ts';
 
 const MOST = 7;
 const MOST_GROUPS = 3;
@@ -47,8 +49,12 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
     const before = field.selectionStart === field.selectionEnd && wordBefore(field.value, field.selectionStart);
     if (!before) {
       if (offers.length) setOffers([]);
+      replaceShortcode(field).catch(() => undefined);
       return;
     }
+    // Enter may come before the answer, and must not take a name that no longer fits.
+    if (before.mark === '@' && offers.length)
+      setOffers(offers.filter(({ text }) => completes(text.slice(1), before.word)));
     const isStill = (): boolean => wordBefore(field.value, field.selectionStart)?.word === before.word;
     const offer = before.mark === '@' ? people(room, before.word) : emoji(before.word);
     offer.then(
@@ -109,22 +115,17 @@ async function people(room: string, word: string): Promise<Offer[]> {
   if (!canTalk.peek()) return [];
   await readMembers(room);
   const wanted = fold(word);
+  const names = [...membersOf(room), ...namedGroups()].map(({ name }) => fold(name)).concat(NAMES_OF_EVERYBODY);
+  // The name is complete, so Enter sends.
+  if (word.includes(' ') && names.includes(wanted.trim())) return [];
   const found = membersOf(room)
-    .filter(({ id, name }) => id !== me.peek() && matches(name, word))
+    .filter(({ id, name }) => id !== me.peek() && completes(name, word))
     .map(({ id, name }) => ({ id, name, begins: fold(name).startsWith(wanted) }));
   // Who is called so comes before who has it as a further name.
   found.sort((a, b) => Number(b.begins) - Number(a.begins) || a.name.localeCompare(b.name));
-  const offers = found.slice(0, MOST).map(({ id, name }) => ({
-    key: id,
-    text: `@${name}`,
-    content: (
-      <>
-        <Avatar id={id} size="s" /> {name} <small>{whatOf(personOf(id).peek())}</small>
-      </>
-    ),
-  }));
+  const offers = found.slice(0, MOST).map(({ id }) => personOffer(room, id));
   const groups = (await readMentionableGroups().catch(() => []))
-    .filter(({ name = '' }) => matches(name, word))
+    .filter(({ name = '' }) => completes(name, word))
     .slice(0, MOST_GROUPS)
     .map(({ id = '', name = '', members = 0, creator }) => ({
       key: id,
@@ -148,9 +149,42 @@ async function people(room: string, word: string): Promise<Offer[]> {
       </>
     ),
   };
-  const all = EVERYBODY.startsWith(word.toLowerCase()) ? [everybody] : [];
+  const all = EVERYBODY.startsWith(wanted) || NAMES_OF_EVERYBODY.includes(wanted) ? [everybody] : [];
   // However many people fit, some groups are offered.
-  return [...offers.slice(0, MOST - groups.length), ...groups, ...all];
+  const here = [...offers.slice(0, MOST - groups.length), ...groups, ...all];
+  if (here.length || !word || names.some(name => wanted.startsWith(`${name} `))) return here;
+  return (await findPeople(word.trim(), MOST))
+    .filter(person => person.id !== me.peek() && completes(nameOf(person), word))
+    .map(({ id = '' }) => personOffer(room, id));
+}
+
+function personOffer(room: string, id: string): Offer {
+  const person = personOf(id).peek();
+  const notes = [isNonMember(room, id) && t('not-in-room'), whatOf(person)];
+  return {
+    key: id,
+    text: `@${nameOf(person)}`,
+    content: (
+      <>
+        <Avatar id={id} size="s" /> {nameOf(person)} <small>{notes.filter(Boolean).join(' · ')}</small>
+      </>
+    ),
+  };
+}
+
+/** A name that was typed to its end, as `:tada:`, becomes its emoji. */
+async function replaceShortcode(field: HTMLTextAreaElement): Promise<void> {
+  const before = field.value.slice(0, field.selectionStart);
+  const [, name] = /(?:^|\s)(:[\w+-]+):$/.exec(before) ?? [];
+  if (!name || isInCode(before)) return;
+  const all = (await readEmoji()).flatMap(({ emoji }) => emoji);
+  // Custom emoji stand last, and keep their names.
+  const [found] = all.findLast(([text, , words]) => text === `${name}:` || words.split(' ').includes(name)) ?? [];
+  if (!found || found.startsWith(':') || !field.value.startsWith(before)) return;
+  const cursor = field.selectionStart - name.length - 1 + found.length;
+  field.setRangeText(found, before.length - name.length - 1, before.length);
+  field.setSelectionRange(cursor, cursor);
+  field.dispatchEvent(new Event('input', { bubbles: true }));
 }
 
 async function emoji(word: string): Promise<Offer[]> {
@@ -161,7 +195,7 @@ async function emoji(word: string): Promise<Offer[]> {
     text: emoji,
     content: (
       <>
-        <EmojiOf text={emoji} /> <span>{name}</span>
+        <EmojiOf text={emoji} /> <span class="name">{name}</span>
       </>
     ),
   }));

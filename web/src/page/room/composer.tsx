@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { saidWith } from '../../model/files.ts';
 import { type Chosen, moveChosen } from '../../model/mentions.ts';
-import { bytesOf, MOST_BYTES } from '../../model/text.ts';
+import { bytesOf, endsInCode, MOST_BYTES } from '../../model/text.ts';
 import { drafted, draftOf, draftsRead, dropDraft, editIn, refilled, setDraft } from '../drafts.ts';
 import { AttachButton, paste } from '../files/attach.tsx';
 import { attachedTo, attaching, going, letGo } from '../files/attached.ts';
@@ -63,7 +63,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     setDraft(here, { ...draftOf(here), text: field.current?.value ?? '', chosen: chosen.current, edits });
   };
 
-  const submit = async (sendAt?: string): Promise<void> => {
+  const submit = async (sendAt?: string, isMeant = false): Promise<void> => {
     const writing = draftOf(here);
     const { text } = trimmed(writing);
     await attaching;
@@ -72,6 +72,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     const over = bytesOf(text) - MOST_BYTES;
     if (over > 0) return say(t('too-long', { over }));
     if (files.some(({ state }) => state === 'refused')) return say(t('files-in-the-way'));
+    if (!edits && !isMeant && extras?.askAboutMentions(room, writing, () => void submit(sendAt, true))) return;
     if (files.length) return letGo(place);
     void (edits ? changeIn(place, writing, text === textOf(open, edits)) : sayIn(place, writing, [], sendAt));
     // At once: the next letter belongs to the next message.
@@ -83,6 +84,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     const textarea = event.currentTarget as HTMLTextAreaElement;
     // On a phone it begins a new line, as everywhere there.
     if (event.key === 'Enter' && !event.shiftKey && !isTouch()) {
+      if (endsInCode(textarea.value) && !hasCommand(event)) return;
       event.preventDefault();
       void submit();
     } else if (event.key === 'Escape' && edits) {

@@ -1,6 +1,6 @@
 // Who is in a room, for mentions: the first thousand, which is all of most rooms.
 import type { ListMembersResponseJson } from '../../gen/hansard/v1/room_pb.ts';
-import { type Chosen, EVERYBODY, findMentions, meantBy, type Named } from '../../model/mentions.ts';
+import { type Chosen, EVERYBODY, findMentions, meantBy, NAMES_OF_EVERYBODY, type Named } from '../../model/mentions.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { groupsOf, namedGroups, readGroups } from '../groups.ts';
 import { canTalk } from '../server.ts';
@@ -11,6 +11,7 @@ const PAGE = 1000;
 /** As a message takes them. */
 const MOST_PEOPLE = 50;
 const MOST_GROUPS = 10;
+const EVERYBODY_NAMED = NAMES_OF_EVERYBODY.map(name => ({ id: EVERYBODY, name, isOwn: true }));
 const known = new Map<string, { count: number; ids: string[] }>();
 
 /** Reads them, and the groups that there are, when somebody begins to write; comes back at once afterwards. */
@@ -29,6 +30,12 @@ export function membersOf(room: string): Named[] {
   return ids.map(id => ({ id, name: nameOf(personOf(id).peek()) }));
 }
 
+/** Whether somebody is known not to be in the room. */
+export function isNonMember(room: string, person: string): boolean {
+  const ids = known.get(room)?.ids;
+  return ids !== undefined && ids.length === roomOf(room).peek()?.members && !ids.includes(person);
+}
+
 /** The fields of a message that say whom it mentions: in its text, and whom it answers. */
 export function mentionsIn(
   room: string,
@@ -37,10 +44,13 @@ export function mentionsIn(
   answered: string,
 ): { mentions?: string[]; mentionAll?: true; mentionGroups?: string[] } {
   if (!canTalk.peek()) return {};
-  const everybody = { id: EVERYBODY, name: EVERYBODY };
   const groups = namedGroups();
   const isGroup = new Set(groups.map(({ id }) => id));
-  const found = meantBy(text, [...membersOf(room), everybody, ...groups], chosen);
+  // A group of the company keeps its name.
+  const everybody = EVERYBODY_NAMED.filter(
+    ({ name }) => name === EVERYBODY || !groups.some(group => group.name.toLowerCase() === name),
+  );
+  const found = meantBy(text, [...membersOf(room), ...everybody, ...groups], chosen);
   const people = [...new Set([answered, ...found])]
     .filter(id => id && id !== EVERYBODY && id !== me.peek() && !isGroup.has(id))
     .slice(0, MOST_PEOPLE);
@@ -62,6 +72,6 @@ export function chosenIn(text: string, message: Mentions): Chosen[] {
 /** Whom an event mentions, by the names that stand in its text. */
 export function mentionedIn(event: Mentions): Named[] {
   const people = (event.mentions ?? []).map(id => ({ id, name: nameOf(personOf(id).value), isOwn: id === me.value }));
-  const everybody = event.mentionAll ? [{ id: EVERYBODY, name: EVERYBODY, isOwn: true }] : [];
+  const everybody = event.mentionAll ? EVERYBODY_NAMED : [];
   return [...people, ...everybody, ...groupsOf(event)];
 }

@@ -87,7 +87,7 @@ export function AskToNotify(): VNode | null {
 
 export function Own(): VNode {
   return (
-    <footer class="own">
+    <footer class="sidebar-foot">
       <Popup
         label={t('own-menu', { name: nameOf(personOf(me.value).value) })}
         class="own-button"

@@ -22,6 +22,7 @@ import { Icon } from '../ui/icon.tsx';
 import { nameOf, whatOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { crowdWarning } from './audience.tsx';
 import { DialogForm, showDialog, useDraft } from './dialogs.tsx';
 import { pathOf } from './places.ts';
 
@@ -59,10 +60,12 @@ function Forwarding({ entry }: { entry: Entry }): VNode {
 
 function Targets({ onPick }: { onPick: (target: Target) => void }): VNode {
   const [words, setWords] = useState('');
-  const own = rooms.value
+  const fitting = rooms.value
     .filter(room => matches(titleOf(room), words) && isWritable(room.id))
-    .sort((a, b) => b.active - a.active || b.created - a.created)
-    .slice(0, MOST_OFFERED);
+    .sort((a, b) => b.active - a.active || b.created - a.created);
+  // Who types a name means the person before any group talk with them.
+  const talks = fitting.filter(({ peers }) => words && peers);
+  const own = fitting.filter(room => !talks.includes(room)).slice(0, MOST_OFFERED);
   const people = useFoundPeople(words, MOST_OFFERED).filter(
     ({ id }) => id !== me.value && !own.some(({ peer }) => peer === id),
   );
@@ -75,6 +78,7 @@ function Targets({ onPick }: { onPick: (target: Target) => void }): VNode {
   const items = [
     ...own.map(({ id, peer }) => item(t('rooms'), { room: id, person: peer })),
     ...people.map(({ id = '' }) => item(t('people'), { person: id })),
+    ...talks.slice(0, MOST_OFFERED).map(({ id }) => item(t('group-talks'), { room: id, person: '' })),
   ];
   return <Choice label={t('forward-find')} words={words} onWords={setWords} items={items} />;
 }
@@ -105,6 +109,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   const [comment, field] = useDraft(place, t('forward-comment'));
   const isPrivate = target.room !== source && roomOf(source).value?.visibility !== 'VISIBILITY_PUBLIC';
   const isOutside = roomOf(target.room ?? '').value?.outside || personOf(person).value?.zone === 'ZONE_OUTSIDE';
+  const crowd = target.room && crowdWarning(target.room, { text: comment });
   const heading = useRef<HTMLParagraphElement>(null);
   const submit = async (): Promise<string | undefined> => {
     const text = quoteOf(quotedOf(entry), comment.trim());
@@ -143,6 +148,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
       </div>
       {files && <small>{t('forward-files')}</small>}
       {field}
+      {crowd && warning(crowd)}
     </DialogForm>
   );
 }

@@ -2,7 +2,7 @@
 import { asBlock } from '../../model/formatting.ts';
 import { withMarks } from '../../model/pasted.ts';
 import { tableOf } from '../../model/spreadsheet.ts';
-import { MOST_BYTES } from '../../model/text.ts';
+import { isInCode, MOST_BYTES } from '../../model/text.ts';
 import { insert } from '../ui/insert.ts';
 import { isFormatting, replaceIn, selectedIn } from './format.tsx';
 
@@ -11,8 +11,7 @@ export function pasteFormatted({ clipboardData, currentTarget }: ClipboardEvent)
   const field = currentTarget as HTMLTextAreaElement;
   const text = clipboardData?.getData('text/plain').replaceAll('\r\n', '\n') ?? '';
   const html = clipboardData?.getData('text/html') ?? '';
-  const isInCode = field.value.slice(0, field.selectionStart).split(/`+/).length % 2 === 0;
-  if (isInCode || field.readOnly || text.length > MOST_BYTES) return false;
+  if (isInCode(field.value.slice(0, field.selectionStart)) || field.readOnly || text.length > MOST_BYTES) return false;
   const table = tableOf(text, html);
   if (table) {
     replaceIn(field, asBlock(field, `${table}\n\n`));

@@ -4,6 +4,7 @@ import { learnWords } from '../words.ts';
 
 export { AboveField } from './above-field.tsx';
 export { Unacknowledged } from './acknowledge.tsx';
+export { askAboutMentions } from './audience.tsx';
 export { Coloured, CopyCode } from './code.tsx';
 export { DraftsPage } from './drafts-page.tsx';
 export { FormatBar, FormatButton, formatByKey } from './format.tsx';

@@ -31,6 +31,15 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await cluster.call('ivo', 'MessageService/AskAcknowledgement', { room, seq: String(other), due });
     await counts(3);
     await ines.getByText('Fire drill at noon').waitFor();
+    // Neither reading the room nor loading the page anew reads the replies.
+    await linkTo(ines, room).click();
+    const news = ines.getByRole('button', { name: '2 new replies to' });
+    await news.waitFor();
+    await cluster.readToEnd('ines', room);
+    await ines.reload();
+    await news.waitFor();
+    await counts(3);
+    await ines.getByRole('link', { name: 'Inbox' }).click();
     await ines.getByText('Tuesday then').click();
     await ines.locator('.thread .message', { hasText: 'Tuesday then' }).waitFor();
     await counts(1);

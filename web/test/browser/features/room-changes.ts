@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster.ts';
 import { catchNotifications } from '../notifications.ts';
 import { field, hears, type People, PHONE, write } from '../people.ts';
 import { button, linkTo, pick, section } from '../sidebar.ts';
+import { choose } from '../touch.ts';
 
 declare const told: { body: string }[];
 
@@ -38,6 +39,12 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await hears(gwen, 'Lunch?');
     assert.equal(await gwen.getByText('between us').count(), 0);
 
+    await choose(gwen, gwen.locator('.message[data-seq]', { hasText: 'Lunch?' }), 'Forward');
+    await gwen.getByRole('combobox').fill('gunnar');
+    await gwen.keyboard.press('Enter');
+    assert.equal(await gwen.locator('.forward-target .name').innerText(), 'gunnar', 'the person comes before the talk');
+    await button(gwen, 'Cancel').tap();
+
     await button(gwen, '3 members').tap();
     await button(gwen, 'Add people').tap();
     await pick(gwen, 'gyula');
@@ -61,7 +68,14 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
       people.sit('rudi', { path, router: 1 }),
     ]);
     await button(rosa, '2 members').tap();
+    await rosa.getByLabel('Topic').fill('Stalls and dates');
+    await rosa.getByLabel('Topic').blur();
+    await rudi.locator('.page-head').getByText('Stalls and dates').waitFor();
+    await cluster.room('autumn fair', ['rudi']);
     await button(rosa, 'Rename').tap();
+    await rosa.getByRole('textbox', { name: 'Name' }).fill('Autumn Fair');
+    await button(rosa, 'Save').tap();
+    await rosa.getByText('Another room has this name').waitFor();
     await rosa.getByRole('textbox', { name: 'Name' }).fill('spring fair');
     await button(rosa, 'Save').tap();
     await linkTo(rudi, room).getByText('spring fair').waitFor();

@@ -34,6 +34,7 @@ mark-room-read = Als gelesen markieren
 
 ## Einen Raum ändern
 rename-room = Umbenennen
+room-name-taken = Ein anderer Raum heißt schon so. Wählen Sie einen anderen Namen.
 rename-room-text = Alle sehen den neuen Namen sofort. Links auf den Raum gelten weiter.
 archive-room = Archivieren
 archive-room-text = Niemand kann hier mehr schreiben oder beitreten, und der Raum verschwindet bei allen aus der Seitenleiste. Seine Mitglieder können ihn weiter lesen und durchsuchen und finden ihn unter „Archivierte Räume“. Sie können ihn jederzeit zurückholen.

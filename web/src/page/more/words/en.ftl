@@ -34,6 +34,7 @@ mark-room-read = Mark as read
 
 ## Changing a room
 rename-room = Rename
+room-name-taken = Another room has this name. Choose a different one.
 rename-room-text = Everybody sees the new name at once. Links to the room go on working.
 archive-room = Archive
 archive-room-text = Nobody can write here or join any more, and the room leaves everybody's sidebar. Its members still read and search it, and find it under “Archived rooms”. You can bring it back at any time.

@@ -137,3 +137,13 @@ ack-progress = Bestätigt: { $done } von { $all }.
 ack-missing = Noch nicht
 ack-confirmed = Bestätigt
 ack-waiting = Wartet auf Ihre Bestätigung
+
+## Whom a message reaches
+audience-title = Diese Nachricht senden?
+crowd = Das benachrichtigt bis zu { $people } Personen.
+crowd-in-zones = Das benachrichtigt bis zu { $people } Personen in { $zones } Zeitzonen.
+audience-missing = { $people ->
+        [one] { $names } ist nicht in diesem Raum und wird nicht benachrichtigt.
+       *[other] { $names } sind nicht in diesem Raum und werden nicht benachrichtigt.
+    }
+audience-invite = { $names } vorher einladen

@@ -137,3 +137,13 @@ ack-progress = Confirmed by { $done } of { $all }.
 ack-missing = Not yet
 ack-confirmed = Confirmed
 ack-waiting = Waiting for your confirmation
+
+## Whom a message reaches
+audience-title = Send this message?
+crowd = This notifies up to { $people } people.
+crowd-in-zones = This notifies up to { $people } people in { $zones } time zones.
+audience-missing = { $people ->
+        [one] { $names } is not in this room, and will not be notified.
+       *[other] { $names } are not in this room, and will not be notified.
+    }
+audience-invite = Invite { $names } first

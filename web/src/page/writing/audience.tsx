@@ -1,0 +1,66 @@
+// Questions before a message goes out that would notify a crowd, or would not reach somebody whom it mentions.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { mayInvite } from '../../shared/news.ts';
+import type { Writing } from '../drafts.ts';
+import { groupSize } from '../groups.ts';
+import { isNonMember, membersOf, mentionsIn } from '../room/members.ts';
+import { namesOf } from '../room/title.tsx';
+import { personOf, request, roomOf } from '../session.ts';
+import { t } from '../words.ts';
+import { DialogForm, showDialog } from './dialogs.tsx';
+
+/** From so many people on, notifying them all is worth a question. */
+const CROWD = 20;
+
+/** Empty unless the text notifies a crowd. */
+export function crowdWarning(room: string, { text, chosen = [] }: Writing): string {
+  const { mentionAll, mentionGroups = [] } = mentionsIn(room, text, chosen, '');
+  const others = (roomOf(room).peek()?.members ?? 1) - 1;
+  const inGroups = mentionGroups.reduce((sum, id) => sum + groupSize(id), 0);
+  const people = mentionAll ? others : Math.min(others, inGroups);
+  if (people < CROWD) return '';
+  const zones = new Set(membersOf(room).flatMap(({ id }) => personOf(id).peek()?.timeZone || []));
+  return mentionAll && zones.size > 1 ? t('crowd-in-zones', { people, zones: zones.size }) : t('crowd', { people });
+}
+
+/** Returns whether there is a question. Then `send` is called if the writer says yes. */
+export function askAboutMentions(room: string, writing: Writing, send: () => void): boolean {
+  if (!writing.text.includes('@')) return false;
+  const { mentions = [] } = mentionsIn(room, writing.text, writing.chosen ?? [], '');
+  const missing = mentions.filter(person => isNonMember(room, person));
+  const warning = crowdWarning(room, writing);
+  if (!warning && !missing.length) return false;
+  showDialog(t('audience-title'), <Question room={room} warning={warning} missing={missing} send={send} />);
+  return true;
+}
+
+interface Props {
+  room: string;
+  warning: string;
+  missing: string[];
+  send: () => void;
+}
+
+function Question({ room, warning, missing, send }: Props): VNode {
+  const [invites, setInvites] = useState(false);
+  const known = roomOf(room).value;
+  const names = namesOf(missing);
+  const submit = async (): Promise<undefined> => {
+    if (invites) for (const person of missing) await request('RoomService/InviteMember', { room, person });
+    send();
+  };
+  return (
+    <DialogForm action={t('send')} submit={submit}>
+      {warning && <p>{warning}</p>}
+      {names && <p>{t('audience-missing', { names, people: missing.length })}</p>}
+      {names && known && !known.peer && mayInvite(known) && (
+        <label class="choice-line">
+          <input type="checkbox" autofocus onChange={event => setInvites(event.currentTarget.checked)} />
+          <span>{t('audience-invite', { names })}</span>
+        </label>
+      )}
+    </DialogForm>
+  );
+}

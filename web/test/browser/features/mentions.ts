@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Cluster } from '../cluster.ts';
+import { canMention, field, hears, type People, write } from '../people.ts';
+import { button } from '../sidebar.ts';
+
+export function mentions(world: () => { cluster: Cluster; people: People }): void {
+  test('nothing goes out by surprise: not half a block of code, a call to a crowd, or one to somebody who is not there', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('town hall', ['mika']);
+    const join = (_: unknown, at: number) => cluster.call(`townie${at}`, 'RoomService/JoinRoom', { room });
+    await Promise.all(Array.from({ length: 20 }, join));
+    await cluster.call('quentin', 'PersonService/SetProfile', { name: 'Quentin Marsh' });
+    const mika = await people.sit('mika', { path: `/rooms/${room}` });
+    const question = mika.getByRole('dialog');
+    await canMention(mika);
+    await button(mika, 'Formatting').waitFor();
+    await field(mika).pressSequentially('```\nls -l\n```\n');
+    await hears(mika, 'ls -l');
+
+    await write(mika, '@channel lunch?');
+    await question.getByText('notifies up to 20 people').waitFor();
+    await button(question, 'Cancel').click();
+    await field(mika).pressSequentially(' :tada:');
+    await mika.waitForFunction(() => document.querySelector('textarea')?.value.endsWith('🎉'));
+    await field(mika).press('Enter');
+    await button(question, 'Send').click();
+    await hears(mika, 'lunch?');
+    assert.equal(
+      await mika.locator('[data-seq] .mention.own').evaluate(one => getComputedStyle(one).display),
+      'inline',
+    );
+
+    await field(mika).fill('@quentin m');
+    await mika.getByRole('option', { name: 'Quentin Marsh not in this room' }).click();
+    await field(mika).press('Enter');
+    await question.getByLabel('Invite Quentin Marsh first').check();
+    await button(question, 'Send').click();
+    await hears(mika, '@Quentin Marsh');
+    const said = (await cluster.history('mika', room)).flatMap(({ text }) => text ?? []);
+    assert.deepEqual(said, ['```\nls -l\n```', '@channel lunch? 🎉', '@Quentin Marsh']);
+    const told = await cluster.call<{ mentions: { event: { text: string } }[] }>(
+      'quentin',
+      'MessageService/ListMentions',
+    );
+    assert.equal(told.mentions[0]?.event.text, '@Quentin Marsh');
+    await mika.context().close();
+  });
+}
