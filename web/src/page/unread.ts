@@ -1,4 +1,6 @@
 // The reader's own marks beside the read mark, which hold on all devices: "unread from here", and which replies they have seen.
+
+import type { Room } from '../shared/news.ts';
 import { tell } from './room/actions.ts';
 import { hasLevel3 } from './server.ts';
 import { request, roomOf } from './session.ts';
@@ -13,4 +15,10 @@ export function markRepliesRead(room: string, seq: number, root = 0): void {
   if (!hasLevel3.peek() && !roomOf(room).peek()?.replies?.length) return;
   // If it fails they stay new, which loses nothing.
   request('MessageService/MarkRepliesRead', { room, rootSeq: String(root), seq: String(seq) }).catch(() => undefined);
+}
+
+export async function markRoomRead({ id, head, marked }: Room): Promise<void> {
+  markRepliesRead(id, head);
+  if (marked) markUnread(id, 0);
+  await request('MessageService/MarkRead', { room: id, seq: String(head) });
 }

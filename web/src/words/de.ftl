@@ -154,6 +154,7 @@ confirm = Trotzdem senden?
 send-all-the-same = Senden
 change = Ändern
 discard = Verwerfen
+pasted-as-file = Das ist zu lang für eine Nachricht und hängt darum als Datei an.
 too-long = { $over ->
         [one] Das ist ein Zeichen zu lang.
        *[other] Das ist etwa { $over } Zeichen zu lang.

@@ -154,6 +154,7 @@ confirm = Send it all the same?
 send-all-the-same = Send it
 change = Change
 discard = Discard
+pasted-as-file = That is too long for a message, so it is attached as a file.
 too-long = { $over ->
         [one] This is one character too long.
        *[other] This is about { $over } characters too long.

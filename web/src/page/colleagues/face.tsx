@@ -3,7 +3,6 @@ import type { VNode } from 'preact';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { tell } from '../room/actions.ts';
 import { learnPeople, me, personOf, request } from '../session.ts';
-import { Avatar } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
 import { say } from '../ui/toast.tsx';
@@ -21,15 +20,14 @@ export function OwnFace(): VNode {
     say(t('saved'));
   };
   return (
-    <div class="picture-choice">
-      <Avatar id={me.value} size="l" />
+    <>
       <PictureButton onFile={file => set(file).catch(tell)} />
       {personOf(me.value).value?.face && (
         <button type="button" class="link" onClick={() => change('RemoveFace', {}).catch(tell)}>
           {t('remove-face')}
         </button>
       )}
-    </div>
+    </>
   );
 }
 

@@ -2,9 +2,11 @@
 import { Camera, Paperclip } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { bytesOf, MOST_BYTES } from '../../model/text.ts';
 import { mostBytes } from '../server.ts';
 import { Icon } from '../ui/icon.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
+import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { attach } from './attached.ts';
 
@@ -59,11 +61,17 @@ export function AttachButton({ place }: { place: string }): VNode | null {
   );
 }
 
-/** Takes pasted files; returns whether there were any. */
+/** Takes pasted files, and as a file a text that no message can hold; returns whether there were any. */
 export function paste(place: string, { clipboardData }: ClipboardEvent): boolean {
   const files = [...(clipboardData?.files ?? [])];
+  const text = clipboardData?.getData('text/plain') ?? '';
+  if (mostBytes.peek() && bytesOf(text) > MOST_BYTES) {
+    attach(place, [new File([text], 'text.txt', { type: 'text/plain' })]);
+    say(t('pasted-as-file'));
+    return true;
+  }
   // A table or a text brings its picture along: then the text is meant.
-  if (!mostBytes.peek() || !files.length || clipboardData?.getData('text/plain')) return false;
+  if (!mostBytes.peek() || !files.length || text) return false;
   attach(place, files);
   return true;
 }

@@ -1,16 +1,19 @@
-// Choosing where one room stands in the sidebar.
-import { CheckCheck, Plus } from 'lucide';
+// A room's menu in the sidebar, and choosing where the room stands there.
+import { Bell, BellOff, CheckCheck, LogOut, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { FAVOURITES, hasNews, sectionOf, usualSection } from '../../model/sidebar.ts';
 import type { Room } from '../../shared/news.ts';
+import { notifyOf } from '../notify.ts';
 import { preferences } from '../preferences.ts';
 import { tell } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
-import { request, roomOf } from '../session.ts';
+import { go, route } from '../route.ts';
+import { canTalk } from '../server.ts';
+import { refresh, request, roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
-import { markRepliesRead, markUnread } from '../unread.ts';
+import { markRoomRead } from '../unread.ts';
 import { t } from '../words.ts';
 import { closeDialog, moveRoom, organise } from './open.ts';
 import { mayAddSection } from './sections.tsx';
@@ -35,9 +38,20 @@ export function RoomDialog({ id }: { id: string }): VNode | null {
     );
   };
   const markRead = (): void => {
-    request('MessageService/MarkRead', { room: id, seq: String(room.head) }).catch(tell);
-    markRepliesRead(id, room.head);
-    if (room.marked) markUnread(id, 0);
+    markRoomRead(room).catch(tell);
+    closeDialog();
+  };
+  const isMuted = room.notify === 'ROOM_NOTIFY_NOTHING';
+  const toggleMute = (): void => {
+    const notify = isMuted ? notifyOf({ ...room, notify: 'ROOM_NOTIFY_UNSPECIFIED' }) : 'ROOM_NOTIFY_NOTHING';
+    request('RoomService/SetRoomNotify', { room: id, notify }).then(refresh, tell);
+    closeDialog();
+  };
+  const leave = (): void => {
+    request('RoomService/LeaveRoom', { room: id }).then(() => {
+      refresh();
+      if (route()[1] === id) go('/');
+    }, tell);
     closeDialog();
   };
   return (
@@ -66,6 +80,17 @@ export function RoomDialog({ id }: { id: string }): VNode | null {
         {hasNews(room) && (
           <button type="button" class="item" role="menuitem" onClick={markRead}>
             <Icon of={CheckCheck} size={16} /> {t('mark-room-read')}
+          </button>
+        )}
+        {canTalk.value && (
+          <button type="button" class="item" role="menuitem" onClick={toggleMute}>
+            <Icon of={isMuted ? Bell : BellOff} size={16} /> {t(isMuted ? 'unmute-room' : 'mute-room')}
+          </button>
+        )}
+        {/* A slip of the finger must not end what only an invitation brings back. */}
+        {room.visibility === 'VISIBILITY_PUBLIC' && room.role === 'ROLE_MEMBER' && (
+          <button type="button" class="item" role="menuitem" onClick={leave}>
+            <Icon of={LogOut} size={16} /> {t('leave')}
           </button>
         )}
       </div>

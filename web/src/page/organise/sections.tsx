@@ -3,14 +3,17 @@ import { ArrowDown, ArrowUp, Pencil, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
-import { FAVOURITES, moved, type Section, sectionOf } from '../../model/sidebar.ts';
+import { FAVOURITES, hasNews, moved, type Section, sectionOf } from '../../model/sidebar.ts';
 import { drawId } from '../../shared/id.ts';
 import type { Room } from '../../shared/news.ts';
 import { prefer, preferences } from '../preferences.ts';
+import { tell } from '../room/actions.ts';
 import { RoomIcon, roomsByTitle, titleOf } from '../room/title.tsx';
+import { roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
+import { markRoomRead } from '../unread.ts';
 import { t } from '../words.ts';
 import { closeDialog, organise } from './open.ts';
 
@@ -19,6 +22,13 @@ const MOST_SECTIONS = 20;
 const LONGEST_NAME = 40;
 
 export const mayAddSection = (): boolean => preferences.value.sections.length < MOST_SECTIONS;
+
+/** One after the other, as there may be hundreds. */
+async function markAllRead(): Promise<void> {
+  closeDialog();
+  const now = roomsByTitle.peek().flatMap(({ id }) => roomOf(id).peek() ?? []);
+  for (const room of now.filter(room => hasNews(room) && !room.asOf)) await markRoomRead(room);
+}
 
 export function SidebarDialog(): VNode {
   const { sections, unreadFirst } = preferences.value;
@@ -43,6 +53,11 @@ export function SidebarDialog(): VNode {
             {t('unread-first')} <small>{t('unread-first-text')}</small>
           </span>
         </label>
+        <p>
+          <button type="button" class="link" onClick={() => void markAllRead().catch(tell)}>
+            {t('mark-all-read')}
+          </button>
+        </p>
         <section>
           <h3>{t('your-sections')}</h3>
           <small>{t('your-sections-text', { most: MOST_SECTIONS })}</small>

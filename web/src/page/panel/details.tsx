@@ -10,7 +10,6 @@ import { Home } from '../offices/lazy.ts';
 import { MOST_PEERS } from '../organise/new-message.tsx';
 import { organise } from '../organise/open.ts';
 import { SectionChoice } from '../organise/place.tsx';
-import { tellOf } from '../parted.ts';
 import { tell } from '../room/actions.ts';
 import { go } from '../route.ts';
 import { canTalk, hasLevel3 } from '../server.ts';
@@ -19,10 +18,9 @@ import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, whatOf } from '../ui/name.ts';
-import { PersonPicker } from '../ui/person-picker.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
-import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
+import { Invite } from './invite.tsx';
 import { panel } from './open.ts';
 import { RoomChanges } from './room-changes.tsx';
 
@@ -188,13 +186,9 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
   const bearers = Map.groupBy(members, ({ person = '' }) => nameOf(personOf(person).value));
   const hasNamesake = (person: string): boolean => bearers.get(nameOf(personOf(person).value))?.length !== 1;
   const then = (done: Promise<unknown>): void => void done.then(() => ask(asked + 1), tell);
-  const invite = (person: string): void => {
-    const name = nameOf(personOf(person).peek());
-    request('RoomService/InviteMember', { room: id, person }).then(() => say(t('invited', { name })), tellOf(person));
-  };
   return (
     <>
-      {isInviting && <PersonPicker without={members.map(({ person = '' }) => person)} onPick={invite} />}
+      {isInviting && <Invite room={id} without={members.map(({ person = '' }) => person)} />}
       <ul class="people">
         {sorted.map(({ person = '', role }) => (
           <li key={person}>

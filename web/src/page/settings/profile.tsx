@@ -5,6 +5,7 @@ import { OwnFace } from '../colleagues/lazy.ts';
 import { tell } from '../room/actions.ts';
 import { hasLevel3 } from '../server.ts';
 import { learnPeople, me, personOf, request } from '../session.ts';
+import { Avatar } from '../ui/avatar.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
@@ -44,7 +45,11 @@ export function Profile(): VNode {
   return (
     <section key={person?.id}>
       <h2>{t('profile')}</h2>
-      {hasLevel3.value && <OwnFace />}
+      {/* The buttons come later, and must not move what somebody is about to press below them. */}
+      <div class="picture-choice">
+        <Avatar id={me.value} size="l" />
+        {hasLevel3.value && <OwnFace />}
+      </div>
       <form class="fields" onSubmit={save}>
         {FIELDS.map(field => (
           <label key={field}>

@@ -19,10 +19,12 @@ interface Props {
   without?: readonly string[];
   /** Stands above the people while nothing is typed. */
   first?: ChoiceItem | undefined;
+  /** What else these words find; it stands below the people. */
+  others?: (words: string) => ChoiceItem[];
 }
 
 /** A field in which one finds a person by name. */
-export function PersonPicker({ onPick, withReader = false, without = [], first }: Props): VNode {
+export function PersonPicker({ onPick, withReader = false, without = [], first, others }: Props): VNode {
   const [words, setWords] = useState('');
   const found = useFoundPeople(words, MOST_ASKED)
     .filter(({ id = '' }) => (withReader || id !== me.peek()) && !without.includes(id))
@@ -47,6 +49,7 @@ export function PersonPicker({ onPick, withReader = false, without = [], first }
             </>
           ),
         })),
+        ...(words && others ? others(words) : []),
       ]}
     />
   );

@@ -4,14 +4,16 @@ import { BadgeCheck, Check } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { AcknowledgementJson, AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
+import { matches } from '../../model/find.ts';
 import { morningAfter } from '../../model/morning.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { draftOf, putDraft } from '../drafts.ts';
 import { Excerpt } from '../panel/pins.tsx';
 import { isWritable, tell } from '../room/actions.ts';
-import { me, request, roomOf } from '../session.ts';
+import { me, personOf, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
+import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { DialogForm, ListState, PeopleList, showDialog } from './dialogs.tsx';
 import { roomNameOf } from './places.ts';
@@ -20,6 +22,7 @@ import { readUnacknowledged, requestAt, unacknowledged } from './requests.ts';
 import { faultOfTime, fieldValueOf, whenOf } from './times.ts';
 
 const USUAL_DAYS = 7;
+const FEW_PEOPLE = 10;
 
 export function askOfMessage(entry: Entry): void {
   const { room, seq } = entry.event;
@@ -124,6 +127,7 @@ function Card({
 }
 
 function Roster({ room, seq }: { room: string; seq: string }): VNode {
+  const [words, setWords] = useState('');
   const read = () => readList<AcknowledgementJson>('ListAcknowledgements', 'people', { room, seq });
   const listed = useAbout(room, seq, ['acknowledged'], read) ?? {};
   const all = (listed.items ?? []).map(({ person = '', time }) => ({ id: person, note: time && whenOf(time) }));
@@ -133,13 +137,21 @@ function Roster({ room, seq }: { room: string; seq: string }): VNode {
         <h3>
           {title} · {people.length}
         </h3>
-        <PeopleList people={people} />
+        <PeopleList people={people.filter(({ id }) => matches(nameOf(personOf(id).value), words))} />
       </section>
     );
   const done = all.filter(({ note }) => note);
   return (
     <>
       {listed.items && <p role="status">{t('ack-progress', { done: done.length, all: all.length })}</p>}
+      {all.length > FEW_PEOPLE && (
+        <input
+          type="search"
+          aria-label={t('find-person')}
+          placeholder={t('find-person')}
+          onInput={event => setWords(event.currentTarget.value)}
+        />
+      )}
       {section(
         t('ack-missing'),
         all.filter(({ note }) => !note),

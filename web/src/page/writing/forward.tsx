@@ -1,5 +1,6 @@
 // Quoting and forwarding make ordinary messages, so the rules of the room that they go to hold for them.
 
+import { effect } from '@preact/signals';
 import { TriangleAlert } from 'lucide';
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
@@ -15,12 +16,13 @@ import { mentionsIn, readMembers } from '../room/members.ts';
 import { SEND } from '../room/saying.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { go } from '../route.ts';
-import { me, personOf, refresh, request, roomOf, rooms, send } from '../session.ts';
+import { link, me, personOf, refresh, request, roomOf, rooms, send, unsent } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Choice } from '../ui/choice.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, whatOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
+import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { crowdWarning } from './audience.tsx';
 import { DialogForm, showDialog, useDraft } from './dialogs.tsx';
@@ -102,6 +104,18 @@ function TargetName({ room = '', person }: Target): VNode {
   );
 }
 
+/** Whether what was just sent gets onto the record, rather than being refused or having to wait for a connection. */
+function arrives(room: string, text: string): Promise<boolean> {
+  let stop: () => void;
+  return new Promise<boolean>(resolve => {
+    stop = effect(() => {
+      const waiting = unsent.value.findLast(one => one.room === room && one.body.text === text);
+      if (!waiting || waiting.seq) resolve(true);
+      else if (waiting.refused || link.value !== 'up' || roomOf(room).value?.asOf) resolve(false);
+    });
+  }).finally(() => stop());
+}
+
 function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target; onOther: () => void }): VNode {
   const { room: source = '', files } = entry.event;
   const { person } = target;
@@ -122,8 +136,9 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
     if (!heading.current) return undefined;
     endDraft(place);
     await send(room, SEND, { text, ...mentionsIn(room, comment, [], '') }, { place });
-    // There the writer sees it arrive, or what the rules say to it.
-    go(pathOf(room));
+    if (await arrives(room, text)) say(t('forwarded'));
+    // There the writer sees it wait, or what the rules say to it.
+    else if (heading.current) go(pathOf(room));
     return undefined;
   };
   const warning = (text: string): VNode => (

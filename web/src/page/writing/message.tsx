@@ -1,6 +1,6 @@
 // What this part adds to a message: items of its menu, and what stands below its text.
 
-import { BadgeCheck, Forward, type IconNode, MailOpen, TextQuote, UsersRound } from 'lucide';
+import { BadgeCheck, Copy, Forward, type IconNode, MailOpen, TextQuote, UsersRound } from 'lucide';
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { linksIn } from '../../model/quote.ts';
@@ -8,7 +8,7 @@ import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { Unsent } from '../../shared/news.ts';
-import { isWritable } from '../room/actions.ts';
+import { isWritable, tell } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { me } from '../session.ts';
@@ -48,6 +48,7 @@ export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
     openedRoom(room)?.markUnread(entry.seq);
     say(t('marked-from-here'));
   };
+  const copy = (): void => void navigator.clipboard.writeText(entry.text).then(() => say(t('text-copied')), tell);
   const mayAsk = hasLevel3.value && sender === me.value && isWritable(room);
   return (
     <>
@@ -56,6 +57,7 @@ export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
       {item(t('forward-item'), Forward, () => forward(entry))}
       {mayAsk && item(t(requestAt(entry) ? 'ack-move' : 'ack-ask-item'), BadgeCheck, () => askOfMessage(entry))}
       {entry.reactions.length > 0 && item(t('who-reacted'), UsersRound, () => showReactors(entry))}
+      {navigator.clipboard && item(t('copy-text'), Copy, copy)}
     </>
   );
 }

@@ -48,7 +48,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
 
   test('colleagues make a group and an emoji, use both in a room, and take them away', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('kayaks', ['ulla', 'veit']);
+    const room = await cluster.room('kayaks', ['ulla']);
     const veit = await people.sit('veit', { path: `/rooms/${room}`, router: 1 });
     const ulla = await people.sit('ulla', { path: '/directory?tab=groups' });
     const submit = async (name: string): Promise<void> => {
@@ -74,6 +74,13 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     await tile(ulla, ':kayak_roll:').locator('img').waitFor();
 
     await ulla.locator(`.sidebar a[href="/rooms/${room}"]`).click();
+    await button(ulla, 'Invite people').click();
+    await ulla.locator('.choice input').fill('kayak');
+    await ulla.getByRole('option', { name: 'kayak-crew' }).click();
+    await button(ulla.getByRole('dialog'), 'Invite').click();
+    await ulla.getByRole('dialog').waitFor({ state: 'detached' });
+    await button(ulla, '2 members').click();
+    await field(veit).waitFor();
     await canMention(ulla);
     for (const typed of ['@kayak', ':kayak_']) {
       await field(ulla).pressSequentially(typed);

@@ -46,7 +46,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await ines.context().close();
   });
 
-  test('a room that another device marks as unread is so in the sidebar until it is opened', async () => {
+  test('a room that another device marks as unread is so in the sidebar until it is opened, and another is read, muted and left from there', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('for later', ['ulla', 'ivo']);
     const seq = String(await cluster.say('ivo', room, 'Call me'));
@@ -60,6 +60,18 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await mark.waitFor();
     await linkTo(ulla, room).click();
     await mark.waitFor({ state: 'detached' });
+
+    const noisy = await cluster.room('noisy', ['ivo', 'ulla']);
+    await cluster.say('ivo', noisy, 'Chatter');
+    await linkTo(ulla, noisy).getByText('1 unread').waitFor();
+    await button(ulla, 'Organise the sidebar').click();
+    await button(ulla, 'Mark all rooms as read').click();
+    await cluster.readToEnd('ulla', noisy);
+    for (const name of ['Mute', 'Unmute', 'Leave this room']) {
+      await linkTo(ulla, noisy).click({ button: 'right' });
+      await ulla.getByRole('menuitem', { name, exact: true }).click();
+    }
+    await linkTo(ulla, noisy).waitFor({ state: 'detached' });
     await ulla.context().close();
   });
 

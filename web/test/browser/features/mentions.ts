@@ -44,6 +44,14 @@ export function mentions(world: () => { cluster: Cluster; people: People }): voi
       'MessageService/ListMentions',
     );
     assert.equal(told.mentions[0]?.event.text, '@Quentin Marsh');
+
+    await button(mika, 'Attach files').waitFor();
+    await field(mika).evaluate(field => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text/plain', 'a line of a log\n'.repeat(3000));
+      field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }));
+    });
+    await mika.locator('.tray').getByText('text.txt').waitFor();
     await mika.context().close();
   });
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { faultsOf } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { field, hears, type People, PHONE, untilKept, write } from '../people.ts';
+import { canMention, field, hears, type People, PHONE, untilKept, write } from '../people.ts';
 import { choose } from '../touch.ts';
 
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
@@ -89,6 +89,10 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await button(wanda, 'Copy code').click();
     await wanda.getByText('Code copied').waitFor();
     assert.equal(await wanda.evaluate(() => navigator.clipboard.readText()), code);
+    await openMenu(message(wanda, 'def tag'));
+    await item(wanda, 'Copy text').click();
+    await wanda.getByText('Text copied').waitFor();
+    assert.match(await wanda.evaluate(() => navigator.clipboard.readText()), /^```python\ndef tag/);
 
     const unavailable = wanda.getByText('The linked message is gone, or you have no access');
     await wanda.getByRole('link', { name: 'Budget: 40' }).waitFor();
@@ -133,6 +137,9 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.keyboard.press('Escape');
     await forward();
     await button(wanda, 'Forward').click();
+    await wanda.getByRole('dialog').waitFor({ state: 'detached' });
+    assert.ok(wanda.url().endsWith(room), 'she stays where she was reading');
+    await wanda.locator('.room-link', { hasText: 'Wes Adler' }).click();
     await hears(wanda, 'For your plans');
     const direct = wanda.url().split('/').at(-1) ?? '';
     assert.equal((await cluster.history('wes', direct)).at(-1)?.text, `${quote}For your plans`);
@@ -182,6 +189,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     const room = await cluster.room('later', ['wanda', 'wim']);
     const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
     await options(wanda).waitFor();
+    await canMention(wanda);
     await field(wanda).pressSequentially('Morning @wi');
     await wanda.getByRole('option', { name: 'wim' }).click();
     await options(wanda).press('Enter');

@@ -30,9 +30,15 @@ remove-section-text = Sie bleiben in seinen Räumen.
 rooms-chosen = Räume: { $rooms } gewählt
 choose-all-rooms = Alle { $rooms } wählen
 sidebar-section = Abschnitt in Ihrer Seitenleiste
+mute-room = Stummschalten
+unmute-room = Nicht mehr stummschalten
+mark-all-read = Alle Räume als gelesen markieren
 mark-room-read = Als gelesen markieren
 
 ## Einen Raum ändern
+invite-group = Die Leute von { $name } einladen
+group-is-here = Alle sind schon in diesem Raum.
+group-invited = Eingeladen: { $done } von { $all }
 rename-room = Umbenennen
 room-name-taken = Ein anderer Raum heißt schon so. Wählen Sie einen anderen Namen.
 rename-room-text = Alle sehen den neuen Namen sofort. Links auf den Raum gelten weiter.
@@ -112,7 +118,7 @@ so-many-found = { $hits ->
         [one] Eine Nachricht gefunden.
        *[other] { $hits } Nachrichten gefunden.
     }
-nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
+nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter. Gefunden werden nur ganze Wörter: Plan* findet auch Planung.
 searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
 search-silent = Die Suche antwortet nicht
 search-silent-text = Sie wird so lange neu versucht, bis sie es tut. Ihre Räume gehen inzwischen weiter.

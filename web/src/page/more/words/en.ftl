@@ -30,9 +30,15 @@ remove-section-text = You stay in its rooms.
 rooms-chosen = Rooms: { $rooms } chosen
 choose-all-rooms = Choose all { $rooms }
 sidebar-section = Section in your sidebar
+mute-room = Mute
+unmute-room = Unmute
+mark-all-read = Mark all rooms as read
 mark-room-read = Mark as read
 
 ## Changing a room
+invite-group = Invite the people of { $name }
+group-is-here = All of them are in this room already.
+group-invited = Invited: { $done } of { $all }
 rename-room = Rename
 room-name-taken = Another room has this name. Choose a different one.
 rename-room-text = Everybody sees the new name at once. Links to the room go on working.
@@ -112,7 +118,7 @@ so-many-found = { $hits ->
         [one] One message found.
        *[other] { $hits } messages found.
     }
-nothing-found-text = Try fewer words, or remove a filter.
+nothing-found-text = Try fewer words, or remove a filter. Only whole words are found: plan* also finds plans.
 searched-behind = Searched until { $time }. What is newer may be missing for a while.
 search-silent = Search does not answer
 search-silent-text = It is tried again until it does. Your rooms work all the while.

@@ -33,6 +33,8 @@ code-selected = Ihr Browser lässt diese Seite nichts kopieren. Der Code ist mar
 
 ## An einer Nachricht
 preview-unavailable = Die verlinkte Nachricht gibt es nicht mehr, oder Sie haben keinen Zugang zu ihr.
+copy-text = Text kopieren
+text-copied = Text kopiert
 who-reacted = Wer reagiert hat
 reactors-others = { $others ->
         [one] eine weitere Person
@@ -49,6 +51,7 @@ thread-dismiss = Ausblenden
 quote-message = Zitieren
 forward = Weiterleiten
 forward-item = Weiterleiten …
+forwarded = Nachricht weitergeleitet
 forward-find = An welchen Raum oder wen?
 forward-comment = Kommentar (optional)
 forward-private = Das stammt aus einem privaten Gespräch. Ihre Kopie können auch Personen lesen, die nicht dabei sind.

@@ -33,6 +33,8 @@ code-selected = Your browser lets this page copy nothing. The code is selected: 
 
 ## At a message
 preview-unavailable = The linked message is gone, or you have no access to it.
+copy-text = Copy text
+text-copied = Text copied
 who-reacted = Who reacted
 reactors-others = { $others ->
         [one] one other person
@@ -49,6 +51,7 @@ thread-dismiss = Dismiss
 quote-message = Quote
 forward = Forward
 forward-item = Forward…
+forwarded = Message forwarded
 forward-find = To which room or person?
 forward-comment = Comment (optional)
 forward-private = This is from a private conversation. People who are not in it may read your copy.

@@ -1,0 +1,99 @@
+// Bringing people into a room: one by one, or all who are in a group now.
+import { UsersRound } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
+import { matches } from '../../model/find.ts';
+import { type Group, readGroupMembers, readMentionableGroups } from '../groups.ts';
+import { tellOf } from '../parted.ts';
+import { tell } from '../room/actions.ts';
+import { membersOf, readMembers } from '../room/members.ts';
+import { messageOf } from '../room/open-room.ts';
+import { personOf, request, roomOf } from '../session.ts';
+import type { ChoiceItem } from '../ui/choice.tsx';
+import { Dialog } from '../ui/dialog.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { nameOf } from '../ui/name.ts';
+import { PersonPicker } from '../ui/person-picker.tsx';
+import { say } from '../ui/toast.tsx';
+import { t } from '../words.ts';
+
+const MOST_OFFERED = 3;
+/** Each of its people takes a request, and a line in the room. */
+const LARGEST_GROUP = 200;
+
+interface Invited {
+  name: string;
+  people: PersonJson[];
+}
+
+export function Invite({ room, without }: { room: string; without: string[] }): VNode {
+  const [groups, setGroups] = useState<Group[]>([]);
+  const [chosen, setChosen] = useState<Invited>();
+  useEffect(() => {
+    if (!roomOf(room).peek()?.peers) readMentionableGroups().then(setGroups, () => undefined);
+  }, [room]);
+  const invite = (person: string): void => {
+    const name = nameOf(personOf(person).peek());
+    request('RoomService/InviteMember', { room, person }).then(() => say(t('invited', { name })), tellOf(person));
+  };
+  const choose = async (group: string, name: string): Promise<void> => {
+    const [all] = await Promise.all([readGroupMembers(group), readMembers(room)]);
+    const here = new Set(membersOf(room).map(({ id }) => id));
+    setChosen({ name, people: all.filter(({ id = '', inactive }) => !inactive && !here.has(id)) });
+  };
+  const groupsFor = (words: string): ChoiceItem[] =>
+    groups
+      .filter(({ name = '', members = 0 }) => members <= LARGEST_GROUP && matches(name, words))
+      .slice(0, MOST_OFFERED)
+      .map(({ id = '', name = '', members = 0, creator }) => ({
+        key: id,
+        pick: () => void choose(id, name).catch(tell),
+        content: (
+          <>
+            <Icon of={UsersRound} /> <span class="name">{name}</span>
+            <small>
+              {t('members', { members })}
+              {creator && ` · ${t('custom-group')}`}
+            </small>
+          </>
+        ),
+      }));
+  return (
+    <>
+      <PersonPicker without={without} onPick={invite} others={groupsFor} />
+      {chosen && <GroupDialog room={room} {...chosen} onClose={() => setChosen(undefined)} />}
+    </>
+  );
+}
+
+function GroupDialog({ room, name, people, onClose }: Invited & { room: string; onClose: () => void }): VNode {
+  const [isBegun, setBegun] = useState(false);
+  const [faults, setFaults] = useState<string[]>([]);
+  const invite = async (): Promise<void> => {
+    setBegun(true);
+    const refusals: string[] = [];
+    for (const person of people)
+      await request('RoomService/InviteMember', { room, person: person.id }).catch(error =>
+        refusals.push(`${nameOf(person)}: ${messageOf(error)}`),
+      );
+    say(t('group-invited', { done: people.length - refusals.length, all: people.length }));
+    if (refusals.length) setFaults(refusals);
+    else onClose();
+  };
+  return (
+    <Dialog title={t('invite-group', { name })} onClose={onClose}>
+      <p>{people.map(person => nameOf(person)).join(', ') || t('group-is-here')}</p>
+      {faults.map(fault => (
+        <p key={fault} class="fault" role="alert">
+          {fault}
+        </p>
+      ))}
+      <footer>
+        <button type="button" class="button primary" disabled={isBegun || !people.length} onClick={() => void invite()}>
+          {t('invite')}
+        </button>
+      </footer>
+    </Dialog>
+  );
+}
