@@ -56,8 +56,9 @@ await holds('the built files are those of this source', async () => {
   return other.length ? `build them anew with \`make web\`: ${other.join(', ')} differ` : '';
 });
 
-await holds('the first visit takes less than 100 kB on the wire', () => {
+await holds('the first visit takes less than 100 kB on the wire until a room can be used', () => {
   // All that the service worker keeps, in the language with the longest words: more than anybody's browser reads before the first room is there.
+  // The chunk `writing` follows after the sign-in, and is not counted.
   const kept = name => JSON.parse(new RegExp(`${name} = (.*);`).exec(readFileSync('dist/sw.js', 'utf8'))[1]);
   const beside = ['/sw.js', '/again.js', '/manifest.webmanifest'];
   const bytesWith = words =>

@@ -104,6 +104,7 @@ export class Rooms {
   }
 
   private async read(): Promise<void> {
+    const before = new Set(this.known.keys());
     const [[rooms, isIncomplete], [unread]] = await Promise.all([
       this.pages<RoomJson>('RoomService/ListRooms', 'rooms'),
       this.pages<UnreadJson>('MessageService/ListUnread', 'unread'),
@@ -116,7 +117,9 @@ export class Rooms {
     }
     for (const id of gone) {
       const known = this.known.get(id);
-      if (!isIncomplete) this.lose(id);
+      // The list may be older than the invitation to this room.
+      if (!isIncomplete && !before.has(id)) void this.reread(id);
+      else if (!isIncomplete) this.lose(id);
       else if (known && !known.room.asOf) this.change(known, { asOf: -1 });
     }
   }
@@ -176,6 +179,8 @@ export class Rooms {
     known.room = room;
     this.known.set(id, known);
     if (JSON.stringify(last) !== JSON.stringify(room)) this.on.changed(room);
+    // The follow begins at the head, and something may have been said between the invitation and now.
+    if (!last && !counted) this.recount(id);
     // A follow that the cut has broken is begun anew when the room is back.
     if (room.asOf) known.followed = false;
     else if (!known.followed || last?.asOf) this.follow(known, head);

@@ -67,7 +67,7 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
     act: async page => {
       // The profile and the rooms come from the server, after the rest of the page.
       await page.getByLabel('Time zone').waitFor();
-      await page.locator('.picture-choice').waitFor();
+      await page.getByRole('button', { name: 'Choose a picture' }).waitFor();
       await page.getByText('site visits').waitFor({ state: 'attached' });
     },
   },

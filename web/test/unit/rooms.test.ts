@@ -19,6 +19,7 @@ function world() {
     ({ call }) => {
       const { name, room, head, messages } = server;
       const body = {
+        room: { id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER' },
         rooms: [{ id: room, name, headSeq: `${head}` }],
         unread: [{ room, headSeq: `${head}`, messages: `${messages}` }],
       };
@@ -75,6 +76,17 @@ test('what is erased is told for the browser’s store, also where it happened u
   told.length = 0;
   await rooms.refresh();
   assert.deepEqual(told, [['erased', 'r']]);
+});
+
+test('what was said right after an invitation counts as unread', async ({ mock }) => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  const { server, rooms } = world();
+  server.messages = 1;
+  rooms.hear({ readMark: { room: 'r', seq: '0' } });
+  await new Promise(setImmediate);
+  mock.timers.tick(1000);
+  await new Promise(setImmediate);
+  assert.equal(rooms.get('r')?.unread, 1);
 });
 
 test('a room’s new name is told', async () => {
