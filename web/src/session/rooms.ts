@@ -285,7 +285,8 @@ export class Rooms {
 
   private async hearMark(id: string, seq: number): Promise<void> {
     if (!this.known.has(id)) await this.reread(id);
-    this.readUpTo(id, seq);
+    // A mark at the first entry only tells of a new room. The servers do not keep it, so all their counts would seem older than it.
+    if (seq > 1) this.readUpTo(id, seq);
   }
 
   /** The person's read mark has moved, here or on another device. */

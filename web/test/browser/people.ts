@@ -104,7 +104,8 @@ export async function lateFrames(page: Page): Promise<void> {
     Object.assign(window, {
       requestAnimationFrame: (draw: FrameRequestCallback) => later(() => frame(draw), LATE_MS),
       cancelAnimationFrame: (id: number) => cancel(id),
-      setTimeout: (run: () => void, ms?: number) => later(run, ms === WITHOUT_FRAME_MS ? 2 * LATE_MS : ms),
+      setTimeout: (run: () => void, ms?: number, ...given: []) =>
+        later(run, ms === WITHOUT_FRAME_MS ? 2 * LATE_MS : ms, ...given),
     });
   });
 }

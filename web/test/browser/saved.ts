@@ -131,9 +131,19 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
 
     await mona.goto('/settings');
     await box.waitFor();
-    // What another client sets after the page has read the account is kept.
-    await cluster.call('mona', 'AccountService/SetDigest', { digest });
-    await box.check();
+    // What another client sets after the page has read the account is kept. The page would soon hear of it, so the click comes in the same task.
+    const status = await box.evaluate(
+      (box: HTMLInputElement, { token, body }) => {
+        const other = new XMLHttpRequest();
+        other.open('POST', '/v1/call/AccountService/SetDigest', false);
+        other.setRequestHeader('authorization', `Bearer ${token}`);
+        other.send(JSON.stringify(body));
+        box.click();
+        return other.status;
+      },
+      { token: cluster.token('mona'), body: { requestId: crypto.randomUUID(), digest } },
+    );
+    assert.equal(status, 200);
     await box.and(mona.locator('[aria-busy=false]:checked')).waitFor();
     assert.deepEqual(await stored(), digest);
     await mona.context().close();

@@ -82,7 +82,7 @@ test('what was said right after an invitation counts as unread', async ({ mock }
   mock.timers.enable({ apis: ['setTimeout'] });
   const { server, rooms } = world();
   server.messages = 1;
-  rooms.hear({ readMark: { room: 'r', seq: '0' } });
+  rooms.hear({ readMark: { room: 'r', seq: '1' } });
   await new Promise(setImmediate);
   mock.timers.tick(1000);
   await new Promise(setImmediate);
