@@ -343,10 +343,11 @@ impl BackupJob<'_> {
             bail!("the log of shard {shard} ended at {index}, before the moment of the backup");
         }
         let (term, size) = (stand.term, stand.size);
-        let (gone, unsaid) =
-            erasures::between(self.record, shard, self.baseline_size(baseline, shard, size).await?, size).await?;
+        let from = self.baseline_size(baseline, shard, size).await?;
+        let (gone, unsaid) = erasures::between(self.record, shard, from, size).await?;
+        let faces = erasures::faces_between(self.record, shard, from, size).await?;
         let (root, log) = (HEXLOWER.encode(&stand.root), log.finish().await?);
-        Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, rows, log }))
+        Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, faces, rows, log }))
     }
 
     /// The size of the record up to which earlier backups have listed erasures; `now` is its current size.

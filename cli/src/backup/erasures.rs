@@ -7,6 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, stream};
+use hansard_domain::meta::accounts::{AccountAction, social::SocialAction};
+use hansard_domain::meta::{MetaAction, MetaCommand};
 use hansard_domain::tree::Hash;
 use hansard_domain::{Content, Kind, ShardId, content};
 use hansard_node::rebuild::{self, Contents};
@@ -79,6 +81,33 @@ pub(super) async fn between(
     Ok((gone, unsaid))
 }
 
+/// The people whose pictures were erased between two sizes of a shard's record, each with the legal ground.
+pub(super) async fn faces_between(
+    record: &Record,
+    shard: ShardId,
+    from: u64,
+    to: u64,
+) -> Result<BTreeMap<String, String>> {
+    let mut faces = BTreeMap::new();
+    if shard != ShardId::META {
+        return Ok(faces);
+    }
+    let (mut follow, mut next) = (record.follow(shard, from), from);
+    while next < to {
+        for entry in follow.next().await? {
+            next = entry.header.index + 1;
+            if next <= to
+                && entry.header.kind == Kind::FaceErased
+                && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
+                && let AccountAction::Social(SocialAction::EraseFace { person, ground, .. }) = action
+            {
+                faces.insert(person.to_string(), ground);
+            }
+        }
+    }
+    Ok(faces)
+}
+
 /// The hashes of these leaves of a shard's record.
 async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap<u64, String>> {
     let items = content::seqs(items).unwrap_or_default();
@@ -149,5 +178,8 @@ fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Erasure>> {
         let items = items.into_iter().map(|(item, hex)| Some((item, leaf(&hex)?)));
         Some(rebuild::Erasure { contents: Contents::Unsaid(shard, items.collect::<Option<_>>()?), ground })
     });
-    gone.chain(unsaid).collect()
+    let face = |(person, ground): (String, _)| {
+        Some(rebuild::Erasure { contents: Contents::Face(person.parse().ok()?), ground })
+    };
+    gone.chain(unsaid).chain(told.faces.into_iter().map(face)).collect()
 }

@@ -50,6 +50,9 @@ pub(super) struct Shard {
     /// The same of texts that were held and never said.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) unsaid: Vec<ErasedHeldTexts>,
+    /// The people whose pictures were erased, each with the legal ground.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) faces: BTreeMap<String, String>,
     /// Its rows, in a full backup; they stand somewhere below the log that follows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) rows: Vec<Part>,

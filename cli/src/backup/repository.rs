@@ -379,6 +379,7 @@ mod tests {
                 root: "".into(),
                 gone: vec![],
                 unsaid: vec![],
+                faces: [].into(),
                 rows: vec![],
                 log,
             };

@@ -357,8 +357,12 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
     by_two(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &plans]);
     assert_eq!(held(&cluster).await, ["falcon, says Alice", "falcon, says Bob"]);
+    for who in ["bob", "dora"] {
+        cluster.run(who, 0, &["face", "set", crate::messaging::PICTURE]);
+    }
     let first = create(&cluster, &store);
     let ground = ["--ground", "GDPR 17(1)(b)"];
+    cluster.run("alice", 0, &[&["audit", "forget", "dora"][..], &ground].concat());
     cluster.run("alice", 0, &[&["audit", "erase", &room, &erased.to_string()][..], &ground].concat());
     // Nobody erases what they said themselves.
     let done = second(&cluster, &[&["audit", "erase", &plans, "--person", &alice.person()][..], &ground].concat());
@@ -380,6 +384,8 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     assert_eq!(texts, [("room_created", ""), ("message", "lunch"), ("room_restored", ""), ("erased", "")]);
     assert_eq!((&*events[3].reason, &events[3].gone_seqs[..]), ("GDPR 17(1)(b)", &[erased][..]));
     assert_eq!(held(&cluster).await, ["falcon, says Bob"], "a text that was held is gone like others");
+    let has_face = |who| !cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains(r#""face":"""#);
+    assert_eq!(["bob", "dora"].map(has_face), [true, false]);
     let kept = history(&alice, &old).await;
     assert!(kept.iter().any(|event| event.text == "not that old"), "its time may have been over by mistake: {kept:?}");
     let worker = cluster.data().join("dev/worker.toml");

@@ -7,6 +7,10 @@ use std::sync::Arc;
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::NEWEST;
 use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_META_COMMANDS};
+use hansard_domain::meta::accounts::{
+    AccountAction,
+    social::{self, SocialAction},
+};
 use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
@@ -76,6 +80,8 @@ pub enum Contents {
     /// Texts that were held and never posted, by their numbers in the shard's queue. An item whose leaf differs from
     /// the one given here is another text, which reused the number after an earlier restore.
     Unsaid(ShardId, BTreeMap<u64, Hash>),
+    /// A person's picture.
+    Face(PersonId),
 }
 
 /// Those of these texts that are still held here.
@@ -248,7 +254,7 @@ impl Settling<'_> {
             let (room, mut there) = match contents {
                 Contents::Said(room, seqs) => (Some(*room), read::keeping::contents(rows, *room, seqs)?),
                 Contents::Unsaid(of, items) if *of == shard => (None, unsaid(shard, rows, items)?),
-                Contents::Unsaid(..) => continue,
+                Contents::Unsaid(..) | Contents::Face(_) => continue,
             };
             // Several backups may tell of one erasure.
             there.retain(|content| known.insert((room, *content)));
@@ -273,6 +279,14 @@ impl Settling<'_> {
             let not_before_s = self.told.now_us / 1_000_000 - TOKEN_LEEWAY_S;
             let people = ids(&store.rows(), Table::Person)?.into_iter().map(PersonId::from_bytes);
             actions.extend(people.map(|person| MetaAction::RevokePerson { person, not_before_s }));
+        }
+        for Erasure { contents, ground } in &self.told.gone {
+            if let Contents::Face(person) = *contents
+                && social::face(&store.rows(), person)?.is_some()
+            {
+                let erase = SocialAction::EraseFace { person, case: String::new(), ground: ground.clone() };
+                actions.push(MetaAction::Account(AccountAction::Social(erase)));
+            }
         }
         if self.told.lacks_decisions {
             // Add slack, since the contents may have been dated by a clock that was ahead.

@@ -58,8 +58,8 @@ fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
 /// The rule by which a restore does something.
 pub(super) fn rule(action: &MetaAction) -> RuleId {
     match action {
-        // Apply requires this rule for audit actions.
-        MetaAction::Account(AccountAction::Audit(_)) => RuleId::ClusterKeepsItself,
+        // Apply requires this rule for audit actions and erasures.
+        MetaAction::Account(AccountAction::Audit(_) | AccountAction::Social(_)) => RuleId::ClusterKeepsItself,
         _ => RuleId::OperatorsRestore,
     }
 }

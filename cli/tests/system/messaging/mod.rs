@@ -16,7 +16,7 @@ use serde_json::Value;
 use crate::caller::{Caller, text};
 use crate::harness::{Cluster, hansard, request_id, shared};
 
-const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../web/test/pictures/cluster-phone.png");
+pub(crate) const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../web/test/pictures/cluster-phone.png");
 
 /// Somebody at a terminal. They are displayed as their name.
 struct User {

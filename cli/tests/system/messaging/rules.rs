@@ -90,22 +90,23 @@ async fn what_may_not_be_said_any_more_is_not_sent() {
 async fn judged_after(lead: Duration) -> bool {
     let cluster = Cluster::start(SMALL);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
-    let [alice, ann, ben, cid, rita, sam] =
-        ["alice", "ann", "ben", "cid", "rita", "sam"].map(|name| User::new(&cluster, name));
-    let (room, archived, talk) = (ann.room("ops", &[&ben, &cid]), ann.room("old", &[]), rita.run("dm sam"));
+    let [alice, ann, ben, cid, dan, rita, sam] =
+        ["alice", "ann", "ben", "cid", "dan", "rita", "sam"].map(|name| User::new(&cluster, name));
+    let (room, archived, talk) = (ann.room("ops", &[&ben, &cid, &dan]), ann.room("old", &[]), rita.run("dm sam"));
     let due = chrono::Utc::now() + lead;
     let later = |who: &User, room: &str, words: &str| {
         let request = json!({"room": room, "text": format!("late {words}"), "sendAt": due.to_rfc3339()});
         text(&who.api.ok("MessageService/ScheduleMessage", request)["commit"]["seq"])
     };
     let [banned, cancelled, erased] = ["falcon", "cancelled", "erased"].map(|words| later(&ann, &room, words));
-    for (who, room) in [(&ben, &room), (&cid, &room), (&ann, &archived), (&rita, &talk)] {
+    for (who, room) in [(&ben, &room), (&cid, &room), (&dan, &room), (&ann, &archived), (&rita, &talk)] {
         later(who, room, "news");
     }
     ann.try_run(&format!("scheduled cancel ops {cancelled}"));
     alice.run(&format!("audit erase {room} {erased} --ground asked"));
     ann.run("room remove ops ben");
     alice.run("people lock cid");
+    alice.run("token revoke --person dan");
     ann.run("room archive old");
     enforce(&cluster).await;
     if chrono::Utc::now() >= due {

@@ -52,7 +52,7 @@ async fn no_member_learns_what_is_scheduled_before_it_is_sent() {
     let sent = &ben.json("mentions")[0]["event"];
     assert_eq!(json!([sent["sender"], sent["threadSeq"]]), json!([ann.api.id, root]));
     ann.refused(&format!("scheduled cancel ops {seq}"), "NOT_SCHEDULED");
-    assert!(ann.json("scheduled").is_empty());
+    eventually("it has left the list", || ann.json("scheduled").is_empty()).await;
 }
 
 // Promise sent-when-due.

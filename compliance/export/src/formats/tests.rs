@@ -279,7 +279,9 @@ fn what_would_make_a_mail_too_large_lies_beside_it() {
     for mut writer in writers {
         entries
             .iter()
-            .try_for_each(|entry| writer.take(&Room { name: "plans".into(), is_direct: false }, entry))
+            .try_for_each(|entry| {
+                writer.take(&Room { name: "plans".into(), last_name: "plans".into(), is_direct: false }, entry)
+            })
             .unwrap();
         while writer.finish().unwrap() {}
     }

@@ -28,7 +28,8 @@ pub(super) fn erase(cx: &mut Cx<'_, '_>, person: PersonId, case: &str, ground: &
     if let Err(refusal) = audit::check_erasure(cx, case, ground)? {
         return Ok(Err(refusal));
     }
-    if has_face(cx, person)? && audit::holds_person(cx.stage, person)? {
+    // A restore repeats an erasure, for which the holds that it brings back had been lifted.
+    if cx.actor != PersonId::SYSTEM && has_face(cx, person)? && audit::holds_person(cx.stage, person)? {
         return Ok(Err(Refusal::Held));
     }
     cx.stage.erased(Table::Face, person.as_bytes());
