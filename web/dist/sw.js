@@ -1,11 +1,14 @@
 // Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
-const CACHE = 'hansard-' + "eeff2231dff5";
-const FILES = ["/","/icon.svg","/assets/common-9jo5_5yM.js","/assets/common-BO1_H68Q.js","/assets/files-C1ukRO68.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-DqXhpLI9.js","/assets/opening-CJpkOWLp.css","/assets/words-de-M04AHiv-.js","/assets/words-en-K8GXxxlq.js","/assets/worker-aEN1CGr-.js"];
+const CACHE = 'hansard-' + "7c26df17db0e";
+const FILES = ["/","/icon.svg","/assets/common-0-VD6taj.js","/assets/common-D4GOZz9X.js","/assets/files-Cf-QnDAK.js","/assets/files-lR9XjK21.css","/assets/index-BHCQaTxq.js","/assets/opening-DP0V4QhI.css","/assets/worker-DoSp6kp-.js"];
+/** By language. Pages of earlier releases name none, and get all. */
+const WORDS = {"de":["/assets/files-de-BvD6KFcp.js","/assets/words-de-By6_stT_.js"],"en":["/assets/files-en-hF7PHX63.js","/assets/words-en-B7Ief_R4.js"]};
+const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 /** A network that is slower than this counts as none. */
 const PATIENCE_MS = 4000;
 const ANY = { ignoreVary: true };
 
-addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(FILES))));
+addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(KEPT))));
 
 addEventListener('activate', event => {
   const drop = async () => {

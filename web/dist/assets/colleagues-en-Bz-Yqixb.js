@@ -1,0 +1,35 @@
+var e=`tab-directory-people = People
+tab-directory-groups = Groups
+tab-directory-emoji = Emoji
+directory-more = Show more
+directory-remove = Remove
+directory-incomplete = Not everybody is listed here. Search by name to find the others.
+find-colleagues = Name, title, office or department
+write-colleague = Message { $name }
+choose-picture = Choose a picture
+no-picture = This file can't be read as a picture. Choose a JPEG or PNG.
+picture-missing = Choose a picture first.
+remove-face = Remove picture
+remove-face-text = The picture of { $name } is removed for everybody. The record says who removed it.
+handle = Name
+handle-hint = Letters a–z, digits, - and _. Spaces become hyphens.
+handle-wrong = A name needs a letter, and can have only a–z, digits, - and _.
+find-groups = Find a group
+new-custom-group = New group
+no-groups = No groups yet
+groups-text = Write @ and a group's name to mention those of its members who are in the room.
+made-by = made by { $name }
+company-group = kept by the company
+group-joined = Member
+group-shadowed = The company uses this name now. Rename the group to mention it again.
+group-ask = Any member can add you.
+add-to-group = Add people
+remove-from-group = Remove { $name }
+leave-custom-group = Leave
+rename-group = Rename
+end-group = Delete group
+end-group-text = Nobody can mention @{ $name } any more. Messages stay as they are.
+no-emoji = No custom emoji yet
+emoji-text = Add a picture with a name, and use it as :name: in messages and reactions.
+remove-emoji-text = Messages and reactions will show the text :{ $name }: instead of the picture.
+`;export{e as default};

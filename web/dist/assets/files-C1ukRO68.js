@@ -1,1 +1,0 @@
-import{Mt as e,Zt as t}from"./common-9jo5_5yM.js";export{o as Files,t as Tray,n as add,r as addSent,i as go,a as restore}from"./common-BO1_H68Q.js";await e(Object.assign({"./words/de.ftl":()=>t(()=>import(`./files-de-BvD6KFcp.js`).then(e=>e.default),[]),"./words/en.ftl":()=>t(()=>import(`./files-en-hF7PHX63.js`).then(e=>e.default),[])}));
