@@ -80,6 +80,15 @@ impl Checkpoints {
         Some(Signed { checkpoint: *checkpoint, note: note.to_string(), made_us: *made_us })
     }
 
+    /// Whether the newest one of a shard has a signature by a key that was replaced since. Verifiers refuse that, and the
+    /// next round signs it anew.
+    pub(crate) fn has_replaced_key(&self, shard: ShardId, view: &MetaView) -> bool {
+        let now = voters(view, shard);
+        self.newest.lock().get(&shard).is_some_and(|held| {
+            held.signatures.keys().any(|node| now.get(node).is_some_and(|key| held.voters.get(node) != Some(key)))
+        })
+    }
+
     /// Since when a record has entries that no checkpoint covers, microseconds UTC; none if all are.
     pub(crate) fn uncovered_us(&self, shard: ShardId) -> Option<i64> {
         self.uncovered_us.lock().get(&shard).copied()

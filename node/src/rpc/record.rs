@@ -272,7 +272,14 @@ impl RecordService for Record {
         let replica = self.0.member.host.replica(shard);
         let leader = replica.as_ref().and_then(|replica| replica.leadership().borrow().leader).unwrap_or(0);
         let done = replica.is_some_and(|replica| replica.is_leader());
-        let note = self.0.checkpoints.newest(shard).filter(|_| done).map(|signed| signed.note).unwrap_or_default();
+        let is_stale = self.0.member.view().is_some_and(|view| self.0.checkpoints.has_replaced_key(shard, &view));
+        let note = self
+            .0
+            .checkpoints
+            .newest(shard)
+            .filter(|_| done && !is_stale)
+            .map(|signed| signed.note)
+            .unwrap_or_default();
         Ok(Response::new(wire::ReadCheckpointResponse { done, leader, note }))
     }
 
