@@ -46,7 +46,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         }
         let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let next = match leaves {
-            true => next_evacuation(&view, &before, me, tries, may_lead),
+            true => next_evacuation(&with_meta_voters(node, &view), &before, me, tries, may_lead),
             // Every node comes to the same answer; the one that leads the shard acts.
             false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
         };
@@ -60,6 +60,16 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         }
         (stable, tries) = (0, tries + 1);
     }
+}
+
+/// The view with the voters that meta really has. A leader whose clock is wrong can change them but not record that, and
+/// the only node that can take over may be the new one.
+fn with_meta_voters(node: &ClusterMember, view: &MetaView) -> MetaView {
+    let mut view = view.clone();
+    if let (Some(place), Some(meta)) = (&mut view.meta, node.host.meta()) {
+        place.voters = meta.status().voters.iter().map(|voter| voter.id).collect();
+    }
+    view
 }
 
 /// Picks the next shard that a node which must not lead hands over, and its new leader. The choice rotates with each
