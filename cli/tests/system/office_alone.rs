@@ -212,6 +212,11 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
         eventually("a session of the cut goes on", || browser.token(&door.site).is_ok()).await;
     }
     eventually("the line is back", || olga.refusal("AccountService/ListActs", json!({})).is_empty()).await;
+    // Each process finds out by itself that the line is back, and a rule book needs them all.
+    for metrics in cluster.ready.nodes.iter().map(|node| &node.metrics).chain([&cluster.ready.routers[0].metrics]) {
+        let is_back = || get(metrics, "/readyz").is_some_and(|said| !said.contains("alone"));
+        eventually("it no longer says that its office is alone", is_back).await;
+    }
     put_up(&cluster, WALL);
     let writes = |who: &&Caller| {
         who.refusal("MessageService/SendMessage", json!({"room": branch, "text": "still here?"})).is_empty()
