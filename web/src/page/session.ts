@@ -79,6 +79,7 @@ export const isErased = (room = '', seq = ''): boolean =>
 export const savedChanges = signal(0);
 export const scheduledChanges = signal(0);
 export const unacknowledgedChanges = signal(0);
+export const threadChanges = signal(0);
 export const settingsChanges = signal(0);
 
 /** Who types, by room. */
@@ -219,6 +220,7 @@ function hearNews(news: News): void {
     if (news.savedChanged) savedChanges.value++;
     if (news.scheduledChanged) scheduledChanges.value++;
     if (news.unacknowledgedChanged) unacknowledgedChanges.value++;
+    if (news.threadsChanged) threadChanges.value++;
     if (news.settingsChanged) settingsChanges.value++;
     if (news.unsent) kept.value = news.unsent;
     if (news.taken) written.value = written.value.filter(({ id }) => !news.taken?.includes(id));

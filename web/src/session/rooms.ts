@@ -26,6 +26,7 @@ const OF_MESSAGES = new Set([
   'acknowledgement_asked',
   'acknowledged',
   'acknowledgement_reminded',
+  'call_joined',
 ]);
 
 interface Known {
@@ -160,6 +161,7 @@ export class Rooms {
       closed: Boolean(json.closed || json.archived),
       archived: json.archived,
       historyShared: json.historyShared,
+      postingRestricted: json.postingRestricted,
       outside: json.outside ?? false,
       home: json.home ?? '',
       origin: json.origin ?? '',

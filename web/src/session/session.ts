@@ -24,7 +24,7 @@ const GONE_MS = 300_000;
 const ANSWER_MS = 2000;
 const NOBODY: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
 /** The person's own lists, which pages read anew whenever a change may have gone by. */
-const LISTS: News = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true };
+const LISTS: News = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true, threadsChanged: true };
 
 export interface Port {
   post(message: ToPage): void;
@@ -218,7 +218,10 @@ export class Session {
       const { room, seq } = body as { room: string; seq: string };
       if (method === 'MessageService/MarkRead') this.rooms.readUpTo(room, Number(seq));
       if (method === 'MessageService/MarkUnread') this.rooms.markUnread(room, Number(seq));
-      if (method === 'MessageService/MarkRepliesRead') this.rooms.recount(room);
+      if (/\/(MarkRepliesRead|FollowThread)$/.test(method)) {
+        this.rooms.recount(room);
+        this.tell({ threadsChanged: true });
+      }
       // Routers tell the person's other sessions only, and all tabs share this one.
       if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
       if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });
@@ -326,6 +329,7 @@ export class Session {
     } else if (frame.ownChange?.state === 'OWN_STATE_SETTINGS') {
       this.tell({ settingsChanged: true });
     } else {
+      if (frame.ownChange?.state === 'OWN_STATE_UNREAD_MARK') this.tell({ threadsChanged: true });
       this.rooms.hear(frame);
     }
   }

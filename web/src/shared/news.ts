@@ -28,6 +28,8 @@ export interface Room {
   archived?: boolean | undefined;
   /** New members of a private room read what was said before they came. */
   historyShared?: boolean | undefined;
+  /** Only its owners post; the others reply in threads. */
+  postingRestricted?: boolean | undefined;
   /** Somebody of another company is in it. */
   outside: boolean;
   /** The office that it is at home in; empty if it is the whole company's. */
@@ -91,6 +93,9 @@ export interface Presence {
 /** Whether it is a direct talk or a group talk, which are known by their people. */
 export const isTalk = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 
+/** A group talk with nobody else in it serves for notes. */
+export const isNotes = ({ peers }: Room): boolean => peers?.length === 0;
+
 /** Whether somebody else has put the person into it, and they have never looked at it. Who makes a room owns it. */
 export const isNewTo = ({ read, role, peer, closed }: Room): boolean =>
   !read && !peer && !closed && role !== 'ROLE_OWNER';
@@ -138,6 +143,8 @@ export interface News {
   scheduledChanged?: true;
   /** The messages that the person has yet to confirm are. */
   unacknowledgedChanged?: true;
+  /** The threads that the person follows are, or how far they are read. */
+  threadsChanged?: true;
 }
 
 export type ToWorker =

@@ -8,7 +8,7 @@ import type { Room } from '../../src/shared/news.ts';
 
 /** The rooms of somebody who has one, which stands at `head`; what is told of it is noted. */
 function world() {
-  const server = { room: 'r', name: 'plans', head: 3, messages: 0 };
+  const server = { room: 'r', name: 'plans', head: 3, messages: 0, postingRestricted: false };
   const told: unknown[][] = [];
   const note =
     (what: string) =>
@@ -17,9 +17,9 @@ function world() {
     };
   const calls: Calls = new Calls(
     ({ call }) => {
-      const { name, room, head, messages } = server;
+      const { name, room, head, messages, postingRestricted } = server;
       const body = {
-        room: { id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER' },
+        room: { id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER', postingRestricted },
         rooms: [{ id: room, name, headSeq: `${head}` }],
         unread: [{ room, headSeq: `${head}`, messages: `${messages}` }],
       };
@@ -98,6 +98,17 @@ test('a room’s new name is told', async () => {
     ['changed', 'plans'],
     ['changed', 'deeds'],
   ]);
+});
+
+test('who may post is kept current, and neither that nor joining a call is unread', async () => {
+  const { server, rooms } = world();
+  await rooms.refresh();
+  for (const kind of ['posting_restricted', 'posting_opened', 'call_joined']) {
+    server.postingRestricted = kind === 'posting_restricted';
+    rooms.hear({ event: { room: 'r', seq: `${++server.head}`, kind, sender: 'bob' } });
+    await new Promise(setImmediate);
+    assert.deepEqual([rooms.get('r')?.postingRestricted, rooms.get('r')?.unread], [server.postingRestricted, 0]);
+  }
 });
 
 test('a count that was made before the person has read on is none any more', async () => {
