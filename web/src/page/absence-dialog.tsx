@@ -4,6 +4,7 @@ import { clusterNow } from '../shared/clock.ts';
 import { me, personOf } from './session.ts';
 import { become, choosing, localValue } from './status-menu.tsx';
 import { Dialog } from './ui/dialog.tsx';
+import { Form } from './ui/form-dialog.tsx';
 import { t } from './words.ts';
 
 /** Until when, and what whoever writes should know. */
@@ -15,9 +16,7 @@ export function AbsenceDialog(): VNode | null {
   const close = (): void => {
     choosing.value = undefined;
   };
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
+  const submit = (form: FormData): void => {
     const back = String(form.get('until'));
     const said = (field: string): string => String(form.get(field)).trim();
     const more = { note: said('note'), answer: said('answer') };
@@ -30,7 +29,7 @@ export function AbsenceDialog(): VNode | null {
   const isAway = availability === 'AVAILABILITY_AWAY';
   return (
     <Dialog title={t(isAway ? 'away' : 'busy')} onClose={close}>
-      <form class="fields" onSubmit={submit}>
+      <Form submit={submit} onCancel={close}>
         <label>
           {t('back-at')}
           <input ref={back} type="datetime-local" name="until" defaultValue={until ? localValue(until) : ''} />
@@ -51,15 +50,7 @@ export function AbsenceDialog(): VNode | null {
           <input name="answer" defaultValue={answer} maxlength={1024} />
           <small>{t('absence-answer-hint')}</small>
         </label>
-        <footer>
-          <button type="button" class="button" onClick={close}>
-            {t('cancel')}
-          </button>
-          <button type="submit" class="button primary">
-            {t('save')}
-          </button>
-        </footer>
-      </form>
+      </Form>
     </Dialog>
   );
 }

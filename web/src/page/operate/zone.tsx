@@ -3,9 +3,9 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SetPersonZoneResponseJson } from '../../gen/hansard/v1/account_pb.ts';
 import type { PersonJson, ZoneJson } from '../../gen/hansard/v1/person_pb.ts';
-import { messageOf } from '../room/open-room.ts';
 import { learnPeople, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
+import { Form } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
@@ -44,22 +44,16 @@ export function ZoneFields({ zone: now, change }: FieldsProps): VNode {
 
 export function ChangeZone({ person, onClose }: { person: PersonJson; onClose: () => void }): VNode {
   const [done, setDone] = useState<SetPersonZoneResponseJson>();
-  const [fault, setFault] = useState('');
   const name = nameOf(person);
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
-    const zone = new FormData(event.currentTarget as HTMLFormElement).get('zone');
-    try {
-      const answer = await request<SetPersonZoneResponseJson>('AccountService/SetPersonZone', {
-        person: person.id,
-        zone,
-      });
-      if (answer.person) learnPeople([answer.person]);
-      if (answer.endedRules?.length || answer.newRules?.length) setDone(answer);
-      else onClose();
-    } catch (error) {
-      setFault(messageOf(error));
-    }
+  const submit = async (form: FormData): Promise<void> => {
+    const zone = form.get('zone');
+    const answer = await request<SetPersonZoneResponseJson>('AccountService/SetPersonZone', {
+      person: person.id,
+      zone,
+    });
+    if (answer.person) learnPeople([answer.person]);
+    if (answer.endedRules?.length || answer.newRules?.length) setDone(answer);
+    else onClose();
   };
   return (
     <Dialog title={t('zone-of', { name })} onClose={onClose}>
@@ -85,22 +79,9 @@ export function ChangeZone({ person, onClose }: { person: PersonJson; onClose: (
           </footer>
         </>
       ) : (
-        <form class="fields" onSubmit={event => void submit(event)}>
+        <Form submit={submit} onCancel={onClose}>
           <ZoneFields zone={person.zone ?? 'ZONE_INSIDE'} />
-          {fault && (
-            <p class="fault" role="alert">
-              {fault}
-            </p>
-          )}
-          <footer>
-            <button type="button" class="button" onClick={onClose}>
-              {t('cancel')}
-            </button>
-            <button type="submit" class="button primary">
-              {t('save')}
-            </button>
-          </footer>
-        </form>
+        </Form>
       )}
     </Dialog>
   );

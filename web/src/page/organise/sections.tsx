@@ -11,6 +11,7 @@ import { tell } from '../room/actions.ts';
 import { RoomIcon, roomsByTitle, titleOf } from '../room/title.tsx';
 import { roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
+import { Form } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { markRoomRead } from '../unread.ts';
@@ -99,8 +100,7 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
   );
   const [chosen, setChosen] = useState(room ? [room] : before);
   const [name, setName] = useState(section?.name ?? '');
-  const save = (event: SubmitEvent): void => {
-    event.preventDefault();
+  const save = (): void => {
     const named = { id, name: name.trim(), rooms: section?.rooms ?? [] };
     const sections = section
       ? layout.sections.map(other => (other === section ? named : other))
@@ -122,7 +122,7 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
       class="section-dialog"
       onClose={closeDialog}
     >
-      <form class="fields" onSubmit={save}>
+      <Form submit={save} onCancel={closeDialog}>
         <label>
           {t('room-name')}
           <input
@@ -144,15 +144,7 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
             <small>{t('remove-section-text')}</small>
           </p>
         )}
-        <footer>
-          <button type="button" class="button" onClick={closeDialog}>
-            {t('cancel')}
-          </button>
-          <button type="submit" class="button primary">
-            {t('save')}
-          </button>
-        </footer>
-      </form>
+      </Form>
     </Dialog>
   );
 }

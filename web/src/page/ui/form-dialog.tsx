@@ -18,58 +18,74 @@ interface Props {
   children: ComponentChildren;
 }
 
-/** A button, and the form that it opens; what is refused says why above its buttons. */
+/** A button, and the form that it opens. */
 export function FormDialog({ title, action, isPrimary, isLink, submit, onDone, children }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
-  const [isBusy, setBusy] = useState(false);
-  const [fault, setFault] = useState('');
-  const open = (is: boolean): void => {
-    setFault('');
-    setOpen(is);
-  };
-  const send = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
-    setBusy(true);
-    setFault('');
-    try {
-      await submit(new FormData(event.currentTarget as HTMLFormElement));
-      open(false);
-      onDone();
-    } catch (error) {
-      setFault(messageOf(error));
-    }
-    setBusy(false);
+  const close = (): void => setOpen(false);
+  const finish = async (form: FormData): Promise<void> => {
+    await submit(form);
+    close();
+    onDone();
   };
   return (
     <>
       <button
         type="button"
         class={isLink ? 'link' : isPrimary ? 'button primary' : 'button'}
-        onClick={() => open(true)}
+        onClick={() => setOpen(true)}
       >
         {title}
       </button>
       {isOpen && (
-        <Dialog title={title} onClose={() => open(false)}>
-          <form class="fields" onSubmit={event => void send(event)}>
+        <Dialog title={title} onClose={close}>
+          <Form action={action} submit={finish} onCancel={close}>
             {children}
-            {fault && (
-              <p class="fault" role="alert">
-                {fault}
-              </p>
-            )}
-            <footer>
-              <button type="button" class="button" onClick={() => open(false)}>
-                {t('cancel')}
-              </button>
-              <button type="submit" class="button primary" disabled={isBusy}>
-                {action}
-              </button>
-            </footer>
-          </form>
+          </Form>
         </Dialog>
       )}
     </>
+  );
+}
+
+interface FormProps {
+  action?: string;
+  submit: (form: FormData) => Promise<void> | void;
+  onCancel: () => void;
+  children: ComponentChildren;
+}
+
+/** The fields of a dialog, and its buttons. What is refused says why above them. */
+export function Form({ action = t('save'), submit, onCancel, children }: FormProps): VNode {
+  const [isBusy, setBusy] = useState(false);
+  const [fault, setFault] = useState('');
+  const send = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    setBusy(true);
+    setFault('');
+    try {
+      await submit(new FormData(event.currentTarget as HTMLFormElement));
+    } catch (error) {
+      setFault(messageOf(error));
+    }
+    setBusy(false);
+  };
+  return (
+    <form class="fields" onSubmit={event => void send(event)}>
+      {children}
+      {fault && (
+        <p class="fault" role="alert">
+          {fault}
+        </p>
+      )}
+      <footer>
+        <button type="button" class="button" onClick={onCancel}>
+          {t('cancel')}
+        </button>
+        <button type="submit" class="button primary" disabled={isBusy}>
+          {action}
+        </button>
+      </footer>
+    </form>
   );
 }
 
