@@ -30,6 +30,7 @@ import { DraftsPage } from './writing/lazy.ts';
 const Browse = lazy(async () => (await import('./more.ts')).Browse);
 const OrganiseDialog = lazy(async () => (await import('./more.ts')).OrganiseDialog, true);
 const Inbox = lazy(async () => (await import('./more.ts')).Inbox);
+const Threads = lazy(async () => (await import('./threads/threads.tsx')).Threads);
 const SavedPage = lazy(async () => (await import('./more.ts')).SavedPage);
 const Search = lazy(async () => (await import('./more.ts')).Search);
 const Settings = lazy(async () => (await import('./more.ts')).Settings);
@@ -100,6 +101,8 @@ function Content(): VNode {
       return <Colleagues />;
     case 'mentions':
       return <Inbox />;
+    case 'threads':
+      return <Threads />;
     case 'saved':
       return <SavedPage />;
     case 'search':

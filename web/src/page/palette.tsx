@@ -13,6 +13,7 @@ import {
   Handshake,
   Hash,
   Inbox,
+  MessagesSquare,
   Pencil,
   Plus,
   Search,
@@ -181,6 +182,7 @@ function pages(): { title: string; icon: typeof Hash; act: () => void }[] {
           { title: t('saved-messages'), icon: Bookmark, act: () => go('/saved') },
         ]
       : []),
+    ...(hasLevel3.value ? [{ title: t('threads'), icon: MessagesSquare, act: () => go('/threads') }] : []),
     { title: t('drafts-link'), icon: Pencil, act: () => go('/drafts') },
     ...(hasLevel3.value && roomOf(route()[1] ?? '').value
       ? [{ title: t('files-here'), icon: Files, act: () => (panel.value = { kind: 'files' }) }]

@@ -47,6 +47,7 @@ organise = Seitenleiste ordnen
 edit-section = „{ $name }“ bearbeiten
 sidebar-full = Das ist mehr, als Ihr Konto speichern kann. Entfernen Sie Favoriten oder einen Abschnitt.
 inbox = Eingang
+threads = Threads
 drafts-link = Entwürfe
 directory = Verzeichnis
 files-here = Hier geteilte Dateien

@@ -47,6 +47,7 @@ organise = Organise the sidebar
 edit-section = Edit “{ $name }”
 sidebar-full = This is more than your account can keep. Remove some favourites or a section.
 inbox = Inbox
+threads = Threads
 drafts-link = Drafts
 directory = Directory
 files-here = Files shared here

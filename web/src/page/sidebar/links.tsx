@@ -1,6 +1,6 @@
 // The rows of the sidebar: pages and rooms, each with what waits there.
 import { useComputed } from '@preact/signals';
-import { AtSign, Bookmark, BookUser, Pencil } from 'lucide';
+import { AtSign, Bookmark, BookUser, MessagesSquare, Pencil } from 'lucide';
 import type { VNode } from 'preact';
 import { hasNews, isForReader, unreadCount } from '../../model/sidebar.ts';
 import { HELD } from '../../session/fault.ts';
@@ -9,8 +9,8 @@ import { organise } from '../organise/open.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { route } from '../route.ts';
 import { due } from '../saved.ts';
-import { canTalk } from '../server.ts';
-import { roomOf, unreadInInbox, unsent } from '../session.ts';
+import { canTalk, hasLevel3 } from '../server.ts';
+import { roomOf, sumOverRooms, unreadInInbox, unsent } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { memo } from '../ui/memo.ts';
@@ -39,6 +39,7 @@ export function IconButton({
 
 /** They stay in sight however far the rooms are scrolled. */
 export function PageLinks(): VNode {
+  const newReplies = sumOverRooms(({ replies = [] }) => replies.length);
   const link = (page: string, title: string, icon: typeof AtSign, count = 0, word = 'unread'): VNode => (
     <a
       href={`/${page}`}
@@ -53,6 +54,7 @@ export function PageLinks(): VNode {
   return (
     <nav class="page-links" aria-label={t('pages')} onKeyDown={event => focusNext(event, event.currentTarget, 'a')}>
       {canTalk.value && link('mentions', 'inbox', AtSign, unreadInInbox() + unacknowledgedCount.value)}
+      {hasLevel3.value && link('threads', 'threads', MessagesSquare, newReplies)}
       {canTalk.value && link('saved', 'saved-messages', Bookmark, due.value.length, 'due')}
       {link('drafts', 'drafts-link', Pencil, refusedCount.value, 'drafts-refused')}
       {link('directory', 'directory', BookUser)}

@@ -1,0 +1,100 @@
+// Reads the threads that the reader follows, and reads them anew when something happens there.
+import { useSignalEffect } from '@preact/signals';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { FollowedThreadJson, ListFollowedThreadsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
+import type { EventJson } from '../../shared/news.ts';
+import { messageOf } from '../room/open-room.ts';
+import { call, erased, isErased, threadChanges, unreadInInbox, unwatch, type Watcher, watch } from '../session.ts';
+
+export const PAGE = 50;
+/** The list ends with the newest 1,000 threads. */
+const MOST_PAGES = 20;
+/** Each reading asks all shards, so changes that follow each other closely share one. */
+const PAUSE_MS = 500;
+
+interface Followed {
+  /** Absent until they are read. */
+  threads?: FollowedThreadJson[] | undefined;
+  hasMore?: boolean;
+  isIncomplete?: boolean;
+  fault?: string;
+}
+
+export const unreadIn = ({ thread }: FollowedThreadJson): number => Number(thread?.unread ?? 0);
+export const keyOf = ({ room, thread }: FollowedThreadJson): string => `${room}/${thread?.seq}`;
+
+async function read(count: number, onlyUnread: boolean): Promise<Followed> {
+  const found = new Map<string, FollowedThreadJson>();
+  let isIncomplete = false;
+  let pageToken = '';
+  let pages = 0;
+  do {
+    const page = await call<ListFollowedThreadsResponseJson>('MessageService/ListFollowedThreads', {
+      pageSize: PAGE,
+      pageToken,
+    });
+    for (const thread of page.threads ?? []) if (!onlyUnread || unreadIn(thread)) found.set(keyOf(thread), thread);
+    isIncomplete ||= page.incomplete ?? false;
+    pageToken = ++pages < MOST_PAGES ? (page.nextPageToken ?? '') : '';
+  } while (pageToken && found.size < count);
+  return { threads: [...found.values()], hasMore: pageToken !== '', isIncomplete };
+}
+
+export function readAnew(): void {
+  threadChanges.value++;
+}
+
+/** At least `count` of them, if there are so many. */
+export function useFollowed(count: number, onlyUnread: boolean): Followed {
+  const [followed, setFollowed] = useState<Followed>({});
+  const turn = useRef(Promise.resolve());
+  useEffect(() => {
+    let isWanted = true;
+    // One reading waits for the other, and of those that wait only the last is made.
+    turn.current = turn.current.then(async () => {
+      if (!isWanted) return;
+      setFollowed(await read(count, onlyUnread).catch(error => ({ fault: messageOf(error) })));
+      await new Promise(resolve => setTimeout(resolve, PAUSE_MS));
+    });
+    return () => {
+      isWanted = false;
+    };
+  }, [count, onlyUnread, threadChanges.value, unreadInInbox()]);
+  useSignalEffect(() => {
+    if (!erased.value.length) return;
+    const isKept = ({ room, root, last }: FollowedThreadJson): boolean =>
+      !isErased(room, root?.seq) && !isErased(room, last?.seq);
+    setFollowed(now => ({ ...now, threads: now.threads?.filter(isKept) }));
+    queueMicrotask(readAnew);
+  });
+  useChangesOf(followed.threads ?? []);
+  return followed;
+}
+
+/** A deletion does not say in which thread its message stood. */
+const concerns = (event: EventJson, { room, thread, last }: FollowedThreadJson): boolean =>
+  event.room === room &&
+  (event.kind === 'redaction' ||
+    (event.kind === 'message' && event.threadSeq === thread?.seq) ||
+    (event.kind === 'edit' && [thread?.seq, last?.seq].includes(event.targetSeq)));
+
+/** Edits, deletions and the reader's own replies change no count, so the threads' rooms are watched for them. */
+function useChangesOf(threads: FollowedThreadJson[]): void {
+  const latest = useRef(threads);
+  latest.current = threads;
+  const ids = [...new Set(threads.map(({ room = '' }) => room))].sort();
+  useEffect(() => {
+    const watcher: Watcher = {
+      // Nothing from before is asked for.
+      heard: Number.POSITIVE_INFINITY,
+      told: told => {
+        if (told.some(({ event }) => event && latest.current.some(thread => concerns(event, thread)))) readAnew();
+      },
+      reset: readAnew,
+    };
+    for (const id of ids) watch(id, watcher.heard, watcher);
+    return () => {
+      for (const id of ids) unwatch(id, watcher);
+    };
+  }, [ids.join()]);
+}

@@ -1,0 +1,137 @@
+// The threads that the reader follows, over all rooms.
+import './threads.css';
+import { BellOff, CheckCheck } from 'lucide';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { FollowedThreadJson } from '../../gen/hansard/v1/message_pb.ts';
+import { plainText } from '../../model/text.ts';
+import { dayAndTimeOf } from '../../model/time.ts';
+import type { EventJson } from '../../shared/news.ts';
+import { tell } from '../room/actions.ts';
+import { RoomIcon, titleOf } from '../room/title.tsx';
+import { asked, go } from '../route.ts';
+import { request, roomOf, rooms } from '../session.ts';
+import { IconButton } from '../sidebar/links.tsx';
+import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { withEmoji } from '../ui/custom-emoji.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { focusNext } from '../ui/keys.ts';
+import { Page } from '../ui/page.tsx';
+import { Empty, Loading } from '../ui/states.tsx';
+import { say } from '../ui/toast.tsx';
+import { learnWords, t } from '../words.ts';
+import { keyOf, PAGE, readAnew, unreadIn, useFollowed } from './followed.ts';
+
+await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+
+/** More characters than fit into the two lines that a message has here. */
+const LONGEST = 300;
+
+export function Threads(): VNode {
+  const onlyUnread = asked().has('unread');
+  const [count, setCount] = useState(PAGE);
+  const { threads, hasMore, isIncomplete, fault } = useFollowed(count, onlyUnread);
+  // The rooms' own counts also know of threads that are not listed yet.
+  const unreadRooms = rooms.value
+    .flatMap(({ id }) => roomOf(id).value ?? [])
+    .filter(
+      ({ id, replies, asOf }) => !asOf && (replies?.length || threads?.some(one => one.room === id && unreadIn(one))),
+    );
+  const markAllRead = async (): Promise<void> => {
+    for (const { id, head } of unreadRooms)
+      await request('MessageService/MarkRepliesRead', { room: id, seq: String(head) });
+  };
+  return (
+    <Page title={t('threads')}>
+      <div class="followed-tools">
+        <button
+          type="button"
+          class="chip"
+          aria-pressed={onlyUnread}
+          onClick={() => go(onlyUnread ? '/threads' : '/threads?unread', true)}
+        >
+          {t('followed-only-unread')}
+        </button>
+        <button
+          type="button"
+          class="link"
+          aria-disabled={!unreadRooms.length}
+          onClick={() => void markAllRead().catch(tell)}
+        >
+          <Icon of={CheckCheck} size={16} /> {t('followed-mark-read')}
+        </button>
+      </div>
+      {isIncomplete && <p class="quiet">{t('followed-incomplete')}</p>}
+      {fault ? (
+        <Empty title={t('cannot-show')} text={fault}>
+          <button type="button" class="button" onClick={readAnew}>
+            {t('try-again')}
+          </button>
+        </Empty>
+      ) : !threads ? (
+        <Loading />
+      ) : threads.length ? (
+        <ul class="followed" onKeyDown={event => event.altKey || focusNext(event, event.currentTarget, 'a')}>
+          {threads.map(thread => (
+            <Thread key={keyOf(thread)} followed={thread} />
+          ))}
+        </ul>
+      ) : (
+        <Empty title={t(onlyUnread ? 'followed-none-unread' : 'followed-none')} text={t('followed-none-text')} />
+      )}
+      {hasMore && (
+        <button type="button" class="button" onClick={() => setCount((threads?.length ?? 0) + PAGE)}>
+          {t('older')}
+        </button>
+      )}
+    </Page>
+  );
+}
+
+function Thread({ followed }: { followed: FollowedThreadJson }): VNode | null {
+  const { room: id = '', thread, root, last } = followed;
+  const room = roomOf(id).value;
+  if (!room) return null;
+  const unread = unreadIn(followed);
+  const unfollow = (): void => {
+    const stop = { room: id, rootSeq: thread?.seq, stop: true };
+    request('MessageService/FollowThread', stop).then(() => say(t('followed-stopped')), tell);
+  };
+  return (
+    <li class={unread ? 'new' : undefined}>
+      <a href={last ? `/rooms/${id}/${last.seq}` : `/rooms/${id}/${thread?.seq}?thread`}>
+        <h2>
+          <RoomIcon room={room} size={14} /> <span class="name">{titleOf(room)}</span>
+        </h2>
+        {root ? <Message event={root} /> : <p class="deleted">{t('followed-no-root')}</p>}
+        <div class="followed-replies">
+          <small>
+            {last ? t('replies', { replies: Number(thread?.replies ?? 0) }) : t('followed-no-replies')}{' '}
+            {unread > 0 && <span class="badge">{t('followed-new', { unread })}</span>}
+          </small>
+          {last && <Message event={last} />}
+        </div>
+      </a>
+      <IconButton label={t('followed-stop')} icon={BellOff} onClick={unfollow} />
+    </li>
+  );
+}
+
+function Message({ event: { sender = '', text = '', time = '' } }: { event: EventJson }): VNode {
+  return (
+    <div class="followed-message">
+      <Avatar id={sender} size="s" />
+      <div>
+        <strong>
+          <PersonName id={sender} />
+        </strong>{' '}
+        <time dateTime={time}>{dayAndTimeOf(Date.parse(time))}</time>
+        {text ? (
+          <p dir="auto">{withEmoji(plainText(text).slice(0, LONGEST))}</p>
+        ) : (
+          <p class="deleted">{t('deleted')}</p>
+        )}
+      </div>
+    </div>
+  );
+}
