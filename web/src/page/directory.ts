@@ -6,7 +6,7 @@ import { matches } from '../model/find.ts';
 import { readAll } from './colleagues/lists.ts';
 import { remembered } from './remembered.ts';
 import { hasAccounts } from './server.ts';
-import { call, learnPeople, personOf, rooms } from './session.ts';
+import { call, learnPeople, me, personOf, rooms } from './session.ts';
 import { byName, nameOf } from './ui/name.ts';
 
 const PAGE = 1000;
@@ -48,6 +48,10 @@ export async function findPeople(words: string, most = 50): Promise<PersonJson[]
   }
   return (await everybody()).filter(person => fits(person, words)).slice(0, most);
 }
+
+/** Who types their own name may mean a namesake, who therefore comes first. */
+export const readerLast = (a: PersonJson, b: PersonJson): number =>
+  Number(a.id === me.peek()) - Number(b.id === me.peek());
 
 function fits(person: PersonJson, words: string): boolean {
   return matches([nameOf(person), person.title, person.office].filter(Boolean).join(' '), words);

@@ -20,6 +20,7 @@ import {
   Settings,
   SlidersHorizontal,
   SquarePen,
+  StickyNote,
   UsersRound,
 } from 'lucide';
 import type { VNode } from 'preact';
@@ -27,9 +28,9 @@ import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
 import { hasNews, unreadCount } from '../model/sidebar.ts';
-import type { Room } from '../shared/news.ts';
+import { isNotes, type Room } from '../shared/news.ts';
 import { creating } from './creating.ts';
-import { publicRooms, useFoundPeople } from './directory.ts';
+import { publicRooms, readerLast, useFoundPeople } from './directory.ts';
 import { organise } from './organise/open.ts';
 import { panel } from './panel/open.ts';
 import { tellOf } from './parted.ts';
@@ -50,8 +51,14 @@ export const palette = signal(false);
 const MOST_ROOMS = 12;
 const MOST_PEOPLE = 8;
 
+/** Writing to oneself takes a group talk, which earlier feature levels lack. */
+export const canWriteTo = (person = ''): boolean => person !== me.value || hasLevel3.value;
+
+/** Opens the direct talk with somebody, or the reader's own notes. */
 export function openDirect(person: string): void {
-  request<{ room: RoomJson }>('RoomService/OpenDirectRoom', { person }).then(({ room }) => {
+  const [method, body] =
+    person === me.peek() ? ['OpenGroupTalk', { people: [person] }] : ['OpenDirectRoom', { person }];
+  request<{ room: RoomJson }>(`RoomService/${method}`, body).then(({ room }) => {
     refresh();
     go(`/rooms/${room.id}`);
   }, tellOf(person));
@@ -84,7 +91,7 @@ function Open(): VNode {
     .map(room => roomOf(room.id).peek() ?? room)
     .filter(room => matches(titleOf(room), words) && (words || !room.archived));
   // Who types a name means the person before any group talk with them.
-  const isSecond = (room: Room): boolean => Boolean(room.archived || (words && room.peers));
+  const isSecond = (room: Room): boolean => Boolean(room.archived || (words && room.peers?.length));
   named.sort((a, b) => Number(hasNews(b)) - Number(hasNews(a)) || b.active - a.active || b.created - a.created);
   const itemOf = (room: Room, group: string): ChoiceItem => ({
     key: room.id,
@@ -104,7 +111,8 @@ function Open(): VNode {
       .slice(0, MOST_ROOMS)
       .map(room => itemOf(room, 'your-rooms')),
     ...people
-      .filter(({ id }) => id !== me.value && !named.some(room => room.peer === id))
+      .filter(({ id }) => canWriteTo(id) && !named.some(room => room.peer === id))
+      .sort(readerLast)
       .slice(0, MOST_PEOPLE)
       .map(person => ({
         key: person.id as string,
@@ -113,12 +121,12 @@ function Open(): VNode {
         content: (
           <>
             <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
-            <small>{whatOf(person)}</small>
+            <small>{person.id === me.value ? t('notes-to-self') : whatOf(person)}</small>
           </>
         ),
       })),
     ...named
-      .filter(room => words && room.peers)
+      .filter(room => words && room.peers?.length)
       .slice(0, MOST_ROOMS)
       .map(room => itemOf(room, 'group-talks')),
     ...named
@@ -186,6 +194,9 @@ function pages(): { title: string; icon: typeof Hash; act: () => void }[] {
     { title: t('drafts-link'), icon: Pencil, act: () => go('/drafts') },
     ...(hasLevel3.value && roomOf(route()[1] ?? '').value
       ? [{ title: t('files-here'), icon: Files, act: () => (panel.value = { kind: 'files' }) }]
+      : []),
+    ...(hasLevel3.value && !rooms.value.some(isNotes)
+      ? [{ title: t('notes-to-self'), icon: StickyNote, act: () => openDirect(me.value) }]
       : []),
     { title: t('directory'), icon: BookUser, act: () => go('/directory') },
     { title: t('browse'), icon: Compass, act: () => go('/browse') },

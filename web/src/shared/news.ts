@@ -94,11 +94,11 @@ export interface Presence {
 export const isTalk = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 
 /** A group talk with nobody else in it serves for notes. */
-export const isNotes = ({ peers }: Room): boolean => peers?.length === 0;
+export const isNotes = ({ peers }: Pick<Room, 'peers'>): boolean => peers?.length === 0;
 
 /** Whether somebody else has put the person into it, and they have never looked at it. Who makes a room owns it. */
-export const isNewTo = ({ read, role, peer, closed }: Room): boolean =>
-  !read && !peer && !closed && role !== 'ROLE_OWNER';
+export const isNewTo = ({ read, role, peer, peers, closed }: Room): boolean =>
+  !read && !peer && !isNotes({ peers }) && !closed && role !== 'ROLE_OWNER';
 
 /** A branch has the members of its origin. */
 export const mayInvite = ({ closed, origin, asOf, role }: Room): boolean =>

@@ -35,7 +35,8 @@ ask-notify-yes = Ja, melden
 ask-notify-no = Nein, danke
 new-message = Neue Nachricht
 group-talks = Gruppengespräche
-only-you = Nur Sie
+notes-to-self = Eigene Notizen
+notes-text = Außer Ihnen ist hier niemand. Ihre Notizen stehen im Protokoll der Firma, wie alle anderen Nachrichten.
 about-talk = Über dieses Gespräch
 more-talks = { $hidden ->
         [0] Weniger anzeigen

@@ -35,7 +35,8 @@ ask-notify-yes = Notify me
 ask-notify-no = No, thanks
 new-message = New message
 group-talks = Group conversations
-only-you = Only you
+notes-to-self = Notes to self
+notes-text = Nobody else is here. Your notes are on the company's record, like all other messages.
 about-talk = About this conversation
 more-talks = { $hidden ->
         [0] Show fewer

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListDirectoryResponseJson as Found } from '../../gen/hansard/v1/person_pb.ts';
 import { findPeople } from '../directory.ts';
-import { openDirect } from '../palette.tsx';
+import { canWriteTo, openDirect } from '../palette.tsx';
 import { PersonCard } from '../panel/person.tsx';
 import { useLocalTime } from '../people.tsx';
 import { tell } from '../room/actions.ts';
@@ -78,7 +78,7 @@ export function PeopleTab(): VNode {
 function Colleague({ id, onOpen }: { id: string; onOpen: () => void }): VNode {
   const person = personOf(id).value;
   const time = useLocalTime(person?.timeZone ?? '');
-  const write = t('write-colleague', { name: nameOf(person) });
+  const write = id === me.value ? t('notes-to-self') : t('write-colleague', { name: nameOf(person) });
   return (
     <li>
       <button type="button" class="tile" onClick={onOpen}>
@@ -92,7 +92,7 @@ function Colleague({ id, onOpen }: { id: string; onOpen: () => void }): VNode {
           <small>{[person?.office, time && t('local-time', { time })].filter(Boolean).join(' · ')}</small>
         </span>
       </button>
-      {id !== me.value && (
+      {canWriteTo(id) && (
         <button type="button" class="icon-button" aria-label={write} title={write} onClick={() => openDirect(id)}>
           <Icon of={MessageSquare} />
         </button>

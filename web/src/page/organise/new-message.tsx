@@ -1,4 +1,4 @@
-// Choosing whom to write to: one person for a direct talk, several for a group talk.
+// Choosing whom to write to: oneself for notes, one person for a direct talk, several for a group talk.
 import { CornerDownLeft, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
@@ -9,7 +9,7 @@ import { messageOf } from '../room/open-room.ts';
 import { namesOf } from '../room/title.tsx';
 import { go } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
-import { refresh, request } from '../session.ts';
+import { me, refresh, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -90,9 +90,11 @@ export function NewMessage({ first }: { first: string[] }): VNode {
       {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys are those of the field in it */}
       <div ref={form} onKeyDown={key}>
         <PersonPicker
+          withReader={hasLevel3.value && !people.length}
+          readerHint={t('notes-to-self')}
           without={people}
           first={people.length > first.length ? done : undefined}
-          onPick={id => (hasLevel3.value ? choose([...people, id]) : void begin([id]))}
+          onPick={id => (hasLevel3.value && id !== me.value ? choose([...people, id]) : void begin([id]))}
         />
       </div>
       {fault && (

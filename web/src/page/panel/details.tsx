@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoleJson } from '../../gen/hansard/v1/event_pb.ts';
 import type { ListMembersResponseJson, MemberJson, RoomNotifyJson } from '../../gen/hansard/v1/room_pb.ts';
-import { mayInvite, type Room } from '../../shared/news.ts';
+import { isNotes, mayInvite, type Room } from '../../shared/news.ts';
 import { notifyOf } from '../notify.ts';
 import { Home } from '../offices/lazy.ts';
 import { MOST_PEERS } from '../organise/new-message.tsx';
@@ -31,7 +31,7 @@ const ROLES: RoleJson[] = ['ROLE_OWNER', 'ROLE_MEMBER', 'ROLE_GUEST'];
 
 export function Details({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
-  const [isInviting, setInviting] = useState((roomOf(id).peek()?.members ?? 0) < 2);
+  const [isInviting, setInviting] = useState((room?.members ?? 0) < 2 && !room?.peers);
   const [isFew] = useState((room?.members ?? 0) <= FEW_MEMBERS);
   if (!room) return null;
   const isOwner = room.role === 'ROLE_OWNER' && !room.closed && !room.peer;
@@ -66,7 +66,7 @@ export function Details({ id }: { id: string }): VNode | null {
           <Icon of={Files} size={16} /> {t('files-here')}
         </button>
       )}
-      {canTalk.value && <Notify id={id} />}
+      {canTalk.value && !isNotes(room) && <Notify id={id} />}
       {!room.archived && <SectionChoice room={room} />}
       {hasLevel3.value && <RoomChanges room={room} />}
       {!isFew && people}
@@ -93,7 +93,7 @@ function Leave({ room }: { room: Room }): VNode {
   return room.peers ? (
     <div>
       <FormDialog title={t('leave-talk')} action={t('leave-talk')} submit={leave} onDone={goHome}>
-        <p>{t('leave-talk-text')}</p>
+        <p>{t(isNotes(room) ? 'leave-notes-text' : 'leave-talk-text')}</p>
       </FormDialog>
     </div>
   ) : (

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { dayAndTimeOf } from '../../model/time.ts';
 import { OwnFace, RemoveFace } from '../colleagues/lazy.ts';
-import { openDirect } from '../palette.tsx';
+import { canWriteTo, openDirect } from '../palette.tsx';
 import { reachOf, useLocalTime } from '../people.tsx';
 import { hasLevel3, isOperator } from '../server.ts';
 import { me, personOf, presenceOf, rereadPerson } from '../session.ts';
@@ -47,9 +47,9 @@ export function PersonCard({ id }: { id: string }): VNode {
             </div>
           ))}
       </dl>
-      {id !== me.value && !person?.inactive && (
+      {canWriteTo(id) && !person?.inactive && (
         <button type="button" class="button primary" onClick={() => openDirect(id)}>
-          <Icon of={MessageSquare} size={16} /> {t('write')}
+          <Icon of={MessageSquare} size={16} /> {t(id === me.value ? 'notes-to-self' : 'write')}
         </button>
       )}
       {id !== me.value && isOperator.value && person?.face && <RemoveFace id={id} />}

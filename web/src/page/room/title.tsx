@@ -1,9 +1,9 @@
 // What a room is called: its name, or those of the other people.
 
 import { computed } from '@preact/signals';
-import { Archive, Hash, Lock, Users } from 'lucide';
+import { Archive, Hash, Lock, StickyNote, Users } from 'lucide';
 import type { VNode } from 'preact';
-import type { Room } from '../../shared/news.ts';
+import { isNotes, type Room } from '../../shared/news.ts';
 import { personOf, roomOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -26,7 +26,7 @@ export const namesOf = (people: readonly string[]): string =>
     .join(', ');
 
 export function titleOf(room: Room): string {
-  if (room.peers) return namesOf(room.peers) || t('only-you');
+  if (room.peers) return isNotes(room) ? t('notes-to-self') : namesOf(room.peers);
   return room.peer ? nameOf(personOf(room.peer).value) : seen(room.name);
 }
 
@@ -45,6 +45,7 @@ export function RoomIcon({
   size?: number;
 }): VNode {
   if (room.peer) return <Avatar id={room.peer} size="s" presence />;
+  if (isNotes(room)) return <Icon of={StickyNote} size={size} />;
   if (room.peers || room.archived) return <Icon of={room.peers ? Users : Archive} size={size} />;
   return <Icon of={room.visibility === 'VISIBILITY_PUBLIC' ? Hash : Lock} size={size} />;
 }

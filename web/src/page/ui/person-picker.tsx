@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { useFoundPeople } from '../directory.ts';
+import { readerLast, useFoundPeople } from '../directory.ts';
 import { me } from '../session.ts';
 import { t } from '../words.ts';
 import { Avatar } from './avatar.tsx';
@@ -15,6 +15,8 @@ interface Props {
   onPick: (person: string) => void;
   /** The reader can be picked, too. */
   withReader?: boolean;
+  /** What picking the reader leads to, said beside their name. */
+  readerHint?: string;
   /** Who need not be offered, by their ids. */
   without?: readonly string[];
   /** Stands above the people while nothing is typed. */
@@ -24,11 +26,12 @@ interface Props {
 }
 
 /** A field in which one finds a person by name. */
-export function PersonPicker({ onPick, withReader = false, without = [], first, others }: Props): VNode {
+export function PersonPicker({ onPick, withReader = false, readerHint, without = [], first, others }: Props): VNode {
   const [words, setWords] = useState('');
   const found = useFoundPeople(words, MOST_ASKED)
     .filter(({ id = '' }) => (withReader || id !== me.peek()) && !without.includes(id))
-    .slice(0, MOST);
+    .slice(0, MOST)
+    .sort(readerLast);
   return (
     <Choice
       label={t('find-person')}
@@ -45,7 +48,7 @@ export function PersonPicker({ onPick, withReader = false, without = [], first, 
           content: (
             <>
               <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
-              <small>{whatOf(person)}</small>
+              <small>{(person.id === me.value && readerHint) || whatOf(person)}</small>
             </>
           ),
         })),

@@ -15,6 +15,7 @@ talk-full = Dieses Gespräch ist voll. Mit einem Namen wird es ein Raum für meh
 name-talk = Einen Namen geben
 name-talk-text = Das Gespräch wird ein privater Raum unter Ihrer Leitung, mit denselben Personen und Nachrichten. Wie andere Räume meldet er dann nur Erwähnungen und Antworten. Das lässt sich nicht rückgängig machen.
 leave-talk = Gespräch verlassen
+leave-notes-text = Diese Notizen verschwinden aus Ihrer Seitenleiste, und Sie können hier nicht mehr schreiben. Im Protokoll der Firma bleiben sie.
 leave-talk-text = Die anderen sprechen ohne Sie weiter. Zurück kommen Sie nur, wenn jemand von ihnen Sie einlädt.
 
 ## Die Seitenleiste

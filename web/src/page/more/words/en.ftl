@@ -15,6 +15,7 @@ talk-full = This conversation is full. Give it a name to make it a room for more
 name-talk = Give it a name
 name-talk-text = The conversation becomes a private room that you own, with the same people and messages. Like other rooms it then notifies of mentions and replies only. This can't be undone.
 leave-talk = Leave this conversation
+leave-notes-text = These notes leave your sidebar, and you can't write here again. They stay in the company's record.
 leave-talk-text = The others go on without you. You can come back only if one of them invites you.
 
 ## The sidebar
