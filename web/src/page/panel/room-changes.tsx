@@ -1,6 +1,8 @@
 // What changes a room for all its members. Each change says what follows from it before it is made.
 import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { Room } from '../../shared/news.ts';
+import { tell } from '../room/actions.ts';
 import { refuseTakenName } from '../room-name.ts';
 import { request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
@@ -32,6 +34,7 @@ export function RoomChanges({ room }: { room: Room }): VNode | null {
   };
   return (
     <div class="room-changes">
+      {!archived && !peers && <PostingSwitch room={room} />}
       {archived ? (
         change('unarchive-room', 'unarchive-room-text', 'ArchiveRoom', { unarchive: true })
       ) : (
@@ -39,6 +42,27 @@ export function RoomChanges({ room }: { room: Room }): VNode | null {
       )}
       {!archived && !peers && [access(), change('archive-room', 'archive-room-text', 'ArchiveRoom')]}
     </div>
+  );
+}
+
+/** It moves at once, and goes back if the change is refused. */
+function PostingSwitch({ room: { id, postingRestricted = false } }: { room: Room }): VNode {
+  const [isOn, setOn] = useState(postingRestricted);
+  useEffect(() => setOn(postingRestricted), [postingRestricted]);
+  const toggle = (): void => {
+    setOn(!isOn);
+    request('RoomService/RestrictPosting', { room: id, stop: isOn }).catch(error => {
+      setOn(isOn);
+      tell(error);
+    });
+  };
+  return (
+    <label class="choice-line">
+      <input type="checkbox" checked={isOn} onChange={toggle} />
+      <span>
+        {t('owners-post')} <small>{t('owners-post-text')}</small>
+      </span>
+    </label>
   );
 }
 
