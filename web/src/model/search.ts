@@ -13,10 +13,18 @@ export interface Query {
   until: string;
   /** Only what mentions the reader. */
   toMe: boolean;
+  /** Only messages with files. */
+  withFile: boolean;
   /** What fits best comes first, and not the newest. */
   best: boolean;
 }
 
+/** Shorter words are the beginning of too many others. */
+const WIDENED_WORD = /^\p{L}[\p{L}\p{M}]{2,}$/u;
+/** The server takes so many beginnings of words in one search. */
+const MOST_PREFIXES = 8;
+/** What stands between spaces, unless those are in quotes. */
+const TERM = /(?:["“”„][^"“”„]*["“”„]?|[^\s"“”„])+/gu;
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
 export function readQuery(address: URLSearchParams): Query {
@@ -28,11 +36,12 @@ export function readQuery(address: URLSearchParams): Query {
     since: day('since'),
     until: day('until'),
     toMe: address.has('to-me'),
+    withFile: address.has('with-file'),
     best: address.has('best'),
   };
 }
 
-export function addressOf({ text, from, in: rooms, since, until, toMe, best }: Query): string {
+export function addressOf({ text, from, in: rooms, since, until, toMe, withFile, best }: Query): string {
   const address = new URLSearchParams([
     ...(text ? [['text', text]] : []),
     ...from.map(id => ['from', id]),
@@ -40,6 +49,7 @@ export function addressOf({ text, from, in: rooms, since, until, toMe, best }: Q
     ...(since ? [['since', since]] : []),
     ...(until ? [['until', until]] : []),
     ...(toMe ? [['to-me', '']] : []),
+    ...(withFile ? [['with-file', '']] : []),
     ...(best ? [['best', '']] : []),
   ]);
   return address.size ? `/search?${address}` : '/search';
@@ -51,9 +61,10 @@ export function isBlank(query: Query): boolean {
 }
 
 export function requestOf(query: Query): SearchMessagesRequestJson {
-  const { text, from, in: rooms, since, until, toMe, best } = query;
+  const { text, from, in: rooms, since, until, toMe, withFile, best } = query;
   return {
-    text: text.trim(),
+    // The filter stands first, where no quote that is left open takes it for words.
+    text: (withFile ? `has:file ${text}` : text).trim(),
     senders: from,
     rooms,
     mentionsMe: toMe,
@@ -62,6 +73,12 @@ export function requestOf(query: Query): SearchMessagesRequestJson {
     ...(since ? { after: beginOf(since) } : {}),
     ...(until ? { before: beginOf(until, 1) } : {}),
   };
+}
+
+/** Has plain words also find those that begin with them, as people expect "mockup" to find "mockups". */
+export function widened(text: string): string {
+  if ((text.match(TERM)?.length ?? 0) > MOST_PREFIXES) return text;
+  return text.replace(TERM, term => (WIDENED_WORD.test(term) ? `${term}*` : term));
 }
 
 /** The server takes one offset for all dates that are typed: that of the first, as a day in July has summer time in winter as well. */
@@ -82,10 +99,12 @@ export function dayText(time: Date): string {
   return `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())}`;
 }
 
+export type Filter = 'from' | 'in' | 'has';
+
 /** The filter that somebody is about to write at the end of a text, such as `from:an`. */
-export function wordOf(text: string): { filter: 'from' | 'in'; begin: string; rest: string } | undefined {
-  const found = /(?:^|\s)(from|in):([^\s"]*)$/u.exec(text);
+export function wordOf(text: string): { filter: Filter; begin: string; rest: string } | undefined {
+  const found = /(?:^|\s)(from|in|has):([^\s"]*)$/u.exec(text);
   if (!found) return undefined;
   const [, filter, begin = ''] = found;
-  return { filter: filter as 'from' | 'in', begin, rest: text.slice(0, found.index).trim() };
+  return { filter: filter as Filter, begin, rest: text.slice(0, found.index).trim() };
 }

@@ -1,5 +1,5 @@
 // What narrows a search besides its words: each choice is a button that takes it away again.
-import { AtSign, CalendarDays, Hash, UserRound, X } from 'lucide';
+import { AtSign, CalendarDays, Hash, Paperclip, UserRound, X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
@@ -7,6 +7,7 @@ import { dayText, type Query } from '../../model/search.ts';
 import { dateOf } from '../../model/time.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { RoomIcon, RoomTitle, titleOf } from '../room/title.tsx';
+import { hasLevel3 } from '../server.ts';
 import { me, personOf, rooms } from '../session.ts';
 import { Choice } from '../ui/choice.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -26,7 +27,7 @@ interface Props {
 }
 
 export function Filters({ query, change }: Props): VNode {
-  const { from, in: within, since, until, toMe, best } = query;
+  const { from, in: within, since, until, toMe, withFile, best } = query;
   const without = (all: string[], one: string): string[] => all.filter(other => other !== one);
   return (
     <div class="filters">
@@ -86,6 +87,11 @@ export function Filters({ query, change }: Props): VNode {
       <button type="button" class="chip" aria-pressed={toMe} onClick={() => change({ toMe: !toMe })}>
         <Labelled icon={AtSign} text={t('mentions-me')} />
       </button>
+      {hasLevel3.value && (
+        <button type="button" class="chip" aria-pressed={withFile} onClick={() => change({ withFile: !withFile })}>
+          <Labelled icon={Paperclip} text={t('has-file')} />
+        </button>
+      )}
       <label class="order">
         <span class="unseen">{t('order')}</span>
         <select

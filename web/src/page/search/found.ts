@@ -1,7 +1,7 @@
 // What was looked for last and what was found: it stays while one reads a hit in its room, and is there at once when one comes back.
 import { effect, signal } from '@preact/signals';
 import type { SearchHitJson, SearchMessagesResponseJson } from '../../gen/hansard/v1/search_pb.ts';
-import { addressOf, isBlank, type Query, requestOf } from '../../model/search.ts';
+import { addressOf, isBlank, type Query, requestOf, widened } from '../../model/search.ts';
 import { isPassing, Refused } from '../../session/fault.ts';
 import { messageOf } from '../room/open-room.ts';
 import { callOnce, erased, isErased } from '../session.ts';
@@ -19,6 +19,8 @@ export interface Found {
   address: string;
   /** `silent`: no search answers now, and it is tried again. */
   state: 'blank' | 'looking' | 'found' | 'silent' | { refused: string };
+  /** The text as the server is asked for it. */
+  text: string;
   hits: SearchHitJson[];
   /** For what follows; empty at the end. */
   next: string;
@@ -28,7 +30,7 @@ export interface Found {
   time: number;
 }
 
-const NOTHING: Found = { address: '', state: 'blank', hits: [], next: '', until: 0, time: 0 };
+const NOTHING: Found = { address: '', state: 'blank', text: '', hits: [], next: '', until: 0, time: 0 };
 
 export const found = signal(NOTHING);
 /** The hit that somebody opened, until they come back. */
@@ -49,8 +51,10 @@ export function look(query: Query): void {
   opened.path = '';
   if (address === before && (isBack || Date.now() - time < FRESH_MS)) return;
   clearTimeout(again);
+  // The index ranks whole words only, so the best matches are sought among those first.
+  const text = query.best ? query.text : widened(query.text);
   if (isBlank(query)) found.value = { ...NOTHING, address };
-  else void read(query, { ...found.peek(), address, state: 'looking' });
+  else void read(query, { ...found.peek(), address, text, state: 'looking' });
 }
 
 /** Reads on where the list ends. */
@@ -68,7 +72,7 @@ async function read(query: Query, now: Found, from = ''): Promise<void> {
   let until = 0;
   try {
     for (let page = 0; page < MOST_PAGES; page++) {
-      const wanted = { ...requestOf(query), pageSize: PAGE, pageToken };
+      const wanted = { ...requestOf({ ...query, text: now.text }), pageSize: PAGE, pageToken };
       const answer = await callOnce<SearchMessagesResponseJson>('SearchService/SearchMessages', wanted);
       if (!isWanted()) return;
       hits.push(...(answer.hits ?? []));
@@ -76,6 +80,8 @@ async function read(query: Query, now: Found, from = ''): Promise<void> {
       until = Date.parse(answer.searchedUntil ?? '') || 0;
       if (!pageToken || hits.length > before) break;
     }
+    const wider = widened(now.text);
+    if (!hits.length && wider !== now.text) return read(query, { ...now, text: wider });
     found.value = { ...now, state: 'found', hits, next: pageToken, until, time: Date.now() };
   } catch (error) {
     if (!isWanted()) return;

@@ -1,8 +1,9 @@
 // Messages that were found, each with the words around what was looked for. The arrow keys walk them, Enter leads to the room.
-import { MessageSquareReply } from 'lucide';
+import { MessageSquareReply, Paperclip } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { SearchHitJson } from '../../gen/hansard/v1/search_pb.ts';
+import { saidWith } from '../../model/files.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Room } from '../../shared/news.ts';
@@ -12,6 +13,7 @@ import { roomOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
+import { seen } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { opened } from './found.ts';
 
@@ -66,7 +68,7 @@ function placeOf(room: Room, sender: string): string {
 }
 
 function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNode {
-  const { room = '', sender = '', text = '', time = '', threadSeq } = event;
+  const { room = '', sender = '', text = '', time = '', threadSeq, files = [] } = event;
   const known = roomOf(room).value;
   return (
     <>
@@ -87,11 +89,18 @@ function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNo
             </span>
           )}
         </p>
-        <p>
-          {excerpt.length
-            ? excerpt.map(({ text, match }) => (match ? <mark>{text}</mark> : text))
-            : plainText(text).slice(0, LONGEST)}
-        </p>
+        {saidWith(text, files) && (
+          <p>
+            {excerpt.length
+              ? excerpt.map(({ text, match }) => (match ? <mark>{text}</mark> : text))
+              : plainText(text).slice(0, LONGEST)}
+          </p>
+        )}
+        {files.map(({ name }, at) => (
+          <span key={at} class="hit-file">
+            <Icon of={Paperclip} size={14} /> <span class="name">{seen(name ?? '')}</span>
+          </span>
+        ))}
       </div>
     </>
   );

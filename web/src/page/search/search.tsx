@@ -6,6 +6,7 @@ import { addressOf, type Query, readQuery, wordOf } from '../../model/search.ts'
 import { dayAndTimeOf } from '../../model/time.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { asked, go } from '../route.ts';
+import { hasLevel3 } from '../server.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
@@ -83,7 +84,8 @@ function Field({ field, query, change, onKeyDown }: FieldProps): VNode {
   const suggestions = useSuggestions(typed === given.current ? '' : typed, (filter, id, rest) => {
     given.current = rest;
     setTyped(rest);
-    change({ text: rest, [filter]: [...query[filter].filter(other => other !== id), id] });
+    if (filter === 'has') change({ text: rest, [id]: true });
+    else change({ text: rest, [filter]: [...query[filter].filter(other => other !== id), id] });
   });
   return (
     <search class="search-field">
@@ -156,7 +158,7 @@ function Help(): VNode {
     <section class="help">
       <h2>{t('search-help')}</h2>
       <dl class="facts">
-        {HELP.map((sign, at) => (
+        {(hasLevel3.value ? [...HELP, 'has:file'] : HELP).map((sign, at) => (
           <div key={sign}>
             <dt>
               <code>{sign}</code>

@@ -1,12 +1,16 @@
-// Completes `from:` and `in:` while one types: what is picked becomes a filter, so that nobody has to know how names are written.
+// Completes `from:`, `in:` and `has:` while one types: what is picked becomes a filter, so that nobody has to know how names are written.
+
+import { AtSign, Paperclip } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
-import { wordOf } from '../../model/search.ts';
+import { type Filter, wordOf } from '../../model/search.ts';
 import { findPeople } from '../directory.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
+import { hasLevel3 } from '../server.ts';
 import { me, personOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
+import { Icon } from '../ui/icon.tsx';
 import { isComposing } from '../ui/keys.ts';
 import { nameOf, whatOf } from '../ui/name.ts';
 import { t } from '../words.ts';
@@ -25,10 +29,7 @@ export interface Suggestions {
 }
 
 /** `pick` gets the filter, what was picked, and the text without the word that asked for it. */
-export function useSuggestions(
-  text: string,
-  pick: (filter: 'from' | 'in', id: string, rest: string) => void,
-): Suggestions {
+export function useSuggestions(text: string, pick: (filter: Filter, id: string, rest: string) => void): Suggestions {
   const id = useId();
   const [offers, setOffers] = useState<Offer[]>([]);
   const [at, setAt] = useState(0);
@@ -36,12 +37,7 @@ export function useSuggestions(
   useEffect(() => {
     let isWanted = true;
     setAt(0);
-    const offer = !word
-      ? Promise.resolve([])
-      : word.filter === 'from'
-        ? people(word.begin)
-        : Promise.resolve(ownRooms(word.begin));
-    offer.then(
+    Promise.resolve(word ? { from: people, in: ownRooms, has: contents }[word.filter](word.begin) : []).then(
       found => isWanted && setOffers(found),
       () => undefined,
     );
@@ -110,4 +106,22 @@ function ownRooms(begin: string): Offer[] {
       </>
     ),
   }));
+}
+
+/** Their ids are the fields of a query that they set. */
+function contents(begin: string): Offer[] {
+  const all = [
+    ...(hasLevel3.peek() ? [{ id: 'withFile', word: 'file', icon: Paperclip, label: t('has-file') }] : []),
+    { id: 'toMe', word: 'mentions', icon: AtSign, label: t('mentions-me') },
+  ];
+  return all
+    .filter(({ word, label }) => matches(`${word} ${label}`, begin))
+    .map(({ id, word, icon, label }) => ({
+      id,
+      content: (
+        <>
+          <Icon of={icon} /> {label} <small>has:{word}</small>
+        </>
+      ),
+    }));
 }

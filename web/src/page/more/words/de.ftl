@@ -121,7 +121,7 @@ so-many-found = { $hits ->
         [one] Eine Nachricht gefunden.
        *[other] { $hits } Nachrichten gefunden.
     }
-nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter. Gefunden werden nur ganze Wörter: Plan* findet auch Planung.
+nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
 searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
 search-silent = Die Suche antwortet nicht
 search-silent-text = Sie wird so lange neu versucht, bis sie es tut. Ihre Räume gehen inzwischen weiter.
@@ -130,6 +130,7 @@ said-by = Von
 said-in = In
 said-when = Wann
 mentions-me = Erwähnt mich
+has-file = Mit Datei
 in-room = In { $name }
 last-days = { $days ->
         [one] Heute
@@ -141,12 +142,13 @@ best-first = Beste Treffer zuerst
 direct-with = Direktnachricht an { $name }
 search-help = Was Sie außer Wörtern schreiben können
 search-sign = { $at ->
-        [0] diese Wörter, eines nach dem anderen
+        [0] genau diese Wörter, eines nach dem anderen
         [1] Wörter, die so beginnen
         [2] gesagt von Ann, oder von Ihnen: from:me
         [3] gesagt in diesem Raum
         [4] ab diesem Tag; auch before: und on:
-       *[5] was Sie erwähnt
+        [5] was Sie erwähnt
+       *[6] Nachrichten mit Dateien
     }
 
 ## Anmelden

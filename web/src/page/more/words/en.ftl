@@ -121,7 +121,7 @@ so-many-found = { $hits ->
         [one] One message found.
        *[other] { $hits } messages found.
     }
-nothing-found-text = Try fewer words, or remove a filter. Only whole words are found: plan* also finds plans.
+nothing-found-text = Try fewer words, or remove a filter.
 searched-behind = Searched until { $time }. What is newer may be missing for a while.
 search-silent = Search does not answer
 search-silent-text = It is tried again until it does. Your rooms work all the while.
@@ -130,6 +130,7 @@ said-by = From
 said-in = In
 said-when = When
 mentions-me = Mentions me
+has-file = Has a file
 in-room = In { $name }
 last-days = { $days ->
         [one] Today
@@ -141,12 +142,13 @@ best-first = Best match first
 direct-with = Direct message to { $name }
 search-help = What you can type besides words
 search-sign = { $at ->
-        [0] these words, one after the other
+        [0] exactly these words, one after the other
         [1] words that begin so
         [2] said by Ann, or by yourself: from:me
         [3] said in this room
         [4] from this day on; also before: and on:
-       *[5] what mentions you
+        [5] what mentions you
+       *[6] messages with files
     }
 
 ## Signing in
