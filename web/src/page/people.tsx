@@ -34,9 +34,9 @@ export function PersonSummary({ id }: { id: string }): VNode {
   const { word, until, note } = reachOf(person, presenceOf(id).value?.availability);
   const time = useLocalTime(person?.timeZone ?? '');
   const parts = [
-    word && (until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word)),
-    // A phone has space for the first two only.
+    // A phone has space for little more than the first. An absence is also said above the field.
     time && t('local-time', { time }),
+    word && (until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word)),
     note,
     person?.title,
     person?.office,

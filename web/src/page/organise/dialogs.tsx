@@ -12,7 +12,7 @@ export function OrganiseDialog({ what }: { what: Organising }): VNode {
     case 'sidebar':
       return <SidebarDialog />;
     case 'room':
-      return <RoomDialog id={what.id} />;
+      return <RoomDialog id={what.id} at={what.at} />;
     case 'section':
       return <SectionDialog id={what.id} room={what.room} />;
   }

@@ -3,10 +3,15 @@ import { signal } from '@preact/signals';
 import { moved } from '../../model/sidebar.ts';
 import { prefer, preferences } from '../preferences.ts';
 
+export interface Point {
+  x: number;
+  y: number;
+}
+
 export type Organising =
   | { kind: 'new-message'; people?: string[] }
   | { kind: 'sidebar' }
-  | { kind: 'room'; id: string }
+  | { kind: 'room'; id: string; at: Point }
   /** Without an id it is a new section, which may begin with a room. */
   | { kind: 'section'; id?: string; room?: string };
 

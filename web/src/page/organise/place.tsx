@@ -1,6 +1,7 @@
 // A room's menu in the sidebar, and choosing where the room stands there.
 import { Bell, BellOff, CheckCheck, LogOut, Plus } from 'lucide';
 import type { VNode } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { FAVOURITES, hasNews, sectionOf, usualSection } from '../../model/sidebar.ts';
 import type { Room } from '../../shared/news.ts';
 import { notifyOf } from '../notify.ts';
@@ -12,11 +13,14 @@ import { canTalk } from '../server.ts';
 import { refresh, request, roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { focusNext } from '../ui/keys.ts';
+import { focusNext, isTouch } from '../ui/keys.ts';
 import { markRoomRead } from '../unread.ts';
 import { t } from '../words.ts';
-import { closeDialog, moveRoom, organise } from './open.ts';
+import { closeDialog, moveRoom, organise, type Point } from './open.ts';
 import { mayAddSection } from './sections.tsx';
+
+/** The menu keeps this far from the window's edges. */
+const MARGIN_PX = 8;
 
 const placesFor = (room: Room): { id: string; name: string }[] => [
   { id: FAVOURITES, name: t('favourites') },
@@ -24,9 +28,21 @@ const placesFor = (room: Room): { id: string; name: string }[] => [
   { id: usualSection(room), name: t(usualSection(room)) },
 ];
 
-/** The menu of a room in the sidebar. */
-export function RoomDialog({ id }: { id: string }): VNode | null {
+/** The menu of a room in the sidebar. It opens at the pointer, but not under a finger, which would hide it. */
+export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null {
   const room = roomOf(id).value;
+  const menu = useRef<HTMLDivElement>(null);
+  const isAtPointer = !isTouch();
+  useLayoutEffect(() => {
+    const dialog = menu.current?.closest('dialog');
+    if (!dialog || !isAtPointer) return;
+    dialog.style.left = `${Math.min(at.x, innerWidth - dialog.offsetWidth - MARGIN_PX)}px`;
+    dialog.style.top = `${Math.min(at.y, innerHeight - dialog.offsetHeight - MARGIN_PX)}px`;
+    dialog.oncontextmenu = event => {
+      event.preventDefault();
+      if (event.target === dialog) closeDialog();
+    };
+  });
   if (!room) return null;
   const now = sectionOf(room, preferences.value);
   const move = (section: string): void => {
@@ -55,8 +71,18 @@ export function RoomDialog({ id }: { id: string }): VNode | null {
     closeDialog();
   };
   return (
-    <Dialog title={titleOf(room)} class="room-menu" onClose={closeDialog}>
-      <div role="menu" aria-label={titleOf(room)} onKeyDown={event => focusNext(event, event.currentTarget, 'button')}>
+    <Dialog
+      title={titleOf(room)}
+      class={isAtPointer ? 'room-menu at-pointer' : 'room-menu'}
+      bare={isAtPointer}
+      onClose={closeDialog}
+    >
+      <div
+        ref={menu}
+        role="menu"
+        aria-label={titleOf(room)}
+        onKeyDown={event => focusNext(event, event.currentTarget, 'button')}
+      >
         <small aria-hidden="true">{t('sidebar-section')}</small>
         {placesFor(room).map(({ id, name }) => (
           <button

@@ -84,7 +84,10 @@ export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): 
   const count = unreadCount(room);
   const openMenu = (event: Event): void => {
     event.preventDefault();
-    organise({ kind: 'room', id });
+    const { right, top } = (event.currentTarget as Element).getBoundingClientRect();
+    // A key has no pointer, so its menu opens beside the room.
+    const { clientX, clientY } = event as Partial<MouseEvent>;
+    organise({ kind: 'room', id, at: { x: clientX || right, y: clientY || top } });
   };
   return (
     <li>

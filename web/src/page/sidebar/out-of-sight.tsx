@@ -1,6 +1,6 @@
 import { ArrowDown, ArrowUp } from 'lucide';
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ListedSection } from '../../model/sidebar.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
@@ -36,6 +36,14 @@ export function OutOfSight({
       list.removeEventListener('scroll', look);
     };
   }, [sections]);
+  // The rooms stay where they are under the pointer when the upper row comes or goes.
+  const offset = useRef(0);
+  useLayoutEffect(() => {
+    const list = nav.current;
+    if (!list || list.offsetTop === offset.current) return;
+    list.scrollTop += list.offsetTop - offset.current;
+    offset.current = list.offsetTop;
+  }, [above.length > 0]);
   const button = (links: Element[], place: string, icon: typeof ArrowUp): VNode | undefined => {
     const own = links.filter(link => link.querySelector('.badge:not(.quiet)'));
     const next = own[0] ?? links[0];
