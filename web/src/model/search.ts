@@ -24,7 +24,7 @@ const WIDENED_WORD = /^\p{L}[\p{L}\p{M}]{2,}$/u;
 /** The server takes so many beginnings of words in one search. */
 const MOST_PREFIXES = 8;
 /** What stands between spaces, unless those are in quotes. */
-const TERM = /(?:["“”„][^"“”„]*["“”„]?|[^\s"“”„])+/gu;
+const TERM = /(?:["“”„‟«»][^"“”„‟«»]*["“”„‟«»]?|[^\s"“”„‟«»])+/gu;
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
 export function readQuery(address: URLSearchParams): Query {

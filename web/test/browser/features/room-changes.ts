@@ -68,9 +68,13 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
       people.sit('rudi', { path, router: 1 }),
     ]);
     await button(rosa, '2 members').tap();
-    await rosa.getByLabel('Topic').fill('Stalls and dates');
+    await rosa.getByLabel('Topic').fill('Stalls and dates: https://example.com/fair');
     await rosa.getByLabel('Topic').blur();
-    await rudi.locator('.page-head').getByText('Stalls and dates').waitFor();
+    await rudi.locator('.page-head').getByRole('link', { name: 'https://example.com/fair' }).waitFor();
+    await rosa.getByLabel('Only owners post').check();
+    await field(rudi).waitFor({ state: 'detached' });
+    await rosa.getByLabel('Only owners post').uncheck();
+    await field(rudi).waitFor();
     await cluster.room('autumn fair', ['rudi']);
     await button(rosa, 'Rename').tap();
     await rosa.getByRole('textbox', { name: 'Name' }).fill('Autumn Fair');

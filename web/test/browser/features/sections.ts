@@ -23,7 +23,10 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
       text: 'Look',
       mentions: [await cluster.person('selma')],
     });
-    await button(phone, '1 more unread, 1 for you').tap();
+    const more = button(phone, '1 more unread, 1 for you');
+    const [sign, list] = [await more.boundingBox(), await phone.locator('.room-lists nav').boundingBox()];
+    assert.ok(sign && list && sign.y >= list.y + list.height, 'it covers no room');
+    await more.tap();
     await phone.locator('.out-of-sight').waitFor({ state: 'detached' });
 
     await button(desk, 'Organise the sidebar').click();
@@ -55,7 +58,9 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
     await phone.getByRole('menuitemradio', { name: 'Projects' }).tap();
     await linkTo(section(desk, 'Projects'), first).dragTo(section(desk, 'Rooms'));
     await linkTo(section(desk, 'Rooms'), first).waitFor();
-    await linkTo(desk, last).click({ button: 'right' });
+    await linkTo(desk, last).click({ button: 'right', position: { x: 40, y: 10 } });
+    const [menu, row] = [await desk.getByRole('dialog').boundingBox(), await linkTo(desk, last).boundingBox()];
+    assert.ok(menu && row && Math.hypot(menu.x - row.x - 40, menu.y - row.y - 10) < 2, 'it opens at the pointer');
     await desk.getByRole('menuitem', { name: 'Mark as read' }).click();
     await section(phone, 'Unread').waitFor({ state: 'detached' });
 

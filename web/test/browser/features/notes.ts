@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Cluster } from '../cluster.ts';
+import { hears, type People, write } from '../people.ts';
+import { button, pick, section } from '../sidebar.ts';
+
+export function notes(world: () => { cluster: Cluster; people: People }): void {
+  test('choosing oneself opens the same notes in the sidebar from everywhere, and a search finds their files', async () => {
+    const { cluster, people } = world();
+    await cluster.person('nuria');
+    const nuria = await people.sit('nuria');
+    await button(nuria, 'New message').click();
+    await nuria.getByText('up to 6').waitFor();
+    await pick(nuria, 'nuria');
+    await nuria.getByText("Your notes are on the company's record").waitFor();
+    const room = nuria.url().split('/').at(-1) ?? '';
+    await write(nuria, 'Ask for a mockup');
+    await hears(nuria, 'Ask for a mockup');
+    const file = { name: 'sketch.txt', mimeType: 'text/plain', buffer: Buffer.from('a box') };
+    await nuria.getByLabel('Attach files').first().setInputFiles(file);
+    await nuria.getByText(file.name).waitFor();
+    await write(nuria, 'The mockups');
+    await hears(nuria, 'The mockups');
+
+    await nuria.getByRole('link', { name: 'Directory' }).click();
+    await nuria.getByRole('searchbox').fill('nuria');
+    await button(nuria, 'Notes to self').click();
+    await hears(nuria, 'The mockups');
+
+    await cluster.indexed('nuria', room, 'mockups');
+    await nuria.getByRole('link', { name: 'Search in this room' }).click();
+    const hits = nuria.locator('.hits a');
+    await nuria.getByRole('searchbox').fill('mockup');
+    await hits.locator('mark', { hasText: 'mockups' }).waitFor();
+    assert.equal(await hits.count(), 2);
+    await nuria.getByRole('searchbox').fill('mock has:f');
+    await nuria.getByRole('option', { name: 'Has a file' }).click();
+    await hits.nth(1).waitFor({ state: 'detached' });
+    await hits.locator('.hit-file', { hasText: file.name }).waitFor();
+    await nuria.goto('/search?text=mock&best=');
+    await hits.nth(1).waitFor();
+
+    await nuria.keyboard.press('Control+k');
+    await nuria.keyboard.type('nuria');
+    await nuria.getByRole('option', { name: 'nuria Notes to self' }).click();
+    await hears(nuria, 'The mockups');
+    assert.deepEqual(await section(nuria, 'Direct messages').getByRole('link').allInnerTexts(), ['Notes to self']);
+    await nuria.context().close();
+  });
+}
