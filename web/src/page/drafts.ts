@@ -77,7 +77,7 @@ export function endDraft(place: string): void {
 export function setDraft(place: string, writing: Writing): void {
   const before = writings.get(place);
   // Whoever changes a message may take out all of it first.
-  const isAny = writing.text.trim().length > 0 || Boolean(writing.edits || writing.acknowledgeBy);
+  const isAny = writing.text.trim().length > 0 || Boolean(writing.edits || writing.acknowledgeBy || writing.alsoToRoom);
   if (isAny) writings.set(place, writing);
   else writings.delete(place);
   if (!before !== !isAny || before?.edits !== writing.edits) show();
@@ -102,6 +102,7 @@ export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: 
     to: to + start.length,
   }));
   putDraft(place, {
+    ...draft,
     text: start + draft.text,
     chosen: [...chosen, ...moved],
     acknowledgeBy: acknowledgeBy ?? draft.acknowledgeBy,

@@ -5,9 +5,13 @@ const here = (): string => location.pathname + location.search;
 const current = signal(here());
 /** The current entry of the history was made for a cover that has been closed since, so Back would seem to do nothing. */
 let isLeftOver = false;
+/** What closes each cover, the uppermost last. They share one entry of the history. */
+let covers: (() => void)[] = [];
 addEventListener('popstate', () => {
   if (isLeftOver) history.back();
   isLeftOver = false;
+  covers.pop()?.();
+  if (covers.length) history.pushState({ covers: true }, '');
   current.value = here();
 });
 
@@ -15,10 +19,10 @@ addEventListener('popstate', () => {
 export function closeOnBack(close: () => void): () => void {
   if (!history.state?.covers) history.pushState({ covers: true }, '');
   isLeftOver = false;
-  addEventListener('popstate', close);
+  covers.push(close);
   return () => {
-    removeEventListener('popstate', close);
-    isLeftOver = Boolean(history.state?.covers);
+    covers = covers.filter(other => other !== close);
+    isLeftOver = !covers.length && Boolean(history.state?.covers);
   };
 }
 

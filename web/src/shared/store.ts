@@ -16,6 +16,8 @@ export interface Draft {
   edits?: number | undefined;
   /** Until when its readers will be asked to confirm it. */
   acknowledgeBy?: string | undefined;
+  /** It is a reply, of which the room gets a copy. */
+  alsoToRoom?: boolean | undefined;
 }
 
 /** What was there last time. */

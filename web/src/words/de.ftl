@@ -114,6 +114,7 @@ typing = { $people ->
         [2] { $first } und { $second } schreiben …
        *[other] Mehrere schreiben …
     }
+owners-post-note = Hier schreibt nur die Leitung. Sie können in Threads antworten und reagieren.
 closed-note = Dieser Raum ist geschlossen. Er lässt sich lesen, nimmt aber nichts mehr auf.
 
 ## Nachrichten
@@ -123,6 +124,7 @@ italic = Kursiv
 code = Code
 keys = Tastatur
 ctrl = Strg
+write-short = Nachricht
 write-to = Nachricht an { $room }
 send = Senden
 emoji = Emoji
@@ -262,6 +264,8 @@ event-unarchived = { $who } hat diesen Raum aus dem Archiv geholt
 event-made-private = { $who } hat diesen Raum privat gemacht
 event-history-shared = { $who } lässt neue Mitglieder frühere Nachrichten lesen
 event-history-unshared = { $who } lässt neue Mitglieder frühere Nachrichten nicht mehr lesen
+event-posting-restricted = { $who } lässt hier nur noch die Leitung schreiben
+event-posting-opened = { $who } lässt hier wieder alle schreiben
 event-closed = Die Verwaltung hat diesen Raum geschlossen
 event-erased = { $gone ->
         [one] { $who } hat eine Nachricht auf Verlangen endgültig gelöscht: { $why }

@@ -114,6 +114,7 @@ typing = { $people ->
         [2] { $first } and { $second } are writing…
        *[other] Several people are writing…
     }
+owners-post-note = Only owners post here. You can reply in threads and react.
 closed-note = This room is closed. It can be read, and takes nothing more.
 
 ## Messages
@@ -123,6 +124,7 @@ italic = Italic
 code = Code
 keys = Keyboard
 ctrl = Ctrl
+write-short = Message
 write-to = Write to { $room }
 send = Send
 emoji = Emoji
@@ -262,6 +264,8 @@ event-unarchived = { $who } brought this room back from the archive
 event-made-private = { $who } made this room private
 event-history-shared = { $who } let new members read earlier messages
 event-history-unshared = { $who } stopped showing earlier messages to new members
+event-posting-restricted = { $who } let only owners post here
+event-posting-opened = { $who } let everybody post here again
 event-closed = An operator closed this room
 event-erased = { $gone ->
         [one] { $who } erased a message on request: { $why }

@@ -1,8 +1,10 @@
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { closeOnBack } from '../route.ts';
 import { t } from '../words.ts';
 import { Icon } from './icon.tsx';
+import { isNarrow, isTouch } from './keys.ts';
 
 interface Props {
   title: string;
@@ -25,6 +27,7 @@ export function Dialog({ title, bare, onClose, children, class: kind = '' }: Pro
       before?.focus?.();
     };
   }, []);
+  useLayoutEffect(() => (isNarrow() || isTouch() ? closeOnBack(() => dialog.current?.close()) : undefined), []);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: Escape closes it
     <dialog
