@@ -123,15 +123,15 @@ function emphasis(text: string, at: number, open: Set<string>, depth: number): T
 
 /** `[words](address)`; a picture from elsewhere would tell its host who reads: its words are enough. */
 const NAMED = /!?\[((?:[^[\]\n]|\[[^[\]\n]{0,99}\]){1,400})\]\(((?:[^\s()]|\([^\s()]{0,99}\)){1,2000})\)/y;
-/** A program that does not know the page's address links to a message by its path alone. */
-const MESSAGE_PATH = /^\/rooms\/[0-9a-f]{32}\/\d+$/;
+/** A program that does not know the page's address links to a room, a message or a thread by its path alone. */
+const ROOM_PATH = /^\/rooms\/[0-9a-f]{32}(?:\/\d+(?:\?thread)?)?$/;
 
 function namedLink(text: string, at: number, open: Set<string>, depth: number): Taken | undefined {
   if (open.has('[')) return undefined;
   if (text.indexOf('](', at) < 0) open.add('[');
   NAMED.lastIndex = at;
   const [whole = '', words = '', href = ''] = NAMED.exec(text) ?? [];
-  if (!safeLink(href) && !MESSAGE_PATH.test(href)) return undefined;
+  if (!safeLink(href) && !ROOM_PATH.test(href)) return undefined;
   // A link within a link leads nowhere.
   const inside = inlinesOf(words, depth + 1).map(inline => (inline.kind === 'link' ? inline.inside : inline));
   return { to: at + whole.length, inline: { kind: 'link', href, inside: inside.flat() } };

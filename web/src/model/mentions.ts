@@ -42,13 +42,13 @@ export function findMentions(text: string, people: readonly Named[]): { from: nu
   return found;
 }
 
+/** Blanks out code, and quotes: these repeat what somebody else said, and must not call everybody whom that mentioned once more. */
+export const ownWordsOf = (text: string): string =>
+  text.replace(/^> \[.*\):(?:\n>.*)*|```[\s\S]*?```|(?<!\p{L})`[^`\n]+`/gmu, part => ' '.repeat(part.length));
+
 /** Whom a text means: who was chosen, and of the names that were typed by hand everybody who bears one. */
 export function meantBy(text: string, people: readonly Named[], chosen: readonly Chosen[]): Set<string> {
-  // A quote repeats what somebody else said, and must not call everybody whom that mentioned once more. Code calls nobody either.
-  const own = text.replace(/^> \[.*\):(?:\n>.*)*|```[\s\S]*?```|(?<!\p{L})`[^`\n]+`/gmu, part =>
-    ' '.repeat(part.length),
-  );
-  const typed = findMentions(own, people).filter(({ from }) => !chosen.some(one => one.from === from));
+  const typed = findMentions(ownWordsOf(text), people).filter(({ from }) => !chosen.some(one => one.from === from));
   const names = new Set(typed.map(({ named }) => named.name.toLowerCase()));
   const bearers = people.filter(({ name }) => names.has(name.toLowerCase())).map(({ id }) => id);
   return new Set([...chosen.map(({ id }) => id), ...bearers]);

@@ -3,6 +3,8 @@
 import type { FileJson, GapReasonJson } from '../gen/hansard/v1/event_pb.ts';
 import type { ListHistoryResponseJson, ReactionCountJson, ThreadJson } from '../gen/hansard/v1/message_pb.ts';
 import type { EventJson, GapJson } from '../shared/news.ts';
+import { copiedReply } from './reply-copy.ts';
+import { dayNumber } from './time.ts';
 
 /** A thread as the message that began it shows it. */
 export interface ThreadSum {
@@ -32,18 +34,32 @@ export interface Entry {
   reactions: readonly Reaction[];
   /** The replies to it. */
   thread?: ThreadSum | undefined;
+  /** The ids of those who joined the call that it started, as far as this stretch tells. */
+  joined?: readonly string[] | undefined;
+  /** It stands for all of these joins and invitations, of which it is the first. */
+  arrivals?: readonly EventJson[];
   /** Seqs up to `until` that are not shown, where that is worth a word. */
   gap?: GapJson;
 }
 
 /** They change what stands above them. */
-const CHANGES = new Set(['edit', 'redaction', 'reaction', 'reaction_ended', 'file_judged', 'file_released']);
+const CHANGES = new Set([
+  'edit',
+  'redaction',
+  'reaction',
+  'reaction_ended',
+  'file_judged',
+  'file_released',
+  'call_joined',
+]);
 /** This one is a row besides: who opens a file that no scanner could look into does it before everybody's eyes. */
 const RELEASED = 'file_released';
 /** They show in the card at their message. */
 const ACKNOWLEDGEMENTS = new Set(['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded']);
 /** A single seq that is withheld, such as the edit of a message that one may not see, is no news to anybody. */
 const QUIET_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
+/** So many joins share a line. A list reads on until it has rows enough, which must not take all that thousands of them fill. */
+const MOST_ARRIVALS = 50;
 
 export class Timeline {
   rows: Entry[] = [];
@@ -55,6 +71,8 @@ export class Timeline {
   private readonly counted = new Map<number, number>();
   /** The newest that is known of each person's reactions: the seq, and whether it stands, by the message, the reaction and the person. */
   private readonly reacted = new Map<string, { seq: number; stands: boolean }>();
+  /** Who joined each call, by its message, which may come with an older page. */
+  private readonly joined = new Map<number, readonly string[]>();
   /** What is gone for good by now, and why: a page may still have it that was read before. */
   private readonly gone = new Map<number, GapReasonJson>();
 
@@ -122,11 +140,13 @@ export class Timeline {
 
   /** The rows to draw. A reply stays in its thread, unless it mentions the reader or there is no first message to lead there. */
   visibleRows(): Entry[] {
-    return this.rows.filter(({ event: { threadSeq, mentions, mentionAll } }) => {
-      const root = seqOf(threadSeq);
-      if (this.root || !root || mentionAll || mentions?.includes(this.me)) return true;
+    const rows = this.rows.filter(({ event }, at) => {
+      const root = seqOf(event.threadSeq);
+      if (this.root || !root) return true;
+      if (event.mentionAll || event.mentions?.includes(this.me)) return !isCopyOf(event, this.rows[at + 1]);
       return root >= this.from && this.find(root)?.event.kind !== 'message';
     });
+    return withArrivalsMerged(rows);
   }
 
   /** Other people's messages above a seq, but for the replies that were seen: `seenInThreads` has the newest of these by thread. */
@@ -192,11 +212,14 @@ export class Timeline {
       .slice(-count)
       .filter(({ gap }) => !gap);
     return {
-      events: rows.map(({ event, text, edited }) => ({
-        ...event,
-        text,
-        changedBySeq: String(edited || event.changedBySeq || 0),
-      })),
+      events: rows.flatMap(
+        ({ event, text, edited, arrivals }) =>
+          arrivals ?? {
+            ...event,
+            text,
+            changedBySeq: String(edited || event.changedBySeq || 0),
+          },
+      ),
       reactions: rows.map(({ event, reactions }) => ({
         seq: event.seq ?? '0',
         counts: reactions.map(({ reaction, people, own }) => ({ reaction, people: String(people), own })),
@@ -237,6 +260,7 @@ export class Timeline {
       text: event.text ?? '',
       edited: redacted ? 0 : changed,
       redacted,
+      joined: this.joined.get(seqOf(event.seq)),
       reactions: counts.map(({ reaction = '', people, own = false }) => ({ reaction, people: Number(people), own })),
     };
   }
@@ -258,6 +282,8 @@ export class Timeline {
   private apply(change: EventJson): void {
     if (change.kind === 'reaction' || change.kind === 'reaction_ended') this.noteReaction(change);
     const target = Number(change.targetSeq);
+    if (change.kind === 'call_joined')
+      this.joined.set(target, [...new Set(this.joined.get(target)).add(change.sender ?? '')]);
     const at = this.indexOf(target);
     const entry = this.rows[at];
     if (entry?.seq !== target || entry.gap) return;
@@ -283,6 +309,8 @@ export class Timeline {
         return { ...entry, event: { ...entry.event, ...mentionsOf(change) }, text: change.text ?? '', edited: seq };
       case 'redaction':
         return { ...entry, text: '', edited: 0, redacted: true, reactions: [] };
+      case 'call_joined':
+        return entry.redacted ? entry : { ...entry, joined: this.joined.get(entry.seq) };
       case 'file_judged':
       case 'file_released':
         if (seq <= (this.counted.get(entry.seq) ?? 0)) return entry;
@@ -302,6 +330,27 @@ export class Timeline {
     const changed = { reaction, people: known.people + step, own: isOwn ? step > 0 : known.own };
     return reactions.map(other => (other === known ? changed : other)).filter(({ people }) => people > 0);
   }
+}
+
+/** Whether a row says in the room what this reply says. */
+function isCopyOf({ room, sender, threadSeq, text = '' }: EventJson, row?: Entry): boolean {
+  const copy = row?.event.sender === sender ? copiedReply(room, row?.text) : undefined;
+  return copy !== undefined && copy.threadSeq === threadSeq && copy.text.startsWith(text);
+}
+
+const isArrival = ({ event: { kind, sender } }: Entry): boolean =>
+  Boolean(sender) && (kind === 'joined' || kind === 'invited');
+
+function withArrivalsMerged(rows: Entry[]): Entry[] {
+  const merged: Entry[] = [];
+  for (const row of rows) {
+    const last = merged.at(-1);
+    const goesOn = last && isArrival(row) && isArrival(last) && dayNumber(last.time) === dayNumber(row.time);
+    if (goesOn && last.arrivals?.length !== MOST_ARRIVALS)
+      merged[merged.length - 1] = { ...last, arrivals: [...(last.arrivals ?? [last.event]), row.event] };
+    else merged.push(row);
+  }
+  return merged;
 }
 
 /** The place of the first row at or after a seq. */

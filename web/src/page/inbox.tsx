@@ -11,7 +11,7 @@ import { call, erased, isErased, roomOf, unreadInInbox } from './session.ts';
 import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
 import { t } from './words.ts';
-import { Unacknowledged } from './writing/lazy.ts';
+import { Unacknowledged, writingExtras } from './writing/lazy.ts';
 
 const PAGE = 50;
 
@@ -34,6 +34,7 @@ export function Inbox(): VNode {
       tell,
     );
   };
+  const extras = writingExtras.value;
   const unread = unreadInInbox();
   useEffect(() => read(''), [unread, method]);
   useSignalEffect(() => {
@@ -60,7 +61,9 @@ export function Inbox(): VNode {
                       room: known?.peer ? t('direct-talk') : RoomTitle.text(room),
                     })}
                     isNew={unread}
-                  />
+                  >
+                    {event.threadSeq && extras && <extras.InReplyTo room={room} threadSeq={event.threadSeq} />}
+                  </Excerpt>
                 )
               );
             })}

@@ -195,3 +195,26 @@ test('changes of the room are rows, and confirmations are none', () => {
     rows,
   );
 });
+
+test('who joined a call is kept once at its message, even if that is read later, and makes no row', () => {
+  const timeline = new Timeline(ANN, 1);
+  timeline.addEvent(event(2, 'call_joined', { targetSeq: '1' }));
+  timeline.addPage(page([say(1, 'link')]));
+  assert.deepEqual(timeline.find(1)?.joined, [BOB]);
+  for (const seq of [3, 4]) timeline.addEvent(event(seq, 'call_joined', { targetSeq: '1', sender: ANN }));
+  assert.deepEqual(
+    timeline.rows.map(({ joined }) => joined),
+    [[BOB, ANN]],
+  );
+});
+
+test('joins and invitations share a row until something else happens or the day ends', () => {
+  const timeline = new Timeline(ANN, 0);
+  const later = event(5, 'joined', { time: '1970-01-05T00:00:00Z' });
+  timeline.addPage(page([event(1, 'joined'), event(2, 'invited'), say(3, 'hi'), event(4, 'joined'), later]));
+  assert.deepEqual(
+    timeline.visibleRows().map(({ arrivals }) => arrivals?.length ?? 1),
+    [2, 1, 1, 1],
+  );
+  assert.equal(timeline.newest(10).events?.length, 5);
+});

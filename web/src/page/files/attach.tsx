@@ -3,6 +3,7 @@ import { Camera, Paperclip } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { bytesOf, MOST_BYTES } from '../../model/text.ts';
+import { mayPostIn } from '../room/actions.ts';
 import { mostBytes } from '../server.ts';
 import { Icon } from '../ui/icon.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
@@ -84,7 +85,8 @@ export function DropPlace(props: {
   children: ComponentChildren;
 }): VNode {
   const [isOver, setOver] = useState(false);
-  const hasFiles = (event: DragEvent): boolean => mostBytes.peek() > 0 && !!event.dataTransfer?.types.includes('Files');
+  const hasFiles = (event: DragEvent): boolean =>
+    mostBytes.peek() > 0 && mayPostIn(props.place) && !!event.dataTransfer?.types.includes('Files');
   const { as: Part, place, children } = props;
   return (
     <Part

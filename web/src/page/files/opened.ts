@@ -38,6 +38,10 @@ export async function picture(address: string): Promise<string> {
   return made.address;
 }
 
+/** A small one. Of a picture that is too large, or broken, there is none. */
+export const preview = (address: string): Promise<string> =>
+  picture(`${address}${address.includes('?') ? '&' : '?'}preview`);
+
 /** Saves a file under its name. */
 export async function download(address: string, name: string): Promise<void> {
   // Whoever signed in by this page has a cookie, with which the browser saves by itself, however large it is.

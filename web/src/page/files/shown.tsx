@@ -2,15 +2,15 @@
 import { Download, File, ShieldAlert, ShieldQuestionMark } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { FileJson } from '../../gen/hansard/v1/event_pb.ts';
 import { sizeOf } from '../../model/size.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { tell } from '../room/actions.ts';
-import { Dialog } from '../ui/dialog.tsx';
+import { openedRoom } from '../room/open-room.ts';
 import { Icon } from '../ui/icon.tsx';
 import { seen } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { download, isPicture, picture } from './opened.ts';
+import { download, isPicture, preview } from './opened.ts';
+import { type Located, Viewer } from './viewer.tsx';
 
 const CLEAN = 'FILE_STATE_CLEAN';
 const ICONS: Record<string, typeof File> = {
@@ -21,37 +21,45 @@ const ICONS: Record<string, typeof File> = {
 
 interface FilesProps {
   event: EventJson;
+  /** The messages of its room whose pictures one leafs through, if not those that stand around it. */
+  among?: EventJson[] | undefined;
   /** Why an auditor looks, who may open them by a scope. */
   look?: { case?: string; reason?: string };
   /** Within a message the arrow keys lead to files; elsewhere Tab has to. */
   tabIndex?: number;
 }
 
-export function Files({ event: { room, seq, files = [] }, look, tabIndex = -1 }: FilesProps): VNode {
+const isShown = ({ file }: Located): boolean => file.state === CLEAN && isPicture(file);
+
+export function Files({ event, among, look, tabIndex = -1 }: FilesProps): VNode {
+  const [viewed, setViewed] = useState('');
   const why = look ? `?${new URLSearchParams({ case: look.case ?? '', reason: look.reason ?? '' })}` : '';
+  const filesOf = ({ seq, files = [] }: EventJson): Located[] =>
+    files.map((file, at) => ({
+      file: { ...file, name: seen(file.name ?? '') },
+      address: `/v1/files/${event.room}/${seq}/${at + 1}${why}`,
+    }));
+  const pictures = (): Located[] => {
+    const all = look ? [] : (among ?? openedRoom(event.room)?.beside(event));
+    return (all?.some(({ seq }) => seq === event.seq) ? all : [event]).flatMap(filesOf).filter(isShown);
+  };
   return (
     <ul class="files">
-      {files.map((sent, at) => {
-        const file = { ...sent, name: seen(sent.name ?? '') };
-        const address = `/v1/files/${room}/${seq}/${at + 1}${why}`;
-        const isShown = file.state === CLEAN && isPicture(file);
-        return (
-          <li key={address}>
-            {isShown ? (
-              <Picture file={file} address={address} tabIndex={tabIndex} />
-            ) : (
-              <Card file={file} address={address} tabIndex={tabIndex} />
-            )}
-          </li>
-        );
-      })}
+      {filesOf(event).map(one => (
+        <li key={one.address}>
+          {isShown(one) ? (
+            <Picture {...one} tabIndex={tabIndex} onOpen={() => setViewed(one.address)} />
+          ) : (
+            <Card {...one} tabIndex={tabIndex} />
+          )}
+          {viewed === one.address && <Viewer pictures={pictures()} first={viewed} onClose={() => setViewed('')} />}
+        </li>
+      ))}
     </ul>
   );
 }
 
-interface Props {
-  file: FileJson;
-  address: string;
+interface Props extends Located {
   tabIndex?: number | undefined;
 }
 
@@ -87,15 +95,13 @@ function Save({ name, address, tabIndex }: Omit<Props, 'file'> & { name: string 
 }
 
 /** Its place is as high before it is there, so that nothing jumps. */
-function Picture({ file, address, tabIndex }: Props): VNode {
+function Picture({ file, address, tabIndex, onOpen }: Props & { onOpen: () => void }): VNode {
   const [source, setSource] = useState('');
-  const [isOpen, setOpen] = useState(false);
   const [isCard, setCard] = useState(false);
   const { name = '' } = file;
   useEffect(() => {
     let isWanted = true;
-    // Of a picture that is too large, or broken, there is none.
-    picture(`${address}${address.includes('?') ? '&' : '?'}preview`).then(
+    preview(address).then(
       found => isWanted && setSource(found),
       () => isWanted && setCard(true),
     );
@@ -105,36 +111,8 @@ function Picture({ file, address, tabIndex }: Props): VNode {
   }, [address]);
   if (isCard) return <Card file={file} address={address} tabIndex={tabIndex} />;
   return (
-    <>
-      <button
-        type="button"
-        class="picture"
-        tabIndex={tabIndex}
-        aria-label={t('picture-open', { name })}
-        onClick={() => setOpen(true)}
-      >
-        {source && <img src={source} alt={name} onError={() => setCard(true)} />}
-      </button>
-      {isOpen && <Large file={file} address={address} preview={source} onClose={() => setOpen(false)} />}
-    </>
-  );
-}
-
-function Large({ file, address, preview, onClose }: Props & { preview: string; onClose: () => void }): VNode {
-  const [source, setSource] = useState(preview);
-  const { name = '', bytes } = file;
-  useEffect(() => {
-    picture(address).then(setSource, tell);
-  }, [address]);
-  return (
-    <Dialog title={name} class="large" onClose={onClose}>
-      <img src={source} alt={name} />
-      <footer>
-        <small>{sizeOf(Number(bytes ?? 0))}</small>
-        <button type="button" class="button primary" onClick={() => void download(address, name).catch(tell)}>
-          <Icon of={Download} size={16} /> {t('save-file')}
-        </button>
-      </footer>
-    </Dialog>
+    <button type="button" class="picture" tabIndex={tabIndex} aria-label={t('picture-open', { name })} onClick={onOpen}>
+      {source && <img src={source} alt={name} onError={() => setCard(true)} />}
+    </button>
   );
 }

@@ -5,8 +5,10 @@ import { DropPlace } from '../files/attach.tsx';
 import { Composer } from '../room/composer.tsx';
 import { MessageList } from '../room/message-list.tsx';
 import { OpenRoom, openedRoom } from '../room/open-room.ts';
+import { hasLevel3 } from '../server.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
+import { writingExtras } from '../writing/lazy.ts';
 
 export function Thread({ room, seq }: { room: string; seq: number }): VNode {
   const open = useMemo(() => new OpenRoom(room, seq), [room, seq]);
@@ -18,8 +20,10 @@ export function Thread({ room, seq }: { room: string; seq: number }): VNode {
     sought.value = 0;
   }, [open, sought?.value]);
   const state = open.state.value;
+  const extras = writingExtras.value;
   return (
     <DropPlace as="div" class="thread" place={open.writingPlace}>
+      {extras && hasLevel3.value && <extras.FollowBar open={open} />}
       {state === 'ready' ? (
         <MessageList key={open.readings.value} open={open} />
       ) : typeof state === 'object' ? (

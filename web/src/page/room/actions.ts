@@ -1,6 +1,7 @@
 // What people do with messages.
 import { signal } from '@preact/signals';
 import { saidWith } from '../../model/files.ts';
+import { copiedReply } from '../../model/reply-copy.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { EventJson, Unsent } from '../../shared/news.ts';
 import { dropUnsent } from '../../shared/store.ts';
@@ -21,13 +22,25 @@ export function isWritable(id = ''): boolean {
   return roomOf(id).value?.closed === false;
 }
 
+/** Whether the reader may send a new message in a room or a thread. Where only owners post, everybody replies. */
+export function mayPostIn(place: string): boolean {
+  const [id = '', thread] = place.split('/');
+  const room = roomOf(id).value;
+  return isWritable(id) && (Boolean(thread) || !room?.postingRestricted || room.role === 'ROLE_OWNER');
+}
+
 export function edit(entry: Entry, place = entry.event.room ?? ''): void {
   const text = saidWith(entry.text, entry.event.files);
   putDraft(editIn(place), { text, chosen: chosenIn(text, entry.event), edits: entry.seq });
 }
 
+/** The thread in which a message is answered. The copy of a reply leads to that of the reply, unless it has got one of its own. */
+export function threadOf({ event, text, thread, seq }: Entry): number {
+  return Number(event.threadSeq ?? (thread ? seq : copiedReply(event.room, text)?.threadSeq)) || seq;
+}
+
 export function showThread(entry: Entry): void {
-  panel.value = { kind: 'thread', seq: Number(entry.event.threadSeq ?? 0) || entry.seq };
+  panel.value = { kind: 'thread', seq: threadOf(entry) };
 }
 
 export function pin(entry: Entry, takeAway: boolean): void {

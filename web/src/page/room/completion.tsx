@@ -1,4 +1,4 @@
-// Completes names after @ and emoji after : while one writes.
+// Completes names after @, emoji after :, rooms after # and commands after / while one writes.
 import { UsersRound } from 'lucide';
 import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';
@@ -17,6 +17,7 @@ import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
 import { nameOf, whatOf } from '../ui/name.ts';
 import { t } from '../words.ts';
+import { writingExtras } from '../writing/lazy.ts';
 import { isNonMember, membersOf, readMembers } from './members.ts';
 
 const MOST = 7;
@@ -24,10 +25,12 @@ const MOST_GROUPS = 3;
 /** One letter after a colon is a smiley more often than a search. */
 const EMOJI_LETTERS = 2;
 
-interface Offer {
-  /** The id of a person or a group; an emoji. */
+export interface Offer {
+  /** The id of a person, a group or a room; an emoji; a command. */
   key: string;
   text: string;
+  /** Where the text goes, if not in the place of a word after @ or a colon. */
+  from?: number;
   content: VNode;
 }
 
@@ -48,7 +51,13 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
   const look = (field: HTMLTextAreaElement): void => {
     const before = field.selectionStart === field.selectionEnd && wordBefore(field.value, field.selectionStart);
     if (!before) {
-      if (offers.length) setOffers([]);
+      const extras = field.selectionStart === field.selectionEnd && writingExtras.peek();
+      const typed = field.value.slice(0, field.selectionStart);
+      const found = extras
+        ? [...extras.commandOffers(room, typed), ...extras.roomOffers(typed, () => look(field))]
+        : [];
+      if (offers.length || found.length) setOffers(found);
+      setAt(0);
       replaceShortcode(field).catch(() => undefined);
       return;
     }
@@ -56,7 +65,10 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
     if (before.mark === '@' && offers.length)
       setOffers(offers.filter(({ text }) => completes(text.slice(1), before.word)));
     const isStill = (): boolean => wordBefore(field.value, field.selectionStart)?.word === before.word;
-    const offer = before.mark === '@' ? people(room, before.word) : emoji(before.word);
+    const offer =
+      before.mark === '@'
+        ? (field.value.startsWith('/invite ') ? newcomers : people)(room, before.word)
+        : emoji(before.word);
     offer.then(
       found => {
         if (!isStill()) return;
@@ -70,6 +82,7 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
   const take = (field: HTMLTextAreaElement, offer: Offer): void => {
     const before = wordBefore(field.value, field.selectionStart);
     setOffers([]);
+    if (offer.from !== undefined) return insert(field, `${offer.text} `, offer.from);
     if (!before) return;
     insert(field, `${offer.text} `, before.from);
     if (before.mark === '@') onChosen(offer.key, before.from, before.from + offer.text.length);
@@ -78,6 +91,8 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
   const key = (event: KeyboardEvent): boolean => {
     const offer = offers[at];
     if (!offer) return false;
+    // What is offered is for the place where the cursor stood.
+    if (/^(?:ArrowLeft|ArrowRight|Home|End)$/.test(event.key)) setOffers([]);
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) setAt((at + step + offers.length) % offers.length);
     else if (event.key === 'Enter' || event.key === 'Tab') take(event.currentTarget as HTMLTextAreaElement, offer);
@@ -132,7 +147,7 @@ async function people(room: string, word: string): Promise<Offer[]> {
       text: `@${name}`,
       content: (
         <>
-          <Icon of={UsersRound} size={20} /> {name}{' '}
+          <Icon of={UsersRound} size={20} /> <span class="name">{name}</span>{' '}
           <small>
             {t('members', { members })}
             {creator && ` · ${t('custom-group')}`}
@@ -153,8 +168,15 @@ async function people(room: string, word: string): Promise<Offer[]> {
   // However many people fit, some groups are offered.
   const here = [...offers.slice(0, MOST - groups.length), ...groups, ...all];
   if (here.length || !word || names.some(name => wanted.startsWith(`${name} `))) return here;
-  return (await findPeople(word.trim(), MOST))
-    .filter(person => person.id !== me.peek() && completes(nameOf(person), word))
+  return newcomers(room, word);
+}
+
+/** Colleagues who are not known to be in the room. */
+async function newcomers(room: string, word: string): Promise<Offer[]> {
+  const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
+  return (await findPeople(word.trim()))
+    .filter(person => !here.has(person.id ?? '') && completes(nameOf(person), word))
+    .slice(0, MOST)
     .map(({ id = '' }) => personOffer(room, id));
 }
 
@@ -166,7 +188,8 @@ function personOffer(room: string, id: string): Offer {
     text: `@${nameOf(person)}`,
     content: (
       <>
-        <Avatar id={id} size="s" /> {nameOf(person)} <small>{notes.filter(Boolean).join(' · ')}</small>
+        <Avatar id={id} size="s" /> <span class="name">{nameOf(person)}</span>{' '}
+        <small>{notes.filter(Boolean).join(' · ')}</small>
       </>
     ),
   };

@@ -13,12 +13,12 @@ import { tellTyping } from '../session.ts';
 import { EmojiPicker } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
-import { hasCommand, isComposing, isTouch, letterOf } from '../ui/keys.ts';
+import { hasCommand, isComposing, isNarrow, isTouch, letterOf } from '../ui/keys.ts';
 import { Popup } from '../ui/popup.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
-import { edit, isWritable } from './actions.ts';
+import { edit, isWritable, mayPostIn } from './actions.ts';
 import { useCompletion } from './completion.tsx';
 import { readMembers } from './members.ts';
 import type { OpenRoom } from './open-room.ts';
@@ -30,11 +30,11 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   const chosen = useRef<readonly Chosen[]>([]);
   const [isEmpty, setEmpty] = useState(true);
   const extras = writingExtras.value;
-  const mayWrite = isWritable(open.id);
   const { id: room, writingPlace: place } = open;
   // A change of a message is a draft of its own, which stands before the new text of the same place.
   const edits = drafted.value.has(editIn(place)) ? draftOf(editIn(place)).edits : undefined;
   const here = edits ? editIn(place) : place;
+  const mayWrite = edits ? isWritable(room) : mayPostIn(place);
   const completion = useCompletion(room, (id, from, to) => {
     chosen.current = [...chosen.current, { id, from, to }];
     keep();
@@ -63,20 +63,23 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     setDraft(here, { ...draftOf(here), text: field.current?.value ?? '', chosen: chosen.current, edits });
   };
 
-  const submit = async (sendAt?: string, isMeant = false): Promise<void> => {
+  const submit = async (sendAt?: string, isReviewed = false): Promise<void> => {
+    await attaching;
     const writing = draftOf(here);
     const { text } = trimmed(writing);
-    await attaching;
     const files = edits ? [] : attachedTo(place);
     if (!text && !files.length) return edits ? dropDraft(here) : undefined;
     const over = bytesOf(text) - MOST_BYTES;
     if (over > 0) return say(t('too-long', { over }));
     if (files.some(({ state }) => state === 'refused')) return say(t('files-in-the-way'));
-    if (!edits && !isMeant && extras?.askAboutMentions(room, writing, () => void submit(sendAt, true))) return;
+    const isSame = edits !== undefined && text === textOf(open, edits);
+    if (extras && !isReviewed && !isSame)
+      return extras.review(room, here, Boolean(sendAt), () => void submit(sendAt, true));
     if (files.length) return letGo(place);
-    void (edits ? changeIn(place, writing, text === textOf(open, edits)) : sayIn(place, writing, [], sendAt));
+    void (edits ? changeIn(place, writing, isSame) : sayIn(place, writing, [], sendAt));
     // At once: the next letter belongs to the next message.
     fill();
+    if (field.current) completion.look(field.current);
   };
 
   const key = (event: KeyboardEvent): void => {
@@ -115,7 +118,14 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     if ((!edits && paste(place, event)) || extras?.pasteFormatted(event)) event.preventDefault();
   };
 
-  if (!mayWrite) return <p class="closed-note">{t('closed-note')}</p>;
+  if (!isWritable(room)) return <p class="closed-note">{t('closed-note')}</p>;
+  if (!mayWrite)
+    return (
+      <>
+        {extras && <extras.NewReplies open={open} />}
+        <p class="closed-note">{t('owners-post-note')}</p>
+      </>
+    );
   const label = open.root ? t('reply') : t('write-to', { room: RoomTitle.text(room) });
   return (
     <form
@@ -143,8 +153,9 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           dir="auto"
           readOnly={goes}
           aria-label={label}
-          placeholder={label}
+          placeholder={isNarrow() && !open.root ? t('write-short') : label}
           onFocus={() => void readMembers(room).catch(() => undefined)}
+          onClick={event => completion.list && completion.look(event.currentTarget)}
           onKeyDown={key}
           onInput={input}
           onPaste={pasted}
@@ -175,6 +186,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
         {extras && !edits && <extras.SendOptions place={place} onSchedule={submit} />}
       </div>
       {extras && !goes && <extras.FormatBar field={field} />}
+      {extras && open.root > 0 && !edits && <extras.AlsoToRoom open={open} />}
     </form>
   );
 }

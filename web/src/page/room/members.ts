@@ -1,6 +1,7 @@
 // Who is in a room, for mentions: the first thousand, which is all of most rooms.
 import type { ListMembersResponseJson } from '../../gen/hansard/v1/room_pb.ts';
 import { type Chosen, EVERYBODY, findMentions, meantBy, NAMES_OF_EVERYBODY, type Named } from '../../model/mentions.ts';
+import { copiedReply } from '../../model/reply-copy.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { groupsOf, namedGroups, readGroups } from '../groups.ts';
 import { canTalk } from '../server.ts';
@@ -36,6 +37,16 @@ export function isNonMember(room: string, person: string): boolean {
   return ids !== undefined && ids.length === roomOf(room).peek()?.members && !ids.includes(person);
 }
 
+/** All names that mention somebody when they are typed in full. */
+export function mentionableIn(room: string): Named[] {
+  const groups = namedGroups();
+  // A group of the company keeps its name.
+  const everybody = EVERYBODY_NAMED.filter(
+    ({ name }) => name === EVERYBODY || !groups.some(group => group.name.toLowerCase() === name),
+  );
+  return [...membersOf(room), ...everybody, ...groups];
+}
+
 /** The fields of a message that say whom it mentions: in its text, and whom it answers. */
 export function mentionsIn(
   room: string,
@@ -43,14 +54,10 @@ export function mentionsIn(
   chosen: readonly Chosen[],
   answered: string,
 ): { mentions?: string[]; mentionAll?: true; mentionGroups?: string[] } {
-  if (!canTalk.peek()) return {};
-  const groups = namedGroups();
-  const isGroup = new Set(groups.map(({ id }) => id));
-  // A group of the company keeps its name.
-  const everybody = EVERYBODY_NAMED.filter(
-    ({ name }) => name === EVERYBODY || !groups.some(group => group.name.toLowerCase() === name),
-  );
-  const found = meantBy(text, [...membersOf(room), ...everybody, ...groups], chosen);
+  // The reply itself has mentioned them.
+  if (!canTalk.peek() || copiedReply(room, text)) return {};
+  const isGroup = new Set(namedGroups().map(({ id }) => id));
+  const found = meantBy(text, mentionableIn(room), chosen);
   const people = [...new Set([answered, ...found])]
     .filter(id => id && id !== EVERYBODY && id !== me.peek() && !isGroup.has(id))
     .slice(0, MOST_PEOPLE);

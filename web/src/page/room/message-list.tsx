@@ -110,6 +110,17 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     setActive(Number(row.dataset.seq));
   };
 
+  /** A text unfolds downwards from where it is being read, and folds up towards its button. */
+  const holdFolding = ({ target, currentTarget }: MouseEvent): void => {
+    const toggle = (target as Element).closest('.text-toggle');
+    const row = toggle?.closest('.row');
+    if (!toggle || !row) return;
+    const held = toggle.matches('[aria-expanded=true]') ? row : row.previousElementSibling;
+    const key = Number((held ?? row).querySelector<HTMLElement>('[data-seq]')?.dataset.seq);
+    const edge = (currentTarget as Element).getBoundingClientRect().top;
+    list.show({ key, at: held ? held.getBoundingClientRect().bottom - edge : 'top' });
+  };
+
   const toEnd = (): void => {
     open.toNewest();
     if (open.hasNewest.value) list.show('end');
@@ -135,6 +146,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
           tellMoment(event);
         }}
         onPointerLeave={goAway}
+        onClickCapture={holdFolding}
         onClick={comeNear}
         onContextMenu={comeNear}
         onFocusCapture={focused}

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { saidWith } from '../../model/files.ts';
 import type { Named } from '../../model/mentions.ts';
+import { copiedReply } from '../../model/reply-copy.ts';
 import { dayAndTimeOf, dayNumber, dayOf, timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { Files } from '../files/lazy.ts';
@@ -45,6 +46,7 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
     isMessage &&
     !isNewDay &&
     !isFirstNew &&
+    ![entry, before].some(row => copiedReply(row?.event.room, row?.text)) &&
     before?.event.kind === 'message' &&
     before.event.sender === entry.event.sender &&
     (isInThread || before.event.threadSeq === entry.event.threadSeq) &&
@@ -80,11 +82,13 @@ interface MessageProps {
 }
 
 function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps): VNode {
-  const { sender = '', threadSeq, written, automatic } = entry.event;
+  const { room = '', sender = '', written, automatic } = entry.event;
   const mentioned = mentionedIn(entry.event);
   const isToMe = mentioned.some(({ isOwn }) => isOwn);
   const time = new Date(entry.time).toISOString();
   const extras = writingExtras.value;
+  const copy = extras && !isInThread ? copiedReply(room, entry.text) : undefined;
+  const { threadSeq } = copy ?? entry.event;
   return (
     <article
       class={`message ${goesOn ? 'goes-on' : ''} ${isToMe ? 'to-me' : ''} ${isSought ? 'sought' : ''}`}
@@ -92,7 +96,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
       data-seq={entry.seq}
       aria-labelledby={`m${entry.seq}`}
     >
-      {threadSeq && !isInThread && !goesOn && extras && <extras.Answers entry={entry} />}
+      {threadSeq && !isInThread && !goesOn && extras && <extras.Answers room={room} threadSeq={threadSeq} />}
       {goesOn ? (
         <time class="aside" dateTime={time} aria-hidden="true">
           {timeOf(entry.time)}
@@ -124,7 +128,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
             {written && <small>{t('written-at', { time: dayAndTimeOf(Date.parse(written)) })}</small>}
           </header>
         )}
-        <Body entry={entry} mentioned={mentioned} />
+        <Body entry={copy ? { ...entry, text: copy.text } : entry} mentioned={mentioned} isSought={isSought} />
       </div>
       {!entry.redacted && extras && <extras.BelowMessage entry={entry} />}
       {entry.reactions.length > 0 && <Reactions entry={entry} />}
@@ -134,13 +138,21 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
   );
 }
 
-function Body({ entry, mentioned }: { entry: Entry; mentioned: Named[] }): VNode {
+function Body({ entry, mentioned, isSought }: { entry: Entry; mentioned: Named[]; isSought: boolean }): VNode {
   if (entry.redacted) return <p class="deleted">{t('deleted')}</p>;
   const { files } = entry.event;
   const text = saidWith(entry.text, files);
+  const said = text && <Text text={text} mentions={mentioned} />;
+  const extras = writingExtras.value;
   return (
     <div class="text">
-      {text && <Text text={text} mentions={mentioned} />}
+      {extras?.mayFold(entry) ? (
+        <extras.Fold entry={entry} isSought={isSought}>
+          {said}
+        </extras.Fold>
+      ) : (
+        said
+      )}
       {entry.edited > 0 && (
         <button type="button" class="edited" tabIndex={-1} onClick={() => showVersions(entry)}>
           {t('edited')}

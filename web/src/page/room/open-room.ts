@@ -110,6 +110,15 @@ export class OpenRoom implements Watcher {
     return this.timeline.find(seq);
   }
 
+  /** The messages at hand that stand with this one: in its thread, or else in the room. */
+  beside({ threadSeq }: EventJson): EventJson[] {
+    // Whoever shows them is drawn anew when they change.
+    this.shown.value;
+    return this.timeline.rows.flatMap(({ event, redacted }) =>
+      !redacted && event.threadSeq === threadSeq ? event : [],
+    );
+  }
+
   who(seq: number, reaction: string): string[] {
     return this.timeline.whoReacted(seq, reaction);
   }

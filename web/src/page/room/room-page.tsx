@@ -2,7 +2,7 @@
 import { ArrowLeft, Building2, Files, Pin, Search, Star, UserPlus, Users } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { mayInvite, type Room } from '../../shared/news.ts';
+import { isNotes, mayInvite, type Room } from '../../shared/news.ts';
 import { cameFrom } from '../came-from.ts';
 import { DropPlace } from '../files/attach.tsx';
 import { Reach } from '../offices/lazy.ts';
@@ -16,6 +16,7 @@ import { link, personOf, request, roomOf, roomsKnown, typing } from '../session.
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
+import { Line } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { tell } from './actions.ts';
 import { Composer } from './composer.tsx';
@@ -117,7 +118,15 @@ function Head({ id }: { id: string }): VNode | null {
       <div class="title">
         {/* biome-ignore lint/a11y/useKeyWithClickEvents: the button with the members does the same */}
         <h1 onClick={() => toggle('details')}>{titleOf(room)}</h1>
-        {room.peer ? <PersonSummary id={room.peer} /> : room.topic && <p title={room.topic}>{room.topic}</p>}
+        {room.peer ? (
+          <PersonSummary id={room.peer} />
+        ) : (
+          room.topic && (
+            <p title={room.topic}>
+              <Line text={room.topic} />
+            </p>
+          )
+        )}
       </div>
       <button
         type="button"
@@ -196,6 +205,7 @@ function Archived({ room }: { room: Room }): VNode {
 /** Whoever has just made a room looks for how to bring others into it. */
 function Alone({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
+  if (room && isNotes(room)) return <p class="alone">{t('notes-text')}</p>;
   if (room?.members !== 1 || room.peer || !mayInvite(room) || panel.value) return null;
   return (
     <p class="alone">

@@ -1,11 +1,13 @@
 // What is written in a place, a room or a thread of it, becomes a message.
 
 import { type Chosen, moveChosen } from '../../model/mentions.ts';
+import { copyOfReply } from '../../model/reply-copy.ts';
 import type { SentFile } from '../../shared/news.ts';
 import { draftOf, editIn, endDraft, setDraft, type Writing } from '../drafts.ts';
 import { link, send } from '../session.ts';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
+import { mayPostIn } from './actions.ts';
 import { mentionsIn } from './members.ts';
 import { whomAnswers } from './open-room.ts';
 
@@ -37,7 +39,10 @@ export async function sayIn(
     ...(files.length ? { files: files.map(({ upload }) => upload.split('/').at(-1)) } : {}),
     ...(sendAt ? { sendAt } : { acknowledgeBy: writing.acknowledgeBy }),
   };
-  await keepOrSay(place, send(room, sendAt ? SCHEDULE : SEND, body, { place, files }));
+  const method = sendAt ? SCHEDULE : SEND;
+  const sending = send(room, method, body, { place, files });
+  if (writing.alsoToRoom && mayPostIn(room)) void send(room, method, { text: copyOfReply(place, text, files), sendAt });
+  await keepOrSay(place, sending);
 }
 
 /** Puts a new text in the place of a message's, unless it is the same. */

@@ -6,6 +6,7 @@ import { BranchEvent } from '../offices/lazy.ts';
 import { personOf, roomOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
+import { writingExtras } from '../writing/lazy.ts';
 
 const KNOWN = new Set([
   'room_created',
@@ -24,6 +25,8 @@ const KNOWN = new Set([
   'made_private',
   'history_shared',
   'history_unshared',
+  'posting_restricted',
+  'posting_opened',
   'pinned',
   'unpinned',
   'erased',
@@ -40,7 +43,8 @@ interface Props {
 }
 
 export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
-  const { event } = entry;
+  const { event, arrivals } = entry;
+  const extras = writingExtras.value;
   // Only the rule book removes people without somebody who does.
   const kind = event.kind === 'removed' && !event.sender ? 'parted' : (event.kind ?? '');
   const followsOrigin = !event.sender && /parted|closed/.test(kind) && roomOf(event.room ?? '').peek()?.origin;
@@ -62,6 +66,8 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
     <p class={goesOn ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
       {isOfBranch ? (
         <BranchEvent event={event} />
+      ) : arrivals && extras ? (
+        <extras.Arrivals events={arrivals} />
       ) : (
         t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', words)
       )}

@@ -1,7 +1,8 @@
 // A button with something that opens beside it: the browser's own popover, put where there is room.
 import type { ComponentChildren, VNode } from 'preact';
-import { useId, useRef, useState } from 'preact/hooks';
-import { focusNext } from './keys.ts';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { closeOnBack } from '../route.ts';
+import { focusNext, isNarrow, isTouch } from './keys.ts';
 
 interface Props {
   /** What the button is for, said and shown. */
@@ -31,6 +32,7 @@ export function Popup({
   const popover = useRef<HTMLDivElement>(null);
   const [isOpen, setOpen] = useState(false);
   const close = (): void => popover.current?.hidePopover();
+  useLayoutEffect(() => (isOpen && (isNarrow() || isTouch()) ? closeOnBack(close) : undefined), [isOpen]);
 
   const toggled = (event: ToggleEvent): void => {
     const opens = event.newState === 'open';

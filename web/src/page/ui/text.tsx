@@ -1,7 +1,7 @@
 // A message's text as elements, block by block: no HTML string is ever made, so nothing can slip in. Each part runs in the direction of its own
 // letters.
 import type { ComponentChildren, VNode } from 'preact';
-import type { Inline } from '../../model/inline.ts';
+import { type Inline, inlinesOf } from '../../model/inline.ts';
 import { findMentions, type Named } from '../../model/mentions.ts';
 import { type Block, blocksOf, type Cell, isEmojiOnly } from '../../model/text.ts';
 import { isOwn, roomOf } from '../session.ts';
@@ -14,6 +14,11 @@ type Names = readonly Named[];
 export function Text({ text, mentions = [] }: { text: string; mentions?: Names }): VNode {
   if (isEmojiOnly(text)) return <p class="emoji-only">{text}</p>;
   return <>{blocksOf(text).map(each => block(each, mentions))}</>;
+}
+
+/** One line with its links and marks, such as a topic. */
+export function Line({ text }: { text: string }): VNode {
+  return <>{inlines(inlinesOf(text), [])}</>;
 }
 
 function block(of: Block, names: Names): VNode {
@@ -137,8 +142,8 @@ export function targetOf(href: string): { room: string; seq: string | undefined 
 }
 
 function link(href: string, children: ComponentChildren): VNode {
-  const { origin, pathname } = new URL(href, location.origin);
-  if (targetOf(href)) return <a href={pathname}>{children}</a>;
+  const { origin, pathname, search } = new URL(href, location.origin);
+  if (targetOf(href)) return <a href={pathname + search}>{children}</a>;
   if (origin === location.origin) return <a href={href}>{children}</a>;
   return (
     <a href={href} title={href} target="_blank" rel="noopener noreferrer">

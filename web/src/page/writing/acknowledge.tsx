@@ -1,28 +1,25 @@
-// "Read and confirmed": asking for it, the card at the message, who has confirmed, and what waits for the reader.
+// "Read and confirmed": asking for it, the card at the message, and what waits for the reader.
 
 import { BadgeCheck, Check } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { AcknowledgementJson, AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
-import { matches } from '../../model/find.ts';
+import type { AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
 import { morningAfter } from '../../model/morning.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { draftOf, putDraft } from '../drafts.ts';
 import { Excerpt } from '../panel/pins.tsx';
 import { isWritable, tell } from '../room/actions.ts';
-import { me, personOf, request, roomOf } from '../session.ts';
+import { me, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { DialogForm, ListState, PeopleList, showDialog } from './dialogs.tsx';
+import { DialogForm, ListState, showDialog } from './dialogs.tsx';
 import { roomNameOf } from './places.ts';
-import { readList, useAbout } from './reading.ts';
 import { readUnacknowledged, requestAt, unacknowledged } from './requests.ts';
+import { Roster } from './roster.tsx';
 import { faultOfTime, fieldValueOf, whenOf } from './times.ts';
 
 const USUAL_DAYS = 7;
-const FEW_PEOPLE = 10;
 
 export function askOfMessage(entry: Entry): void {
   const { room, seq } = entry.event;
@@ -117,48 +114,12 @@ function Card({
           type="button"
           class="button"
           tabIndex={tabIndex}
-          onClick={() => showDialog(t('ack-who'), <Roster room={room} seq={seq} />)}
+          onClick={() => showDialog(t('ack-who'), <Roster room={room} seq={seq} isOwn={isOwn} />)}
         >
           {t('ack-who')}
         </button>
       )}
     </div>
-  );
-}
-
-function Roster({ room, seq }: { room: string; seq: string }): VNode {
-  const [words, setWords] = useState('');
-  const read = () => readList<AcknowledgementJson>('ListAcknowledgements', 'people', { room, seq });
-  const listed = useAbout(room, seq, ['acknowledged'], read) ?? {};
-  const all = (listed.items ?? []).map(({ person = '', time }) => ({ id: person, note: time && whenOf(time) }));
-  const section = (title: string, people: typeof all): VNode | false =>
-    people.length > 0 && (
-      <section aria-label={title}>
-        <h3>
-          {title} · {people.length}
-        </h3>
-        <PeopleList people={people.filter(({ id }) => matches(nameOf(personOf(id).value), words))} />
-      </section>
-    );
-  const done = all.filter(({ note }) => note);
-  return (
-    <>
-      {listed.items && <p role="status">{t('ack-progress', { done: done.length, all: all.length })}</p>}
-      {all.length > FEW_PEOPLE && (
-        <input
-          type="search"
-          aria-label={t('find-person')}
-          placeholder={t('find-person')}
-          onInput={event => setWords(event.currentTarget.value)}
-        />
-      )}
-      {section(
-        t('ack-missing'),
-        all.filter(({ note }) => !note),
-      )}
-      {section(t('ack-confirmed'), done)}
-      <ListState of={listed} />
-    </>
   );
 }
 

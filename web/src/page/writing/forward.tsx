@@ -11,7 +11,7 @@ import { bytesOf, MOST_BYTES } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { useFoundPeople } from '../directory.ts';
 import { addToDraft, dropDraft, endDraft } from '../drafts.ts';
-import { isWritable } from '../room/actions.ts';
+import { mayPostIn } from '../room/actions.ts';
 import { mentionsIn, readMembers } from '../room/members.ts';
 import { SEND } from '../room/saying.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
@@ -63,7 +63,7 @@ function Forwarding({ entry }: { entry: Entry }): VNode {
 function Targets({ onPick }: { onPick: (target: Target) => void }): VNode {
   const [words, setWords] = useState('');
   const fitting = rooms.value
-    .filter(room => matches(titleOf(room), words) && isWritable(room.id))
+    .filter(room => matches(titleOf(room), words) && mayPostIn(room.id))
     .sort((a, b) => b.active - a.active || b.created - a.created);
   // Who types a name means the person before any group talk with them.
   const talks = fitting.filter(({ peers }) => words && peers);

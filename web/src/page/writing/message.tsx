@@ -4,11 +4,12 @@ import { BadgeCheck, Copy, Forward, type IconNode, MailOpen, TextQuote, UsersRou
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { linksIn } from '../../model/quote.ts';
+import { copiedReply } from '../../model/reply-copy.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { Unsent } from '../../shared/news.ts';
-import { isWritable, tell } from '../room/actions.ts';
+import { isWritable, mayPostIn, tell } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { me } from '../session.ts';
@@ -19,6 +20,7 @@ import { targetOf } from '../ui/text.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { askOfMessage, RequestCard } from './acknowledge.tsx';
+import { FollowItem } from './follow.tsx';
 import { forward, quote } from './forward.tsx';
 import { roomNameOf } from './places.ts';
 import { showReactors } from './reactors.tsx';
@@ -53,7 +55,8 @@ export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
   return (
     <>
       {hasLevel3.value && place === room && item(t('mark-from-here'), MailOpen, mark)}
-      {isWritable(room) && item(t('quote-message'), TextQuote, () => quote(entry, place))}
+      {hasLevel3.value && isWritable(room) && <FollowItem entry={entry} closing={closing} />}
+      {mayPostIn(place) && item(t('quote-message'), TextQuote, () => quote(entry, place))}
       {item(t('forward-item'), Forward, () => forward(entry))}
       {mayAsk && item(t(requestAt(entry) ? 'ack-move' : 'ack-ask-item'), BadgeCheck, () => askOfMessage(entry))}
       {entry.reactions.length > 0 && item(t('who-reacted'), UsersRound, () => showReactors(entry))}
@@ -63,7 +66,7 @@ export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
 }
 
 export function BelowMessage({ entry }: { entry: Entry }): VNode {
-  const { text } = entry;
+  const { text } = copiedReply(entry.event.room, entry.text) ?? entry;
   const linked = useMemo(() => (text.includes('/rooms/') ? linksIn(text) : []), [text]).flatMap(href => {
     const { room = '', seq } = targetOf(href) ?? {};
     return seq ? <LinkPreview key={href} room={room} seq={seq} /> : [];

@@ -56,7 +56,7 @@ export function RoomFiles({ room }: { room: string }): VNode {
             <a href={`/rooms/${room}/${event.seq}`} title={t('show-in-room')}>
               <PersonName id={event.sender ?? ''} /> · {dayAndTimeOf(Date.parse(event.time ?? ''))}
             </a>
-            <Files event={{ ...event, room }} tabIndex={0} />
+            <Files event={{ ...event, room }} among={listed.items} tabIndex={0} />
           </li>
         ))}
       </ul>

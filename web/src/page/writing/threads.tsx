@@ -4,9 +4,12 @@ import { CornerDownRight, MessageSquareReply, X } from 'lucide';
 import type { VNode } from 'preact';
 import { plainText } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
+import { isTalk } from '../../shared/news.ts';
+import { drafted, draftOf, putDraft, refilled } from '../drafts.ts';
 import { panel } from '../panel/open.ts';
-import { showThread } from '../room/actions.ts';
+import { mayPostIn, showThread } from '../room/actions.ts';
 import { type OpenRoom, openedRoom } from '../room/open-room.ts';
+import { hasLevel3 } from '../server.ts';
 import { me, roomOf } from '../session.ts';
 import { PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -16,14 +19,13 @@ import { useMessage } from './reading.ts';
 const LONGEST = 120;
 const MOST_THREADS = 2;
 
+interface ThreadProps {
+  room: string;
+  threadSeq: string;
+}
+
 /** The message that began a thread, which may stand far above. */
-function FirstWords({
-  of: {
-    event: { room = '', threadSeq = '' },
-  },
-}: {
-  of: Entry;
-}): VNode {
+function FirstWords({ room, threadSeq }: ThreadProps): VNode {
   const first = useMessage(room, threadSeq);
   if (!first) return <span>{t('in-thread')}</span>;
   return (
@@ -34,12 +36,42 @@ function FirstWords({
 }
 
 /** Above a reply that stands in the room. */
-export function Answers({ entry }: { entry: Entry }): VNode {
+export function Answers(thread: ThreadProps): VNode {
   return (
-    <button type="button" class="answers" tabIndex={-1} onClick={() => showThread(entry)}>
+    <button
+      type="button"
+      class="answers"
+      tabIndex={-1}
+      onClick={() => (panel.value = { kind: 'thread', seq: Number(thread.threadSeq) })}
+    >
       <Icon of={CornerDownRight} size={14} />
-      <FirstWords of={entry} />
+      <FirstWords {...thread} />
     </button>
+  );
+}
+
+/** With a reply in the inbox. */
+export function InReplyTo(thread: ThreadProps): VNode {
+  return (
+    <p class="in-reply-to">
+      {t('in-reply-to')} <FirstWords {...thread} />
+    </p>
+  );
+}
+
+export function AlsoToRoom({ open: { id, writingPlace: place } }: { open: OpenRoom }): VNode | null {
+  const room = roomOf(id).value;
+  if (!room || !mayPostIn(id)) return null;
+  refilled.value;
+  return (
+    <label class="also-to-room">
+      <input
+        type="checkbox"
+        checked={drafted.value.has(place) && Boolean(draftOf(place).alsoToRoom)}
+        onChange={({ currentTarget }) => putDraft(place, { ...draftOf(place), alsoToRoom: currentTarget.checked })}
+      />
+      {t(isTalk(room) ? 'also-to-talk' : 'also-to-room')}
+    </label>
   );
 }
 
@@ -50,12 +82,13 @@ export function NewReplyCount({ entry }: { entry: Entry }): VNode | null {
   return replies && !isBeside(entry.seq) ? <span class="new-replies">{t('replies-new', { replies })}</span> : null;
 }
 
-/** Threads with new replies that the reader takes part in. Their first message may stand too far up to show that. */
+/** Threads with new replies that the reader follows. Their first message may stand too far up to show that. */
 export function NewReplies({ open }: { open: OpenRoom }): VNode {
   const threads = [...open.newReplies.value].filter(([root, replies]) => {
+    if (isBeside(root)) return false;
+    if (hasLevel3.value) return replies.some(({ seq }) => roomOf(open.id).value?.replies?.includes(seq));
     const first = open.find(root);
-    const isOwn = first?.event.sender === me.value || first?.thread?.people.includes(me.value);
-    return !isBeside(root) && (isOwn || replies.some(({ seq }) => roomOf(open.id).value?.replies?.includes(seq)));
+    return first?.event.sender === me.value || first?.thread?.people.includes(me.value);
   });
   return (
     <div role="status">
@@ -66,7 +99,7 @@ export function NewReplies({ open }: { open: OpenRoom }): VNode {
             <button type="button" class="answers" onClick={() => showThread(last)}>
               <Icon of={MessageSquareReply} size={16} />
               <strong>{t('thread-news', { replies: replies.length })}</strong>
-              <FirstWords of={last} />
+              <FirstWords room={open.id} threadSeq={String(root)} />
             </button>
             <button
               type="button"

@@ -137,6 +137,13 @@ ack-count = { $people ->
     }
 ack-who = Wer bestätigt hat
 ack-progress = Bestätigt: { $done } von { $all }.
+ack-remind = Jetzt erinnern
+ack-reminded = Die Übrigen wurden erinnert.
+ack-save = Als CSV speichern
+ack-time = Zeit ({ $zone })
+ack-find = Name, Büro oder Abteilung
+ack-filter = Wer gezeigt wird
+ack-all = Alle
 ack-missing = Noch nicht
 ack-confirmed = Bestätigt
 ack-waiting = Wartet auf Ihre Bestätigung
@@ -150,3 +157,59 @@ audience-missing = { $people ->
        *[other] { $names } sind nicht in diesem Raum und werden nicht benachrichtigt.
     }
 audience-invite = { $names } vorher einladen
+meant-who = Wer ist @{ $name }?
+meant-nobody = Niemand: als Text stehen lassen
+meant-choose = Wählen Sie, wer gemeint ist.
+meant-unknown = Für { $names } wird niemand benachrichtigt. Um jemanden zu erwähnen, tippen Sie @ und wählen aus der Liste.
+
+## Threads
+follow-start = Folgen
+follow-stop = Nicht mehr folgen
+follow-start-item = Thread folgen
+follow-stop-item = Thread nicht mehr folgen
+follow-on = Neue Antworten kommen in Ihren Eingang.
+follow-off = Nur Erwähnungen kommen in Ihren Eingang.
+in-reply-to = Antwort auf
+also-to-room = Auch in den Raum senden
+also-to-talk = Auch in das Gespräch senden
+
+## Commands
+command-hint = { $name ->
+        [remind] mich in 2 Stunden an den Bericht
+        [call] Anruf beginnen
+        [invite] @jemanden in diesen Raum holen
+        [topic] Thema des Raums setzen
+        [away] Abwesend sein, auf Wunsch mit Notiz
+        [back] Wieder erreichbar sein
+        [mute] Stummschaltung ein oder aus
+        [leave] Diesen Raum verlassen
+       *[shrug] ¯\_(ツ)_/¯ an die Nachricht hängen
+    }
+command-unknown = Den Befehl /{ $name } gibt es hier nicht. Wenn Sie ihn als Text senden, lesen ihn alle im Raum.
+command-alone = /{ $name } geht weder mit Dateien noch später. Wenn Sie es als Text senden, lesen es alle im Raum.
+command-list = Befehle hier: { $names }
+command-as-text = Als Text senden
+command-offline = Befehle brauchen eine Verbindung. Versuchen Sie es wieder, sobald sie da ist.
+command-remind-usage = Sagen Sie, wann und woran: „/remind mich in 2 Stunden an den Bericht“ oder „/remind mich morgen um 9:30 an den Bericht“.
+command-remind-time = Wählen Sie eine Zeit innerhalb der nächsten zwölf Monate.
+command-reminder-set = Erinnerung für { $when } gesetzt. Sie steht unter „Gemerkt“.
+command-invite-usage = Es ist nicht klar, wen Sie einladen möchten. Tippen Sie @ nach /invite und wählen Sie aus der Liste.
+command-invited = Jetzt in diesem Raum: { $names }
+command-topic-usage = Schreiben Sie das neue Thema hinter /topic.
+command-away = Sie sind abwesend. Mit /back sind Sie wieder erreichbar.
+command-back = Sie sind erreichbar.
+command-muted = Dieser Raum ist stumm. /mute nimmt das zurück.
+command-unmuted = Dieser Raum ist nicht mehr stumm.
+command-leave-usage = Um diesen Raum zu verlassen, senden Sie nur /leave.
+command-leave-private = Dieses Gespräch ist privat. Um zurückzukommen, brauchen Sie womöglich eine Einladung.
+
+## Long texts, and many who come in
+text-unfold = Alles zeigen
+text-fold = Weniger zeigen
+arrivals-joined = { $people ->
+        [one] { $who } ist beigetreten
+       *[other] { $who } sind beigetreten
+    }
+arrivals-others = { $others } weitere
+arrivals-all = Alle zeigen
+arrivals-title = Wer dazukam

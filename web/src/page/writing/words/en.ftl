@@ -137,6 +137,13 @@ ack-count = { $people ->
     }
 ack-who = Who has confirmed
 ack-progress = Confirmed by { $done } of { $all }.
+ack-remind = Remind now
+ack-reminded = The others have been reminded.
+ack-save = Save as CSV
+ack-time = Time ({ $zone })
+ack-find = Name, office or department
+ack-filter = Whom to show
+ack-all = All
 ack-missing = Not yet
 ack-confirmed = Confirmed
 ack-waiting = Waiting for your confirmation
@@ -150,3 +157,56 @@ audience-missing = { $people ->
        *[other] { $names } are not in this room, and will not be notified.
     }
 audience-invite = Invite { $names } first
+meant-who = Who is @{ $name }?
+meant-nobody = Nobody: leave it as text
+meant-choose = Choose who is meant.
+meant-unknown = Nobody will be notified for { $names }. To mention somebody, type @ and choose them from the list.
+
+## Threads
+follow-start = Follow
+follow-stop = Unfollow
+follow-start-item = Follow thread
+follow-stop-item = Unfollow thread
+follow-on = New replies come to your inbox.
+follow-off = Only mentions come to your inbox.
+in-reply-to = In reply to
+also-to-room = Also send to the room
+also-to-talk = Also send to the conversation
+
+## Commands
+command-hint = { $name ->
+        [remind] me in 2h to call Bob
+        [call] Start a call
+        [invite] Add @somebody to this room
+        [topic] Set this room's topic
+        [away] Be away, with a note if you like
+        [back] Be available again
+        [mute] Mute or unmute this room
+        [leave] Leave this room
+       *[shrug] Add ¯\_(ツ)_/¯ to your message
+    }
+command-unknown = There is no command /{ $name } here. If you send it as text, everybody in the room reads it.
+command-alone = /{ $name } can't have files or be scheduled. If you send it as text, everybody in the room reads it.
+command-list = Commands here: { $names }
+command-as-text = Send as text
+command-offline = Commands need a connection. Try again once it is back.
+command-remind-usage = Say when and of what: “/remind me in 2h to call Bob” or “/remind me tomorrow at 9:30 to call Bob”.
+command-remind-time = Choose a time between now and a year from now.
+command-reminder-set = Reminder set for { $when }. You find it under “Saved”.
+command-invite-usage = It is not clear whom to invite. Type @ after /invite, and choose from the list.
+command-invited = In this room now: { $names }
+command-topic-usage = Write the new topic after /topic.
+command-away = You are away. /back makes you available again.
+command-back = You are available.
+command-muted = This room is muted. /mute takes that back.
+command-unmuted = This room is no longer muted.
+command-leave-usage = To leave this room, send /leave alone.
+command-leave-private = This is a private conversation. To come back you may need an invitation.
+
+## Long texts, and many who come in
+text-unfold = Show all
+text-fold = Show less
+arrivals-joined = { $who } joined
+arrivals-others = { $others } others
+arrivals-all = Show everybody
+arrivals-title = Who came in

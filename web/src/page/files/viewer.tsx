@@ -1,0 +1,104 @@
+// A picture at its full size. Buttons, arrow keys and a swipe lead to those before and after it.
+import { ChevronLeft, ChevronRight, Download } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { FileJson } from '../../gen/hansard/v1/event_pb.ts';
+import { sizeOf } from '../../model/size.ts';
+import { tell } from '../room/actions.ts';
+import { Dialog } from '../ui/dialog.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { Loading } from '../ui/states.tsx';
+import { t } from '../words.ts';
+import { download, picture, preview } from './opened.ts';
+
+const SWIPE_PX = 48;
+
+export interface Located {
+  file: FileJson;
+  address: string;
+}
+
+export function Viewer({
+  pictures,
+  first,
+  onClose,
+}: {
+  pictures: Located[];
+  first: string;
+  onClose: () => void;
+}): VNode | null {
+  const [address, setAddress] = useState(first);
+  const touched = useRef<Touch>(undefined);
+  const at = pictures.findIndex(one => one.address === address);
+  const step = (by: number): void => setAddress(pictures[at + by]?.address ?? address);
+  useLayoutEffect(() => {
+    // Its message was deleted meanwhile.
+    if (at < 0) return onClose();
+    const key = ({ key, altKey, metaKey }: KeyboardEvent): void => {
+      if (!altKey && !metaKey) step({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0);
+    };
+    addEventListener('keydown', key);
+    return () => removeEventListener('keydown', key);
+  });
+  if (at < 0) return null;
+
+  const beginSwipe = ({ touches }: TouchEvent): void => {
+    // Two fingers enlarge the picture, and then one moves it.
+    touched.current = touches.length === 1 && (visualViewport?.scale ?? 1) <= 1 ? touches[0] : undefined;
+  };
+  const endSwipe = ({ changedTouches: { 0: end } }: TouchEvent): void => {
+    if (!touched.current || !end) return;
+    const [across, down] = [touched.current.clientX - end.clientX, touched.current.clientY - end.clientY];
+    if (Math.abs(across) > Math.max(SWIPE_PX, Math.abs(down))) step(Math.sign(across));
+  };
+  const arrow = (by: number, label: string): VNode => (
+    <button
+      type="button"
+      class="icon-button"
+      aria-label={label}
+      title={label}
+      aria-disabled={!pictures[at + by]}
+      onClick={() => step(by)}
+    >
+      <Icon of={by < 0 ? ChevronLeft : ChevronRight} size={20} />
+    </button>
+  );
+  const { name = '', bytes } = pictures[at]?.file ?? {};
+  return (
+    <Dialog title={name} class="large" onClose={onClose}>
+      <div class="picture-stage" onTouchStart={beginSwipe} onTouchEnd={endSwipe}>
+        <FullSize key={address} address={address} name={name} />
+      </div>
+      <footer>
+        <small>{sizeOf(Number(bytes ?? 0))}</small>
+        {pictures.length > 1 && (
+          <div class="picture-steps">
+            {arrow(-1, t('picture-previous'))}
+            <small role="status">{t('picture-place', { place: at + 1, all: pictures.length })}</small>
+            {arrow(1, t('picture-next'))}
+          </div>
+        )}
+        <button type="button" class="button primary" onClick={() => void download(address, name).catch(tell)}>
+          <Icon of={Download} size={16} /> {t('save-file')}
+        </button>
+      </footer>
+    </Dialog>
+  );
+}
+
+function FullSize({ address, name }: { address: string; name: string }): VNode {
+  const [source, setSource] = useState('');
+  const [hasFailed, setFailed] = useState(false);
+  useEffect(() => {
+    // A picture without a preview is broken or too large, and is not fetched.
+    preview(address).then(
+      small => {
+        setSource(small);
+        picture(address).then(setSource, tell);
+      },
+      () => setFailed(true),
+    );
+  }, [address]);
+  if (hasFailed) return <p class="quiet">{t('picture-failed')}</p>;
+  return source ? <img src={source} alt={name} /> : <Loading />;
+}

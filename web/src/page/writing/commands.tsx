@@ -1,0 +1,168 @@
+// Slash commands. Each does what a button does elsewhere, by the same calls.
+
+import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
+import { reminderIn } from '../../model/commands.ts';
+import { clusterNow } from '../../shared/clock.ts';
+import { isTalk, mayInvite, type Room } from '../../shared/news.ts';
+import { addToDraft, draftOf, dropDraft, type Writing } from '../drafts.ts';
+import { notifyOf } from '../notify.ts';
+import { panel } from '../panel/open.ts';
+import { tell } from '../room/actions.ts';
+import type { Offer } from '../room/completion.tsx';
+import { SEND } from '../room/saying.ts';
+import { namesOf } from '../room/title.tsx';
+import { go, route } from '../route.ts';
+import { save } from '../saved.ts';
+import { hasLevel3 } from '../server.ts';
+import { link, me, refresh, request, roomOf } from '../session.ts';
+import { become } from '../status-menu.tsx';
+import { refused } from '../ui/form-dialog.tsx';
+import { say } from '../ui/toast.tsx';
+import { t } from '../words.ts';
+import { DialogForm, showDialog } from './dialogs.tsx';
+import { inviteesIn } from './short-names.tsx';
+import { faultOfTime, whenOf } from './times.ts';
+
+interface Given {
+  room: Room;
+  /** What follows the command's name. */
+  rest: string;
+  writing: Writing;
+}
+
+interface Command {
+  name: string;
+  fits?: (room: Room) => boolean;
+  /** Returns what to tell the writer. */
+  run?: (given: Given) => Promise<string>;
+}
+
+const COMMANDS: Command[] = [
+  { name: 'remind', fits: () => hasLevel3.peek(), run: remind },
+  { name: 'invite', fits: room => !room.peer && mayInvite(room), run: invite },
+  { name: 'topic', fits: room => !isTalk(room), run: setTopic },
+  { name: 'away', run: beAway },
+  { name: 'back', run: comeBack },
+  { name: 'mute', run: toggleMute },
+  { name: 'leave', fits: room => !room.peer, run: leave },
+  // This one is sent as a message.
+  { name: 'shrug' },
+];
+
+function commandsOf(id: string): Command[] {
+  const room = roomOf(id).peek();
+  return COMMANDS.filter(({ fits }) => room && (fits?.(room) ?? true));
+}
+
+/** Nothing is offered for a name that is complete, so Enter runs it. */
+export function commandOffers(room: string, before: string): Offer[] {
+  const typed = before.toLowerCase();
+  return commandsOf(room)
+    .filter(({ name }) => typed && `/${name}`.startsWith(typed) && `/${name}` !== typed)
+    .map(({ name }) => ({
+      key: name,
+      text: `/${name}`,
+      from: 0,
+      content: (
+        <>
+          <strong>/{name}</strong> <small>{t('command-hint', { name })}</small>
+        </>
+      ),
+    }));
+}
+
+/** Runs the command that stands in a draft, which gets it back if it fails. Returns whether this room has such a command. */
+export function runCommand(id: string, draft: string, name: string, rest: string): boolean {
+  const room = roomOf(id).peek();
+  const run = commandsOf(id).find(command => command.name === name)?.run;
+  if (!room || !run) return false;
+  // Unlike a message it would not outlive a reload while it waits.
+  if (link.peek() === 'offline') {
+    say(t('command-offline'));
+    return true;
+  }
+  const writing = draftOf(draft);
+  dropDraft(draft);
+  run({ room, rest, writing }).then(say, (error: unknown) => {
+    addToDraft(draft, writing);
+    tell(error);
+  });
+  return true;
+}
+
+export function askAboutCommand(room: string, name: string, sendAsText: () => void): void {
+  const names = commandsOf(room).map(({ name }) => `/${name}`);
+  showDialog(
+    t('audience-title'),
+    <DialogForm action={t('command-as-text')} submit={() => void sendAsText()}>
+      <p>{t(names.includes(`/${name}`) ? 'command-alone' : 'command-unknown', { name })}</p>
+      <small>{t('command-list', { names: names.join(', ') })}</small>
+    </DialogForm>,
+  );
+}
+
+async function remind({ rest }: Given): Promise<string> {
+  const { what, time } = reminderIn(rest, clusterNow()) ?? {};
+  if (!time) throw refused('command-remind-usage');
+  if (faultOfTime(time)) throw refused('command-remind-time');
+  const notes = await request<{ room: RoomJson }>('RoomService/OpenGroupTalk', { people: [me.peek()] });
+  const room = notes.room.id ?? '';
+  refresh();
+  const { commit } = await request<{ commit: CommitJson }>(SEND, { room, text: what });
+  await save({ room, seq: commit.seq ?? '' }, new Date(time));
+  return t('command-reminder-set', { when: whenOf(time) });
+}
+
+async function invite({ room, rest, writing }: Given): Promise<string> {
+  if (!rest) {
+    panel.value = { kind: 'details' };
+    return '';
+  }
+  const people = await inviteesIn(writing);
+  if (!people.length) throw refused('command-invite-usage');
+  for (const person of people) await request('RoomService/InviteMember', { room: room.id, person });
+  return t('command-invited', { names: namesOf(people) });
+}
+
+async function setTopic({ room, rest }: Given): Promise<string> {
+  if (!rest) throw refused('command-topic-usage');
+  await request('RoomService/SetRoomTopic', { room: room.id, topic: rest });
+  return '';
+}
+
+async function beAway({ rest }: Given): Promise<string> {
+  become('AVAILABILITY_AWAY', { note: rest });
+  return t('command-away');
+}
+
+async function comeBack(): Promise<string> {
+  become('AVAILABILITY_AVAILABLE');
+  return t('command-back');
+}
+
+async function toggleMute({ room }: Given): Promise<string> {
+  const isMuted = room.notify === 'ROOM_NOTIFY_NOTHING';
+  const notify = isMuted ? notifyOf({ ...room, notify: 'ROOM_NOTIFY_UNSPECIFIED' }) : 'ROOM_NOTIFY_NOTHING';
+  await request('RoomService/SetRoomNotify', { room: room.id, notify });
+  refresh();
+  return t(isMuted ? 'command-unmuted' : 'command-muted');
+}
+
+async function leave({ room, rest }: Given): Promise<string> {
+  // It is a sentence about the command, or names another room.
+  if (rest) throw refused('command-leave-usage');
+  const leaveNow = async (): Promise<undefined> => {
+    await request('RoomService/LeaveRoom', { room: room.id });
+    refresh();
+    if (route()[1] === room.id) go('/');
+  };
+  if (room.visibility === 'VISIBILITY_PUBLIC') await leaveNow();
+  else
+    showDialog(
+      t('leave'),
+      <DialogForm action={t('leave')} submit={leaveNow}>
+        <p>{t('command-leave-private')}</p>
+      </DialogForm>,
+    );
+  return '';
+}

@@ -1,0 +1,67 @@
+// Between Enter and the outbox: a command is run instead, typed names become mentions and links, and what is in doubt is asked.
+
+import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
+import { commandIn } from '../../model/commands.ts';
+import { type Replacement, replaced, roomLinksIn } from '../../model/typed-names.ts';
+import { draftOf, putDraft } from '../drafts.ts';
+import { attachedTo } from '../files/attached.ts';
+import { canTalk } from '../server.ts';
+import { t } from '../words.ts';
+import { askAboutMentions } from './audience.tsx';
+import { askAboutCommand, runCommand } from './commands.tsx';
+import { showDialog } from './dialogs.tsx';
+import { linkableRooms } from './room-offers.tsx';
+import { type Guess, guessNames, lookUpNames, mentionOf, WhoIsMeant } from './short-names.tsx';
+
+const SHRUG = '¯\\_(ツ)_/¯';
+
+/** Drafts whose names are being looked up. A second Enter must not send them twice. */
+const waiting = new Set<string>();
+
+/** Calls `send` once the draft is ready to go, if ever. */
+export function review(room: string, draft: string, isScheduled: boolean, send: () => void): void {
+  const { text, edits } = draftOf(draft);
+  const command = !edits && commandIn(text);
+  const sendAsText = (): void => void reviewNames(room, draft, send);
+  if (!command) return sendAsText();
+  const { name, rest } = command;
+  if (name === 'shrug') {
+    const end = text.trimEnd().length;
+    change(draft, [
+      { from: 0, to: end - rest.length, text: '' },
+      { from: end, to: text.length, text: rest ? ` ${SHRUG}` : SHRUG },
+    ]);
+    return sendAsText();
+  }
+  if (isScheduled || attachedTo(draft).length || !runCommand(room, draft, name, rest))
+    askAboutCommand(room, name, sendAsText);
+}
+
+async function reviewNames(room: string, draft: string, send: () => void): Promise<void> {
+  if (waiting.has(draft)) return;
+  let guesses: Guess[] = [];
+  if (canTalk.peek() && draftOf(draft).text.includes('@')) {
+    waiting.add(draft);
+    const others = await lookUpNames(room, draftOf(draft)).finally(() => waiting.delete(draft));
+    guesses = guessNames(room, draftOf(draft), others);
+  }
+  const { text, edits } = draftOf(draft);
+  const linkAndSend = (): void => {
+    if (text.includes('#')) change(draft, roomLinksIn(draftOf(draft).text, linkableRooms()));
+    send();
+  };
+  const goOn = (answers?: ReadonlyMap<Guess, PersonJson | undefined>): void => {
+    // Another tab may have changed the draft while the question was open.
+    if (draftOf(draft).text !== text) return;
+    const mentions = guesses.flatMap(guess => mentionOf(text, guess, guess.certain ?? answers?.get(guess)));
+    change(draft, mentions);
+    if (edits || !askAboutMentions(room, draftOf(draft), linkAndSend)) linkAndSend();
+  };
+  const doubtful = guesses.filter(({ certain }) => !certain);
+  if (doubtful.length) showDialog(t('audience-title'), <WhoIsMeant room={room} guesses={doubtful} onAnswer={goOn} />);
+  else goOn();
+}
+
+function change(draft: string, changes: Replacement[]): void {
+  if (changes.length) putDraft(draft, { ...draftOf(draft), ...replaced(draftOf(draft), changes) });
+}

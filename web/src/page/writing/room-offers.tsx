@@ -1,0 +1,57 @@
+// The rooms that `#` offers and links to.
+
+import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
+import { fold } from '../../model/find.ts';
+import { completes, type Named } from '../../model/mentions.ts';
+import { isInCode } from '../../model/text.ts';
+import { publicRooms } from '../directory.ts';
+import type { Offer } from '../room/completion.tsx';
+import { RoomIcon, roomsByTitle } from '../room/title.tsx';
+import { roomOf } from '../session.ts';
+import { seen } from '../ui/name.ts';
+
+const MOST_OFFERED = 7;
+/** `# ` begins a heading, and `#4` is a number. */
+const BEGUN = /(?<![^\s(])#(?!\s|\d+$)([^#\n]{0,80})$/;
+
+let knownPublic: RoomJson[] = [];
+
+/** The writer's own, then the public ones as far as they have been read. */
+export function linkableRooms(): Named[] {
+  const all = [...roomsByTitle.peek(), ...knownPublic.filter(({ id = '' }) => !roomOf(id).peek())];
+  return all.flatMap(({ id = '', name, archived }) => (name && !archived ? { id, name: seen(name) } : []));
+}
+
+/** `onMore` is called when further rooms have become known. */
+export function roomOffers(before: string, onMore: () => void): Offer[] {
+  if (!before.includes('#')) return [];
+  publicRooms().then(
+    found => {
+      if (found === knownPublic) return;
+      knownPublic = found;
+      onMore();
+    },
+    () => undefined,
+  );
+  const [, typed] = BEGUN.exec(before) ?? [];
+  if (typed === undefined || isInCode(before)) return [];
+  const all = linkableRooms();
+  // The name is complete, so Enter sends.
+  if (all.some(({ name }) => name.toLowerCase() === typed.trim().toLowerCase())) return [];
+  const begins = ({ name }: Named): number => Number(fold(name).startsWith(fold(typed)));
+  return all
+    .filter(({ name }) => completes(name, typed))
+    .sort((a, b) => begins(b) - begins(a))
+    .slice(0, MOST_OFFERED)
+    .map(({ id, name }) => ({
+      key: id,
+      text: `#${name}`,
+      from: before.length - typed.length - 1,
+      content: (
+        <>
+          <RoomIcon room={roomOf(id).peek() ?? { peer: '', visibility: 'VISIBILITY_PUBLIC' }} />
+          <span class="name">{name}</span>
+        </>
+      ),
+    }));
+}

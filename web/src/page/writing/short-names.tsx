@@ -1,0 +1,124 @@
+// Who is meant by a name such as `@bob`, and the question where that is not certain.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
+import { matches } from '../../model/find.ts';
+import { isCalled, type Replacement, type ShortName, shortNamesIn, standsAt } from '../../model/typed-names.ts';
+import { findPeople } from '../directory.ts';
+import type { Writing } from '../drafts.ts';
+import { isNonMember, membersOf, mentionableIn, readMembers } from '../room/members.ts';
+import { me, personOf, roomOf } from '../session.ts';
+import { byName, nameOf, whatOf } from '../ui/name.ts';
+import { t } from '../words.ts';
+import { DialogForm } from './dialogs.tsx';
+
+/** Each name costs a call, and a pasted text may have hundreds. */
+const MOST_LOOKED_UP = 10;
+const MOST_OFFERED = 8;
+/** Without a network the writer is asked after so long. */
+const PATIENCE_MS = 2000;
+
+export interface Guess extends ShortName {
+  candidates: PersonJson[];
+  /** The one member of the room who is called so. */
+  certain: PersonJson | undefined;
+}
+
+/** Those whose full name stands there; failing that, those who are called by its first word. */
+function bearersOf(text: string, { word, from }: ShortName, people: PersonJson[]): PersonJson[] {
+  const inFull = people.filter(person => nameOf(person).length > word.length && standsAt(text, from, nameOf(person)));
+  return inFull.length ? inFull : people.filter(person => isCalled(person, word));
+}
+
+/** Looks among the room's members, and among `others`. */
+export function guessNames(room: string, writing: Writing, others: PersonJson[] = []): Guess[] {
+  const ids = new Set([...membersOf(room), ...others].map(({ id = '' }) => id));
+  const people = [...ids].flatMap(id => personOf(id).peek() ?? []).filter(one => one.id !== me.peek() && !one.inactive);
+  const isHere = ({ id = '' }: PersonJson): boolean => !isNonMember(room, id);
+  return shortNamesIn(writing, mentionableIn(room)).map(name => {
+    const bearers = bearersOf(writing.text, name, people);
+    const here = bearers.filter(isHere);
+    const candidates = (bearers.length ? bearers : people.filter(person => matches(nameOf(person), name.word)))
+      .sort((a, b) => Number(isHere(b)) - Number(isHere(a)) || byName(a, b))
+      .slice(0, MOST_OFFERED);
+    return { ...name, candidates, certain: here.length === 1 ? here[0] : undefined };
+  });
+}
+
+/** Reads who else may be meant. Mostly the members settle it, and the message waits for nothing. */
+export async function lookUpNames(room: string, writing: Writing): Promise<PersonJson[]> {
+  const knowsAll = membersOf(room).length === roomOf(room).peek()?.members;
+  const words = guessNames(room, writing)
+    // A capital may begin the surname of somebody who is not in the room.
+    .filter(({ certain, to }) => !certain || !knowsAll || /^ \p{Lu}/u.test(writing.text.slice(to)))
+    .map(({ word }) => word);
+  if (!words.length) return [];
+  const late = new Promise<[]>(resolve => setTimeout(resolve, PATIENCE_MS, []));
+  const reading = Promise.all([findAll(words), readMembers(room)]).then(([found]) => found);
+  return Promise.race([reading.catch(() => []), late]);
+}
+
+async function findAll(words: string[]): Promise<PersonJson[]> {
+  const found = await Promise.all([...new Set(words)].slice(0, MOST_LOOKED_UP).map(word => findPeople(word)));
+  return [...new Map(found.flat().map(person => [person.id, person])).values()];
+}
+
+/** Whom `/invite` names. Nobody, if any name is in doubt: whoever is invited reads along at once. */
+export async function inviteesIn(writing: Writing): Promise<string[]> {
+  const names = shortNamesIn(writing, []);
+  const people = (await findAll(names.map(({ word }) => word))).filter(({ inactive }) => !inactive);
+  const bearers = names.map(name => bearersOf(writing.text, name, people));
+  if (bearers.some(({ length }) => length !== 1)) return [];
+  return [...new Set([...(writing.chosen ?? []), ...bearers.flat()].map(({ id = '' }) => id))];
+}
+
+/** Writes the name out, so that readers see who is meant. */
+export function mentionOf(text: string, { from, to }: ShortName, person?: PersonJson): Replacement[] {
+  if (!person?.id) return [];
+  const name = nameOf(person);
+  return [{ from, to: standsAt(text, from, name) ? from + 1 + name.length : to, text: `@${name}`, person: person.id }];
+}
+
+interface Props {
+  room: string;
+  guesses: Guess[];
+  onAnswer: (answers: ReadonlyMap<Guess, PersonJson | undefined>) => void;
+}
+
+export function WhoIsMeant({ room, guesses, onAnswer }: Props): VNode {
+  const [answers] = useState(new Map<Guess, PersonJson | undefined>());
+  const asked = guesses.filter(({ candidates }) => candidates.length).slice(0, MOST_LOOKED_UP);
+  const unknown = new Set(guesses.filter(guess => !asked.includes(guess)).map(({ word }) => `@${word}`));
+  const choice = (guess: Guess, person?: PersonJson): VNode => (
+    <label class="choice-line">
+      <input
+        type="radio"
+        name={`at${guess.from}`}
+        autofocus={guess === asked[0] && person === guess.candidates[0]}
+        onChange={() => answers.set(guess, person)}
+      />
+      <span>
+        {person ? nameOf(person) : t('meant-nobody')}
+        <small>
+          {[person?.id && isNonMember(room, person.id) && t('not-in-room'), whatOf(person)].filter(Boolean).join(' · ')}
+        </small>
+      </span>
+    </label>
+  );
+  return (
+    <DialogForm
+      action={t('send')}
+      submit={() => (answers.size < asked.length ? t('meant-choose') : void onAnswer(answers))}
+    >
+      {asked.map(guess => (
+        <fieldset key={guess.from}>
+          <legend>{t('meant-who', { name: guess.word })}</legend>
+          {guess.candidates.map(person => choice(guess, person))}
+          {choice(guess)}
+        </fieldset>
+      ))}
+      {unknown.size > 0 && <p>{t('meant-unknown', { names: [...unknown].join(', ') })}</p>}
+    </DialogForm>
+  );
+}

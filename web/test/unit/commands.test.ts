@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { commandIn, reminderIn } from '../../src/model/commands.ts';
+
+test('a command is one word after a slash at the very beginning', () => {
+  assert.deepEqual(commandIn('/Topic  a b '), { name: 'topic', rest: 'a b' });
+  assert.deepEqual(commandIn('/mute'), { name: 'mute', rest: '' });
+  for (const text of ['/etc/hosts', '/index.html', '// note', ' /mute', '/', 'and /or'])
+    assert.equal(commandIn(text), undefined, text);
+});
+
+const inJune = (day: number, hour: number, minute = 0): number => new Date(2026, 5, day, hour, minute).getTime();
+const WEDNESDAY = inJune(10, 14);
+
+test('a reminder has its time before or after its text, in English or German', () => {
+  for (const [text, what, time] of [
+    ['me in 2h to call Bob', 'call Bob', inJune(10, 16)],
+    ['me in 1h30m tea', 'tea', inJune(10, 15, 30)],
+    ['me to log in in an hour', 'log in', inJune(10, 15)],
+    ['me in 2 days about the 3 months', 'the 3 months', inJune(12, 14)],
+    ['me to pay tomorrow at 3pm', 'pay', inJune(11, 15)],
+    ['me tomorrow 10:30 to pay', 'pay', inJune(11, 10, 30)],
+    ['me at 12am to sleep', 'sleep', inJune(11, 0)],
+    ['me at 9 to pay', 'pay', inJune(11, 9)],
+    ['me on Wednesday to pay', 'pay', inJune(17, 9)],
+    ['mich in 1,5 Std. an die Post', 'die Post', inJune(10, 15, 30)],
+    ['mich um 15 am Montag an die Post', 'die Post', inJune(15, 15)],
+    ['mich heute um 17 Uhr an die Post', 'die Post', inJune(10, 17)],
+  ] as const)
+    assert.deepEqual(reminderIn(text, WEDNESDAY), { what, time }, text);
+});
+
+test('no reminder is made up from what lacks a time or a text, or is for somebody else', () => {
+  for (const text of [
+    '',
+    'me to pay',
+    'me tomorrow at 9',
+    'me at 25:00 to pay',
+    'me in 2 months to pay',
+    '@bob to pay in 2h',
+  ])
+    assert.equal(reminderIn(text, WEDNESDAY), undefined, text);
+});
