@@ -1,6 +1,6 @@
 // A picture at its full size. Buttons, arrow keys and a swipe lead to those before and after it.
 import { ChevronLeft, ChevronRight, Download } from 'lucide';
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { FileJson } from '../../gen/hansard/v1/event_pb.ts';
 import { sizeOf } from '../../model/size.ts';
@@ -28,7 +28,6 @@ export function Viewer({
   onClose: () => void;
 }): VNode | null {
   const [address, setAddress] = useState(first);
-  const touched = useRef<Touch>(undefined);
   const at = pictures.findIndex(one => one.address === address);
   const step = (by: number): void => setAddress(pictures[at + by]?.address ?? address);
   useLayoutEffect(() => {
@@ -42,15 +41,6 @@ export function Viewer({
   });
   if (at < 0) return null;
 
-  const beginSwipe = ({ touches }: TouchEvent): void => {
-    // Two fingers enlarge the picture, and then one moves it.
-    touched.current = touches.length === 1 && (visualViewport?.scale ?? 1) <= 1 ? touches[0] : undefined;
-  };
-  const endSwipe = ({ changedTouches: { 0: end } }: TouchEvent): void => {
-    if (!touched.current || !end) return;
-    const [across, down] = [touched.current.clientX - end.clientX, touched.current.clientY - end.clientY];
-    if (Math.abs(across) > Math.max(SWIPE_PX, Math.abs(down))) step(Math.sign(across));
-  };
   const arrow = (by: number, label: string): VNode => (
     <button
       type="button"
@@ -66,9 +56,9 @@ export function Viewer({
   const { name = '', bytes } = pictures[at]?.file ?? {};
   return (
     <Dialog title={name} class="large" onClose={onClose}>
-      <div class="picture-stage" onTouchStart={beginSwipe} onTouchEnd={endSwipe}>
+      <Stage onSwipe={step}>
         <FullSize key={address} address={address} name={name} />
-      </div>
+      </Stage>
       <footer>
         <small>{sizeOf(Number(bytes ?? 0))}</small>
         {pictures.length > 1 && (
@@ -83,6 +73,30 @@ export function Viewer({
         </button>
       </footer>
     </Dialog>
+  );
+}
+
+function Stage({ onSwipe, children }: { onSwipe: (by: number) => void; children: ComponentChildren }): VNode {
+  const startX = useRef(0);
+  // Once two fingers have enlarged the picture, one moves it: the browser takes that finger, and never tells that it is lifted.
+  const [isZoomed, setZoomed] = useState(false);
+  useEffect(() => {
+    const resized = (): void => setZoomed((visualViewport?.scale ?? 1) > 1);
+    visualViewport?.addEventListener('resize', resized);
+    return () => visualViewport?.removeEventListener('resize', resized);
+  }, []);
+  const lifted = ({ clientX, pointerType }: PointerEvent): void => {
+    const across = startX.current - clientX;
+    if (pointerType === 'touch' && Math.abs(across) > SWIPE_PX) onSwipe(Math.sign(across));
+  };
+  return (
+    <div
+      class={isZoomed ? 'picture-stage zoomed' : 'picture-stage'}
+      onPointerDown={({ clientX }) => (startX.current = clientX)}
+      onPointerUp={lifted}
+    >
+      {children}
+    </div>
   );
 }
 

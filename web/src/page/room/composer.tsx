@@ -72,6 +72,8 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     const over = bytesOf(text) - MOST_BYTES;
     if (over > 0) return say(t('too-long', { over }));
     if (files.some(({ state }) => state === 'refused')) return say(t('files-in-the-way'));
+    // A command must not go out as text only because the part that runs it is missing.
+    if (!extras && /^\/\w+(?:\s|$)/.test(writing.text)) return say(`${t('part-missing')}. ${t('part-missing-text')}`);
     const isSame = edits !== undefined && text === textOf(open, edits);
     if (extras && !isReviewed && !isSame)
       return extras.review(room, here, Boolean(sendAt), () => void submit(sendAt, true));
