@@ -9,6 +9,7 @@ import { organise, organising } from './organise/open.ts';
 import { Palette, palette } from './palette.tsx';
 import { parted } from './parted.ts';
 import { isOutdated } from './release.ts';
+import { tell } from './room/actions.ts';
 import { RoomPage } from './room/room-page.tsx';
 import { titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
@@ -24,6 +25,7 @@ import { commandKey, hasCommand, isMac, isNarrow, isTouch, letterOf } from './ui
 import { lazy } from './ui/lazy.tsx';
 import { Empty, Loading } from './ui/states.tsx';
 import { Toast } from './ui/toast.tsx';
+import { markAllRead } from './unread.ts';
 import { t } from './words.ts';
 import { DraftsPage } from './writing/lazy.ts';
 
@@ -199,6 +201,9 @@ function Keys(): null {
         event.preventDefault();
         go('/search');
         document.querySelector<HTMLElement>('.search-field input')?.focus();
+      } else if (event.key === 'Escape' && event.shiftKey && !event.ctrlKey) {
+        event.preventDefault();
+        markAllRead().catch(tell);
       } else if (event.altKey && (event.key === 'ArrowDown' || event.key === 'ArrowUp') && !movesInText(event.target)) {
         event.preventDefault();
         step(event.key === 'ArrowDown' ? 1 : -1, event.shiftKey);

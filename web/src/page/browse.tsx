@@ -11,6 +11,7 @@ import { rooms as ownRooms, roomOf } from './session.ts';
 import { Icon } from './ui/icon.tsx';
 import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
+import { Line } from './ui/text.tsx';
 import { t } from './words.ts';
 
 export function Browse(): VNode {
@@ -92,7 +93,11 @@ function Card({ room }: { room: RoomJson }): VNode {
         <h2>
           <a href={`/rooms/${id}`}>{room.name}</a>
         </h2>
-        {room.topic && <p>{room.topic}</p>}
+        {room.topic && (
+          <p>
+            <Line text={room.topic} />
+          </p>
+        )}
         <small>{t('members', { members: Number(room.members ?? 0) })}</small>
       </div>
       {isOwn || room.archived ? (

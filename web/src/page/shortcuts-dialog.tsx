@@ -12,6 +12,7 @@ export function ShortcutsDialog(): VNode {
     ['/', t('search-label')],
     [`${alt} ↑  ${alt} ↓`, t('key-rooms')],
     [`${alt} ⇧ ↑  ${alt} ⇧ ↓`, t('key-unread')],
+    ['⇧ Esc', t('mark-all-read')],
     ['⇧ Enter', t('key-line')],
     ['↑', t('key-edit')],
     ['⇧ Tab', t('key-messages')],

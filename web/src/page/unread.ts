@@ -1,9 +1,10 @@
 // The reader's own marks beside the read mark, which hold on all devices: "unread from here", and which replies they have seen.
 
+import { hasNews } from '../model/sidebar.ts';
 import type { Room } from '../shared/news.ts';
 import { tell } from './room/actions.ts';
 import { hasLevel3 } from './server.ts';
-import { request, roomOf } from './session.ts';
+import { request, roomOf, rooms } from './session.ts';
 
 /** With seq 0 the mark is cleared. */
 export function markUnread(room: string, seq: number): void {
@@ -21,4 +22,10 @@ export async function markRoomRead({ id, head, marked }: Room): Promise<void> {
   markRepliesRead(id, head);
   if (marked) markUnread(id, 0);
   await request('MessageService/MarkRead', { room: id, seq: String(head) });
+}
+
+/** One after the other, as there may be hundreds. */
+export async function markAllRead(): Promise<void> {
+  const now = rooms.peek().flatMap(({ id }) => roomOf(id).peek() ?? []);
+  for (const room of now.filter(room => hasNews(room) && !room.asOf)) await markRoomRead(room);
 }

@@ -3,18 +3,17 @@ import { ArrowDown, ArrowUp, Pencil, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
-import { FAVOURITES, hasNews, moved, type Section, sectionOf } from '../../model/sidebar.ts';
+import { FAVOURITES, moved, type Section, sectionOf } from '../../model/sidebar.ts';
 import { drawId } from '../../shared/id.ts';
 import type { Room } from '../../shared/news.ts';
 import { prefer, preferences } from '../preferences.ts';
 import { tell } from '../room/actions.ts';
 import { RoomIcon, roomsByTitle, titleOf } from '../room/title.tsx';
-import { roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Form } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
-import { markRoomRead } from '../unread.ts';
+import { markAllRead } from '../unread.ts';
 import { t } from '../words.ts';
 import { closeDialog, organise } from './open.ts';
 
@@ -24,17 +23,14 @@ const LONGEST_NAME = 40;
 
 export const mayAddSection = (): boolean => preferences.value.sections.length < MOST_SECTIONS;
 
-/** One after the other, as there may be hundreds. */
-async function markAllRead(): Promise<void> {
-  closeDialog();
-  const now = roomsByTitle.peek().flatMap(({ id }) => roomOf(id).peek() ?? []);
-  for (const room of now.filter(room => hasNews(room) && !room.asOf)) await markRoomRead(room);
-}
-
 export function SidebarDialog(): VNode {
   const { sections, unreadFirst } = preferences.value;
   const shift = (section: Section, to: number): void =>
     prefer({ sections: sections.filter(other => other !== section).toSpliced(Math.max(0, to), 0, section) });
+  const readAll = (): void => {
+    closeDialog();
+    markAllRead().catch(tell);
+  };
   const button = (label: string, icon: typeof Pencil, act: () => void, isOff = false): VNode => (
     <button type="button" class="icon-button" aria-label={label} title={label} aria-disabled={isOff} onClick={act}>
       <Icon of={icon} size={16} />
@@ -55,7 +51,7 @@ export function SidebarDialog(): VNode {
           </span>
         </label>
         <p>
-          <button type="button" class="link" onClick={() => void markAllRead().catch(tell)}>
+          <button type="button" class="link" onClick={readAll}>
             {t('mark-all-read')}
           </button>
         </p>

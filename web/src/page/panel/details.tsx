@@ -19,6 +19,7 @@ import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, whatOf } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
+import { Line } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { Invite } from './invite.tsx';
 import { panel } from './open.ts';
@@ -129,7 +130,12 @@ function Notify({ id }: { id: string }): VNode {
 
 function Topic({ id, mayChange }: { id: string; mayChange: boolean }): VNode | null {
   const topic = roomOf(id).value?.topic ?? '';
-  if (!mayChange) return topic ? <p class="topic">{topic}</p> : null;
+  if (!mayChange)
+    return topic ? (
+      <p class="topic">
+        <Line text={topic} />
+      </p>
+    ) : null;
   const save = (wanted: string): void => {
     if (wanted !== topic) request('RoomService/SetRoomTopic', { room: id, topic: wanted }).catch(tell);
   };

@@ -67,6 +67,11 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await button(ulla, 'Organise the sidebar').click();
     await button(ulla, 'Mark all rooms as read').click();
     await cluster.readToEnd('ulla', noisy);
+    await cluster.say('ivo', noisy, 'More');
+    await cluster.say('ivo', noisy, 'And more');
+    await linkTo(ulla, noisy).getByText('2 unread').waitFor();
+    await ulla.keyboard.press('Shift+Escape');
+    await cluster.readToEnd('ulla', noisy);
     for (const name of ['Mute', 'Unmute', 'Leave this room']) {
       await linkTo(ulla, noisy).click({ button: 'right' });
       await ulla.getByRole('menuitem', { name, exact: true }).click();
