@@ -3,7 +3,8 @@
 use hansard_proto::v1::{
     AcknowledgeRequest, AcknowledgeResponse, AskAcknowledgementRequest, AskAcknowledgementResponse, Commit,
     ListAcknowledgementRequestsRequest, ListAcknowledgementRequestsResponse, ListAcknowledgementsRequest,
-    ListAcknowledgementsResponse, ListUnacknowledgedRequest, ListUnacknowledgedResponse,
+    ListAcknowledgementsResponse, ListUnacknowledgedRequest, ListUnacknowledgedResponse, RemindUnacknowledgedRequest,
+    RemindUnacknowledgedResponse,
 };
 use prost_types::Timestamp;
 
@@ -21,6 +22,15 @@ impl Client {
         let response: AskAcknowledgementResponse =
             self.call("hansard.v1.MessageService/AskAcknowledgement", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
+    }
+
+    /// Reminds those at once who have not confirmed an own message; at most once an hour.
+    pub async fn remind_unacknowledged(&self, room: &str, seq: u64) -> Result<(), ClientError> {
+        let request =
+            RemindUnacknowledgedRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
+        let _: RemindUnacknowledgedResponse =
+            self.call("hansard.v1.MessageService/RemindUnacknowledged", &request, Some(&request.request_id)).await?;
+        Ok(())
     }
 
     /// Confirms that this person has read a message. It can't be taken back.

@@ -13,6 +13,7 @@ mod addresses;
 mod as_of;
 mod audit;
 mod backoff;
+mod calls;
 mod checkpoints;
 mod client;
 mod cluster;

@@ -6,9 +6,9 @@ use hansard_proto::v1::{
     JoinRoomResponse, LeaveRoomRequest, LeaveRoomResponse, ListMembersRequest, ListMembersResponse, ListRoomsRequest,
     ListRoomsResponse, MakeRoomPrivateRequest, MakeRoomPrivateResponse, NameRoomOwnerRequest, NameRoomOwnerResponse,
     OpenDirectRoomRequest, OpenDirectRoomResponse, OpenGroupTalkRequest, OpenGroupTalkResponse, RemoveMemberRequest,
-    RemoveMemberResponse, RenameRoomRequest, RenameRoomResponse, Role, Room, RoomFilter, SetMemberRoleRequest,
-    SetMemberRoleResponse, SetRoomTopicRequest, SetRoomTopicResponse, ShareRoomHistoryRequest,
-    ShareRoomHistoryResponse, Visibility,
+    RemoveMemberResponse, RenameRoomRequest, RenameRoomResponse, RestrictPostingRequest, RestrictPostingResponse, Role,
+    Room, RoomFilter, SetMemberRoleRequest, SetMemberRoleResponse, SetRoomTopicRequest, SetRoomTopicResponse,
+    ShareRoomHistoryRequest, ShareRoomHistoryResponse, Visibility,
 };
 
 use crate::{Client, ClientError};
@@ -183,6 +183,14 @@ impl Client {
             ShareRoomHistoryRequest { request_id: self.request_id().to_string(), room: room.to_owned(), stop };
         let response: ShareRoomHistoryResponse =
             self.call("hansard.v1.RoomService/ShareRoomHistory", &request, Some(&request.request_id)).await?;
+        required(response.commit, "commit")
+    }
+
+    /// Lets only a room's owners post outside threads; or stops that.
+    pub async fn restrict_posting(&self, room: &str, stop: bool) -> Result<Commit, ClientError> {
+        let request = RestrictPostingRequest { request_id: self.request_id().to_string(), room: room.to_owned(), stop };
+        let response: RestrictPostingResponse =
+            self.call("hansard.v1.RoomService/RestrictPosting", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
     }
 

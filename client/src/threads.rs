@@ -1,10 +1,10 @@
 //! Calls about threads, pins, saved messages, and what was said to this person.
 
 use hansard_proto::v1::{
-    Commit, Event, ListInboxRequest, ListInboxResponse, ListMentionsRequest, ListMentionsResponse, ListPinsRequest,
-    ListPinsResponse, ListSavedRequest, ListSavedResponse, ListThreadRequest, ListThreadResponse, PinMessageRequest,
-    PinMessageResponse, RoomNotify, SaveMessageRequest, SaveMessageResponse, SetRoomNotifyRequest,
-    SetRoomNotifyResponse,
+    Commit, Event, FollowThreadRequest, FollowThreadResponse, ListFollowedThreadsRequest, ListFollowedThreadsResponse,
+    ListInboxRequest, ListInboxResponse, ListMentionsRequest, ListMentionsResponse, ListPinsRequest, ListPinsResponse,
+    ListSavedRequest, ListSavedResponse, ListThreadRequest, ListThreadResponse, PinMessageRequest, PinMessageResponse,
+    RoomNotify, SaveMessageRequest, SaveMessageResponse, SetRoomNotifyRequest, SetRoomNotifyResponse,
 };
 use prost_types::Timestamp;
 
@@ -23,6 +23,25 @@ impl Client {
     ) -> Result<ListThreadResponse, ClientError> {
         let request = ListThreadRequest { room: room.to_owned(), root_seq, after_seq, before_seq, page_size };
         self.call("hansard.v1.MessageService/ListThread", &request, None).await
+    }
+
+    /// Brings a thread's replies into this person's inbox; or stops that, until they write there again.
+    pub async fn follow_thread(&self, room: &str, root_seq: u64, stop: bool) -> Result<(), ClientError> {
+        let request =
+            FollowThreadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), root_seq, stop };
+        let _: FollowThreadResponse =
+            self.call("hansard.v1.MessageService/FollowThread", &request, Some(&request.request_id)).await?;
+        Ok(())
+    }
+
+    /// The threads that this person follows, the newest reply first; `page_token` is empty for the first page.
+    pub async fn followed_threads(
+        &self,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListFollowedThreadsResponse, ClientError> {
+        let request = ListFollowedThreadsRequest { page_size, page_token: page_token.to_owned() };
+        self.call("hansard.v1.MessageService/ListFollowedThreads", &request, None).await
     }
 
     /// Pins a message to its room, for everybody in it, or takes the pin away.
@@ -47,7 +66,7 @@ impl Client {
         self.call("hansard.v1.MessageService/ListMentions", &request, None).await
     }
 
-    /// As [`Client::mentions`], and also the replies in threads that this person has begun or written in.
+    /// As [`Client::mentions`], and also the replies in threads that this person follows.
     pub async fn inbox(&self, page_size: i32, page_token: &str) -> Result<ListInboxResponse, ClientError> {
         let request = ListInboxRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListInbox", &request, None).await

@@ -94,6 +94,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Made => DailyCounts::decode(bytes)?.encode(),
         Table::Thread => Thread::decode(bytes)?.encode(),
         Table::Replied => Vec::<mentions::InboxReply>::decode(bytes)?.encode(),
+        Table::Followed => Vec::<mentions::FollowedThread>::decode(bytes)?.encode(),
         Table::Mentioned => mentions::encode(&mentions::decode(bytes)?),
         Table::Mentions | Table::Participants => mentions::encode_people(&mentions::decode_people(bytes)?),
         Table::Pins => pins::encode(&pins::decode(bytes)?),

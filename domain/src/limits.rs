@@ -25,8 +25,8 @@ pub const MAX_PINS: usize = 100;
 pub const MAX_SAVED: usize = 200;
 /// People in a group talk. More are not known by their names alone.
 pub const MAX_GROUP_TALK: u64 = 7;
-/// Those who are told of a thread's replies, besides whoever began it: the last ones to write there. Each reply writes
-/// a row for each.
+/// Those who are told of a thread's replies, besides whoever began it: the last ones to write there or to follow it.
+/// Each reply writes two rows for each.
 pub const MAX_PARTICIPANTS: usize = 50;
 /// Scheduled messages of a person in one room: they are one row.
 pub const MAX_SCHEDULED: usize = 50;
@@ -34,6 +34,12 @@ pub const MAX_SCHEDULED: usize = 50;
 pub const MAX_DAYS_AHEAD: i64 = 366;
 /// Requests for confirmations that a person makes in a shard on one day. Each may lead to two e-mails for every member.
 pub const MAX_ACK_REQUESTS_A_DAY: u64 = 50;
+/// Minutes after a reminder to confirm a message in which its author can't send another.
+pub const REMINDER_PAUSE_MINUTES: i64 = 60;
+/// Threads of one room that a person's list of followed ones has: they are one row, which every reply writes anew.
+pub const MAX_FOLLOWED_THREADS: usize = 100;
+/// Bytes of a meeting's link. Those of Teams have some 300.
+pub const MAX_CALL_LINK_BYTES: usize = 1_024;
 /// The newest replies that a thread's row names, so that a look at it tells who takes part and what is unread.
 pub const MAX_LATEST_REPLIES: usize = 20;
 /// People who take part in a thread, as pages of history name them.

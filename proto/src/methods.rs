@@ -34,6 +34,7 @@ macro_rules! with_methods {
             ArchiveRoomRequest: Chat, Small, Router;
             MakeRoomPrivateRequest: Chat, Small, Router;
             ShareRoomHistoryRequest: Chat, Small, Router;
+            RestrictPostingRequest: Chat, Small, Router;
 
             // MessageService
             SendMessageRequest: Chat, Small, Router;
@@ -63,6 +64,12 @@ macro_rules! with_methods {
             ListAcknowledgementRequestsRequest: Chat, List, Room;
             ListAcknowledgementsRequest: Chat, List, Room;
             ListUnacknowledgedRequest: Chat, Page, NewestFirst(requests by asked), texts;
+            RemindUnacknowledgedRequest: Chat, Small, Router;
+            FollowThreadRequest: Chat, Small, Router;
+            ListFollowedThreadsRequest: Chat, Page, NewestFirst(threads by time), texts;
+            GetCallSettingsRequest: Chat, Small, Router;
+            StartCallRequest: Chat, Small, Router;
+            JoinCallRequest: Chat, Small, Router;
 
             // PersonService
             GetPeopleRequest: Any, LongList, Meta;

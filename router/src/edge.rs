@@ -7,6 +7,7 @@ use hansard_domain::{Action, PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::{bytes, timestamp};
 use hansard_proto::v1;
+use hansard_router_base::config::CallConfig;
 use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::inbox::{CloseOrder, SoftEvent, Sweep};
 use hansard_router_base::metrics::Metrics;
@@ -51,6 +52,8 @@ pub(crate) struct Edge {
     pub(crate) sign_in: Arc<SignIn>,
     /// Where files are, if there is a store for them.
     pub(crate) store: Option<Store>,
+    /// Where people hold their calls.
+    pub(crate) calls: CallConfig,
     /// Unary calls under way.
     pub(crate) call_slots: CallSlots,
     /// Sessions that wait for the check of their tokens.

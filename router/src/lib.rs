@@ -32,7 +32,9 @@ mod unary;
 mod websocket;
 
 pub use hansard_proto::visible::is_visible;
-pub use hansard_router_base::config::{self, ConfigError, Hidden, LdapConfig, RouterConfig, SignInConfig, SignInError};
+pub use hansard_router_base::config::{
+    self, CallConfig, ConfigError, Hidden, LdapConfig, RouterConfig, SignInConfig, SignInError,
+};
 pub use hansard_router_base::limits::{self, Capacity, Rates};
 pub use hansard_router_base::pace::MessageRates;
 pub use hansard_router_base::seams::Seams;

@@ -206,6 +206,7 @@ pub(crate) async fn build(
             clock.clone(),
         ),
         sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
+        calls: config.calls.clone(),
         site: config.site.clone(),
         advertise,
         advertise_ws,

@@ -68,8 +68,12 @@ pub(crate) enum ClientCommand {
     Pins(PinsArgs),
     /// Show what was said to you over all rooms, newest first.
     Mentions(MentionsArgs),
-    /// Show mentions, and replies in threads that you have begun or written in, newest first.
+    /// Show mentions, and replies in threads that you follow, newest first.
     Inbox(MentionsArgs),
+    /// List the threads that you follow, the one with the newest reply first; follow one, or stop that.
+    Threads(super::followed::ThreadsArgs),
+    /// Start or join a meeting at the company's provider. What is said there is not on the record.
+    Call(super::calls::CallArgs),
     /// Keep a message for later, for yourself alone, or take it off that list.
     Save(super::saved::SaveArgs),
     /// Show your saved messages, the last one first.

@@ -62,6 +62,13 @@ enum ConfirmationsCommand {
         #[arg(long)]
         missing: bool,
     },
+    /// Remind those at once who have not confirmed a message of yours; at most once an hour.
+    Remind {
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
+        /// The message's seq.
+        seq: u64,
+    },
     /// List a room's messages that ask to be confirmed, newest first.
     List {
         /// The room: its id, or its name if only one of your rooms has it.
@@ -84,6 +91,9 @@ pub(crate) async fn run(args: &ConfirmationsArgs) -> Result<()> {
             show_commit(&args.options, &client.ask_acknowledgement(&room_id(&client, room).await?, *seq, *until).await?)
         }
         Some(ConfirmationsCommand::Who { room, seq, missing }) => who(&client, output, room, *seq, *missing).await,
+        Some(ConfirmationsCommand::Remind { room, seq }) => {
+            Ok(client.remind_unacknowledged(&room_id(&client, room).await?, *seq).await?)
+        }
         Some(ConfirmationsCommand::List { room }) => list(&client, output, room).await,
     }
 }

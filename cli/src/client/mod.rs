@@ -5,11 +5,13 @@ mod abuse;
 mod advice;
 mod args;
 mod busiest;
+mod calls;
 mod cluster;
 mod confirmations;
 mod cut_off;
 mod directory;
 mod files;
+mod followed;
 mod forecast;
 mod groups;
 mod history;
@@ -66,6 +68,8 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Pins(args) => threads::pins(&args).await,
         ClientCommand::Mentions(args) => threads::mentions(&args).await,
         ClientCommand::Inbox(args) => threads::inbox(&args).await,
+        ClientCommand::Threads(args) => followed::run(&args).await,
+        ClientCommand::Call(args) => calls::run(&args).await,
         ClientCommand::Save(args) => saved::save(&args).await,
         ClientCommand::Saved(options) => saved::list(&options).await,
         ClientCommand::Search(args) => search::run(&args).await,

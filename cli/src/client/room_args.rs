@@ -160,6 +160,14 @@ pub(crate) enum RoomCommand {
         #[arg(long)]
         stop: bool,
     },
+    /// Let only owners post. The others still reply in threads, react and confirm.
+    RestrictPosting {
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
+        /// Let everybody post again.
+        #[arg(long)]
+        stop: bool,
+    },
     /// Change the topic.
     Topic {
         /// The room: its id, or its name if only one of your rooms has it.

@@ -77,6 +77,9 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
         RoomCommand::Unarchive { room } => client.archive_room(&room_id(&client, &room).await?, true).await,
         RoomCommand::MakePrivate { room } => client.make_room_private(&room_id(&client, &room).await?).await,
         RoomCommand::ShareHistory { room, stop } => client.share_history(&room_id(&client, &room).await?, stop).await,
+        RoomCommand::RestrictPosting { room, stop } => {
+            client.restrict_posting(&room_id(&client, &room).await?, stop).await
+        }
         RoomCommand::Topic { room, topic } => client.set_topic(&room_id(&client, &room).await?, &topic).await,
         RoomCommand::Invite { room, person, role, known } => {
             let room = room_id(&client, &room).await?;
@@ -104,11 +107,13 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
     show_commit(options, &commit?)
 }
 
-/// Opens the direct room with somebody, or a group talk with several.
+/// Opens the direct room with somebody, or a group talk with several, or the caller's notes.
 pub(crate) async fn dm(args: &DmArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let people = person_ids(&client, &args.people).await?;
-    if let [person] = &people[..] {
+    if let [person] = &people[..]
+        && *person != client.person()
+    {
         return show_made(&client, &args.options, client.open_direct(person).await?).await;
     }
     let talk = client.open_group_talk(&people).await?;
@@ -151,6 +156,7 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
             Room { closed: true, .. } => "closed".to_owned(),
             Room { hidden: true, .. } => "left".to_owned(),
             Room { archived: true, .. } => "archived".to_owned(),
+            Room { invited: 0, posting_restricted: true, .. } => "only owners post".to_owned(),
             Room { invited: 0, history_shared: true, .. } => "history shared".to_owned(),
             Room { invited: 0, .. } => String::new(),
             Room { invited, .. } => format!("invited as {}", render::role(*invited)),

@@ -68,6 +68,9 @@ pub(crate) struct RunArgs {
     /// icap://HOST:1344/SERVICE. Else each can be opened at once.
     #[arg(long, value_name = "SCANNER")]
     scanner: Option<hansard_antivirus::Address>,
+    /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
+    #[arg(long, value_name = "TOML")]
+    router_setting: Vec<String>,
     #[command(flatten)]
     place: DataDirArgs,
     /// Write addresses, process ids and tokens to this file (JSON) once the cluster serves.

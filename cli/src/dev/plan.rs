@@ -34,6 +34,8 @@ const LOAD_TEST_BOUND: usize = 2_000_000;
 /// What the flags of `hansard dev` change in the settings.
 pub(crate) struct Options {
     pub(crate) shards: usize,
+    /// Further lines of the routers' settings.
+    pub(crate) router_settings: Vec<String>,
     pub(crate) for_load_tests: bool,
     /// The first node keeps an index for searches.
     pub(crate) search: bool,
@@ -215,6 +217,7 @@ fn router_settings(
         put(&mut text, "zone", "dmz");
     }
     put(&mut text, "drain_seconds", &DRAIN_SECONDS);
+    text.extend(options.router_settings.iter().flat_map(|line| [line, "\n"]));
     if options.for_load_tests {
         LOAD_TEST_BOUNDS.iter().for_each(|key| put(&mut text, key, &LOAD_TEST_BOUND));
     }
@@ -257,7 +260,13 @@ mod tests {
         let sites: Vec<&str> = plan.servers().map(|server| server.site).collect();
         assert_eq!(sites, ["boston", "denver", "bangalore", "boston", "boston", "denver"]);
         assert_eq!(plan.servers().map(|server| server.name.as_str()).next_back(), Some("router2"));
-        let options = Options { shards: 12, for_load_tests: false, search: true, scan: Some("none".to_owned()) };
+        let options = Options {
+            shards: 12,
+            router_settings: Vec::new(),
+            for_load_tests: false,
+            search: true,
+            scan: Some("none".to_owned()),
+        };
         plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options, None).unwrap();
         let text = std::fs::read_to_string(layout.config("node4")).unwrap();
         let hosts = |name| std::fs::read_to_string(layout.config(name)).unwrap().contains("search_folder");

@@ -57,6 +57,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     let scan = args.scanner.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string);
     let options = Options {
         shards: args.shards.into(),
+        router_settings: args.router_setting.clone(),
         for_load_tests: args.for_load_tests,
         search: !args.no_search,
         scan: (!args.no_files).then_some(scan),

@@ -36,6 +36,7 @@ pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, S
     let mut names = NameCache::default();
     names.learn(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
     let title = |room: &Room| match room.peer.as_str() {
+        "" if room.group_talk && room.peers.is_empty() => "me".to_owned(),
         "" if room.group_talk => group_title(room.peers.iter().map(|peer| names.show(peer))),
         "" => room.name.clone(),
         peer => names.show(peer).to_owned(),

@@ -104,6 +104,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
     let files = event.files.iter().fold(String::new(), |all, one| all + " [" + &file(one) + "]");
     let what = match event.kind.as_str() {
         "message" if event.text.is_empty() => " (redacted)".to_owned(),
+        "message" if event.call => format!("started a call: {}", event.text),
         "message" if event.thread_seq > 0 => format!(" {}{files} (in reply to {})", event.text, event.thread_seq),
         "message" if event.changed_by_seq > 0 => format!(" {}{files} (edited in {})", event.text, event.changed_by_seq),
         // Where nothing was said besides, the text is the files' names.
@@ -141,6 +142,9 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "made_private" => "made the room private".to_owned(),
         "history_shared" => "let new members read what was said before".to_owned(),
         "history_unshared" => "no longer lets new members read what was said before".to_owned(),
+        "posting_restricted" => "lets only owners post".to_owned(),
+        "posting_opened" => "lets everybody post again".to_owned(),
+        "call_joined" => format!("went to the call {}", event.target_seq),
         "acknowledgement_asked" => format!("asked to confirm {} until {due}", event.target_seq),
         "acknowledged" => format!("confirmed {}", event.target_seq),
         "acknowledgement_reminded" => format!("reminded those who have not confirmed {}", event.target_seq),

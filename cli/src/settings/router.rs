@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
-use hansard_router::{Capacity, Hidden, LdapConfig, MessageRates, Rates, RouterConfig, SignInConfig};
+use hansard_router::{CallConfig, Capacity, Hidden, LdapConfig, MessageRates, Rates, RouterConfig, SignInConfig};
 use hansard_runtime::net::TlsPaths;
 
 use super::table::settings;
@@ -62,6 +62,11 @@ settings! {
         allow_plaintext: bool, "BOOL", "false", "Speak plaintext beyond loopback, where tokens and messages can be read on the way";
         files: Option<String>, "PLACE", "", "Where files are kept that people send: a directory that all routers and workers share, or s3://BUCKET/PREFIX?region=REGION with its keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY [default: no files are taken]";
         files_max_bytes: u64, "BYTES", "268435456", "Bytes of the largest file that is taken";
+        call_url: Option<String>, "URL", "", "The link of a new meeting at a provider that makes one for any name, such as https://meet.example.com/{meeting} for a Jitsi. What is said there is not on the record [default: none are made]";
+        call_link_hosts: Vec<String>, "HOST,...", "", "The hosts of meetings whose links people may bring to start a call, separated by commas, such as teams.microsoft.com,*.zoom.us";
+        call_with_outsiders: bool, "BOOL", "false", "Allow calls in rooms with people from outside the company";
+        call_jitsi_app_id: String, "ID", "", "The app_id of the Jitsi at call-url, if it lets people in by tokens alone";
+        call_jitsi_secret: Hidden, "SECRET", "", "Its app_secret, at least 32 bytes";
         rings_bytes: usize, "BYTES", "268435456", "Bytes of recent entries of all followed rooms that are kept for their followers";
         cached_people: usize, "N", "65536", "How many people's ids are remembered, so that they come back without a call to a node; about 170 bytes each. The older half is forgotten at once, so give twice the people of this router";
         cached_tokens: usize, "N", "65536", "How many tokens are remembered, likewise, so that their signatures are verified once; about 70 bytes each. As many credentials of the cluster's own are remembered besides, each with its account";
@@ -137,6 +142,13 @@ pub(crate) fn config(settings: &mut RouterSettings) -> Result<RouterConfig> {
         },
         files: settings.files.clone(),
         files_max_bytes: settings.files_max_bytes,
+        calls: CallConfig {
+            url: settings.call_url.clone(),
+            link_hosts: settings.call_link_hosts.clone(),
+            with_outsiders: settings.call_with_outsiders,
+            jitsi_app_id: settings.call_jitsi_app_id.clone(),
+            jitsi_secret: settings.call_jitsi_secret.clone(),
+        },
         rates: settings.rates,
         message_rates: MessageRates {
             browsers: settings.messages_per_second,

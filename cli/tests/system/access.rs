@@ -108,6 +108,12 @@ const CALLS: &[(&str, &str)] = &[
     ("MessageService/ListAcknowledgementRequests", r#"{"room":"ROOM"}"#),
     ("MessageService/ListAcknowledgements", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("MessageService/ListUnacknowledged", r#"{}"#),
+    ("MessageService/RemindUnacknowledged", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/ListFollowedThreads", r#"{}"#),
+    ("MessageService/FollowThread", r#"{"room":"ROOM","rootSeq":"SEQ"}"#),
+    ("MessageService/GetCallSettings", r#"{}"#),
+    ("MessageService/StartCall", r#"{"room":"ROOM"}"#),
+    ("MessageService/JoinCall", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("OperatorService/CutPerson", r#"{"person":"BOB","reason":"x"}"#),
     ("OperatorService/ReadmitPerson", r#"{"person":"BOB"}"#),
     ("OperatorService/ListSent", r#"{"person":"BOB","since":"TODAY"}"#),
@@ -168,6 +174,7 @@ const CALLS: &[(&str, &str)] = &[
     ("RoomService/ArchiveRoom", r#"{"room":"ROOM"}"#),
     ("RoomService/MakeRoomPrivate", r#"{"room":"ROOM"}"#),
     ("RoomService/ShareRoomHistory", r#"{"room":"ROOM"}"#),
+    ("RoomService/RestrictPosting", r#"{"room":"ROOM"}"#),
     ("SearchService/SearchMessages", r#"{"text":"bird"}"#),
 ];
 
@@ -195,8 +202,9 @@ member, ListMentions: id later-text
 member, ListSaved: id text
 member, ReadAsOf: text reply later-text later-reply later-edit later-reaction later-topic later-name
 member, ListReactions: later-reaction
-member, ListInbox: id later-text
+member, ListInbox: id later-text later-reply
 member, ListUnacknowledged: id text
+member, ListFollowedThreads: id text later-reply
 member, GetRoom: later-topic later-name
 member, ListRooms: id later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
@@ -266,7 +274,8 @@ async fn every_method_says_who_learns_what() {
     let new: Vec<&String> = METHODS.keys().filter(|method| CALLS.iter().all(|(known, _)| known != method)).collect();
     assert!(new.is_empty() && CALLS.len() == METHODS.len(), "say in CALLS how {new:?} are asked about a room");
 
-    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
+    let calls = "call_url = 'https://meet.example/{meeting}'";
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2", "--router-setting", calls]);
     staff(&cluster, &[("Research", &["ann"]), ("Sales", &["sam"])]);
     let [alice, ann, bob, carl, dora, eli, sam, mut gil, sue, lea] =
         ["alice", "ann", "bob", "carl", "dora", "eli", "sam", "gil", "sue", "lea"]
@@ -289,6 +298,7 @@ async fn every_method_says_who_learns_what() {
     ann.ok("MessageService/ScheduleMessage", scheduled);
     for who in [&bob, &carl, &leas_bot] {
         who.ok("MessageService/SaveMessage", json!({"room": room, "seq": seq}));
+        who.ok("MessageService/FollowThread", json!({"room": room, "rootSeq": seq}));
     }
     ann.ok("RoomService/RemoveMember", json!({"room": room, "person": carl.id}));
     dora.ok("RoomService/LeaveRoom", json!({"room": room}));

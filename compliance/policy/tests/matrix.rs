@@ -130,6 +130,11 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("make private", Action::MakePrivate { room: ROOM }, none(), nothing),
         ("share history", Action::ShareHistory { room: ROOM }, none(), nothing),
         ("unshare history", Action::UnshareHistory { room: ROOM }, none(), nothing),
+        ("restrict posting", Action::RestrictPosting { room: ROOM }, none(), nothing),
+        ("open posting", Action::OpenPosting { room: ROOM }, none(), nothing),
+        ("join a call", Action::JoinCall { room: ROOM, target: 5 }, none(), target(OTHER)),
+        ("follow a thread", Action::FollowThread { room: ROOM, target: 5, stop: false }, none(), target(OTHER)),
+        ("remind of another's", Action::RemindNow { room: ROOM, target: 5 }, none(), target(OTHER)),
         ("ask to confirm own", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(ACTOR)),
         ("ask to confirm other's", Action::AskAcknowledgement { room: ROOM, target: 5 }, due(none()), target(OTHER)),
         ("confirm", Action::Acknowledge { room: ROOM, target: 5 }, none(), target(OTHER)),
@@ -144,6 +149,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
 fn matrix() -> String {
     let mut text = format!("feature level {NEWEST}: room, action, actor: rule or refusal\n");
     let archived = RoomSettings { archived: true, ..RoomSettings::default() };
+    let restricted = RoomSettings { posting_restricted: true, ..RoomSettings::default() };
     let rooms = [
         ("public", Some(room(Visibility::Public, true))),
         ("private", Some(room(Visibility::Private, true))),
@@ -154,6 +160,7 @@ fn matrix() -> String {
         ("no such", None),
         ("group talk", Some(room(Visibility::Group, true))),
         ("archived", Some(Room { settings: archived, ..room(Visibility::Public, true) })),
+        ("restricted", Some(Room { settings: restricted, ..room(Visibility::Public, true) })),
     ];
     for (state, room) in &rooms {
         for (name, action, content, facts) in actions() {

@@ -108,6 +108,12 @@ kinds! {
     ScheduleCancelled = 180, "schedule_cancelled";
     /// It was refused when its time came.
     ScheduleFailed = 181, "schedule_failed";
+    /// Only a room's owners post from now on.
+    PostingRestricted = 182, "posting_restricted";
+    /// All its members do again.
+    PostingOpened = 183, "posting_opened";
+    /// Somebody was given the link of the call that the target has started.
+    CallJoined = 184, "call_joined";
     /// Of no entry: somebody opens a branch of a room that is out of reach. Its entry is `room_created`.
     BranchCreated = 160, "branch_created";
     /// Of no entry: a member of its origin enters a branch. Its entry is `joined`.

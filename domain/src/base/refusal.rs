@@ -272,6 +272,16 @@ refusals! {
     ScheduleRevoked = 179, "SCHEDULE_REVOKED", FailedPrecondition, "your sign-ins were ended after this was scheduled: if you wrote it, schedule it again";
     /// Each request for confirmations leads to e-mails, so they are bounded.
     TooManyAsked = 180, "TOO_MANY_ASKED", ResourceExhausted, "you have asked for confirmations 50 times today: ask again tomorrow";
+    /// An owner has restricted posting.
+    OnlyOwnersPost = 181, "ONLY_OWNERS_POST", PermissionDenied, "only owners post in this room: reply in a thread, or ask an owner";
+    /// Reminders lead to e-mails, so they are spaced.
+    RemindedLately = 182, "REMINDED_LATELY", FailedPrecondition, "people were reminded of this message within the last hour: give them some time";
+    /// The message has started no call.
+    NoCall = 183, "NO_CALL", FailedPrecondition, "this message has started no call";
+    /// The record must show where those went who joined.
+    CallFixed = 184, "CALL_FIXED", FailedPrecondition, "a call can't be edited: delete it, and start another";
+    /// The routers' settings forbid the call.
+    CallBarred = 185, "CALL_BARRED", FailedPrecondition, "the company does not allow this call: ask an operator";
     /// No such file, or none that the caller may know of.
     FileUnknown = 110, "FILE_UNKNOWN", NotFound, "there is no such file, or it is not open to you";
     /// No scanner has said anything of the file yet.

@@ -4,7 +4,8 @@ use super::save::SavedList;
 use super::{Allowed, Done, Draft, add_entry, set_timer};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::limits::MAX_ACK_REQUESTS_A_DAY;
+use crate::dedup::Fingerprint;
+use crate::limits::{MAX_ACK_REQUESTS_A_DAY, REMINDER_PAUSE_MINUTES};
 use crate::model::acknowledgement::{AckQuota, AckRequest, Acknowledgement};
 use crate::model::row::Row;
 use crate::model::timer::{Task, Timer};
@@ -17,21 +18,46 @@ use crate::store::rows::Table;
 const DAY_US: i64 = 86_400 * 1_000_000;
 
 pub(super) fn ask(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
-    let (author, now_us, due_us) = (allowed.command.actor, allowed.command.stamp_us, allowed.due_us());
-    let day = now_us / DAY_US;
-    let quota = AckQuota::stored(Table::AckQuota, stage.get(Table::AckQuota, author.as_bytes())?);
-    let count = quota.filter(|quota| quota.day == day).map_or(0, |quota| quota.count) + 1;
-    if count > MAX_ACK_REQUESTS_A_DAY {
+    let (now_us, due_us) = (allowed.command.stamp_us, allowed.due_us());
+    if !take_quota(stage, allowed)? {
         return Ok(Done::Refused(Refusal::TooManyAsked));
     }
-    stage.put(Table::AckQuota, author.as_bytes(), Some(AckQuota { day, count }.encode()));
-
     let done = add_entry(stage, allowed, Kind::AcknowledgementAsked, room, about(seq));
     let first = AckRequest { asked_us: stage.warm.head.last_us, ..AckRequest::default() };
     let asked =
         AckRequest { asked_seq: stage.room_mut(room).head, due_us, ..request(stage, room, seq)?.unwrap_or(first) };
     store(stage, room, seq, asked, (due_us - DAY_US).max(now_us.midpoint(due_us)));
     Ok(done)
+}
+
+pub(super) fn remind_now(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    seq: u64,
+) -> Result<Done, ReadFailed> {
+    let Some(asked) = request(stage, room, seq)? else { return Ok(Done::Refused(Refusal::NotAsked)) };
+    let now_us = allowed.command.stamp_us;
+    if asked.reminded_us > 0 && now_us - asked.reminded_us < REMINDER_PAUSE_MINUTES * 60 * 1_000_000 {
+        return Ok(Done::Refused(Refusal::RemindedLately));
+    }
+    if !take_quota(stage, allowed)? {
+        return Ok(Done::Refused(Refusal::TooManyAsked));
+    }
+    store(stage, room, seq, AckRequest { reminded_us: now_us, ..asked }, now_us);
+    Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
+}
+
+/// Counts one more request or reminder of the actor's day, unless that would be too many.
+fn take_quota(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<bool, ReadFailed> {
+    let (author, day) = (allowed.command.actor, allowed.command.stamp_us / DAY_US);
+    let quota = AckQuota::stored(Table::AckQuota, stage.get(Table::AckQuota, author.as_bytes())?);
+    let count = quota.filter(|quota| quota.day == day).map_or(0, |quota| quota.count) + 1;
+    if count > MAX_ACK_REQUESTS_A_DAY {
+        return Ok(false);
+    }
+    stage.put(Table::AckQuota, author.as_bytes(), Some(AckQuota { day, count }.encode()));
+    Ok(true)
 }
 
 pub(super) fn confirm(
@@ -97,7 +123,9 @@ pub(super) fn end_reminding(
 ) -> Result<Done, ReadFailed> {
     let no_entry = Done::Already(allowed.committed(seq, false));
     let Some(asked) = due_request(stage, allowed, room, seq)? else { return Ok(no_entry) };
-    store(stage, room, seq, asked, if allowed.command.stamp_us < asked.due_us { asked.due_us } else { 0 });
+    let now_us = allowed.command.stamp_us;
+    let next_us = [asked.due_us - DAY_US, asked.due_us].into_iter().find(|time_us| *time_us > now_us);
+    store(stage, room, seq, AckRequest { reminded_us: now_us, ..asked }, next_us.unwrap_or(0));
     let is_told = anybody && stage.room(room).is_some_and(|room| !room.closed);
     Ok(if is_told { add_entry(stage, allowed, Kind::AcknowledgementReminded, room, about(seq)) } else { no_entry })
 }
@@ -182,6 +210,18 @@ mod tests {
         assert_eq!(remind_after(&mut world, 999), []);
         world.act_third(BOB, CONFIRM).unwrap();
         assert_eq!(kept(&world), [0, 1], "a reminder goes, and what somebody has saved stays");
+    }
+
+    #[test]
+    fn the_author_reminds_once_an_hour_and_the_planned_reminders_stay() {
+        let (mut world, remind) = (world(), Action::RemindNow { room: ROOM, target: 4 });
+        assert_eq!(
+            [BOB, ANN, ANN].map(|person| world.act_third(person, remind)),
+            [Err(Refusal::NotAllowed), Ok(4), Err(Refusal::RemindedLately)]
+        );
+        assert_eq!([1, 46, 1, 24, 2].map(|hours| remind_after(&mut world, hours).len()), [2, 0, 2, 2, 0]);
+        world.act_third(ANN, remind).unwrap();
+        assert_eq!(remind_after(&mut world, 1), [BOB, CID]);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Edits a message. The new text is an entry of its own; the old text stays where it is.
 
-use super::{Allowed, Done, Draft, acknowledge, add_entry, mention};
+use super::{Allowed, Done, Draft, acknowledge, add_entry, call, mention};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::bug::{self, Bug};
 use crate::base::kind::Kind;
@@ -20,6 +20,9 @@ pub(super) fn apply(
     }
     if acknowledge::request(stage, room, target)?.is_some() {
         return Ok(Done::Refused(Refusal::TextFixed));
+    }
+    if call::is_call(stage, room, target)? {
+        return Ok(Done::Refused(Refusal::CallFixed));
     }
     let draft = Draft { target: Some(target), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Edit, room, draft);

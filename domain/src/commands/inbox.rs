@@ -1,11 +1,13 @@
-//! Brings a reply before those whose thread it is: who began it, and who has written there.
+//! Brings a reply before those who follow its thread: who began it, has written there, or chose to.
 
 use super::mention::is_inside;
+use super::reply::root_of;
 use super::{Allowed, Done};
 use crate::base::ids::PersonId;
+use crate::dedup::Fingerprint;
 use crate::level::INBOX;
-use crate::limits::{MAX_MENTIONS_KEPT, MAX_PARTICIPANTS};
-use crate::model::mentions::{InboxReply, decode_people, encode_people};
+use crate::limits::{MAX_FOLLOWED_THREADS, MAX_MENTIONS_KEPT, MAX_PARTICIPANTS};
+use crate::model::mentions::{FollowedThread, InboxReply, decode_people, encode_people};
 use crate::model::row::Row;
 use crate::proposal::command::Command;
 use crate::stage::{RoomAt, Stage};
@@ -22,29 +24,77 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root:
     let reply = InboxReply { seq, root, time_us: stage.warm.head.last_us, is_read: false };
     // Who answers has read what came before.
     change(stage, room, author, |all| read_up_to(all, root, seq))?;
-    let mut people = participants(stage, room, root)?;
-    if people.is_empty() {
-        people.extend(stage.event(room, root)?.map(|row| row.actor));
-    }
-    for &person in &people {
-        if person != author && is_inside(stage, room, person)? {
-            change(stage, room, person, |all| all.push(reply))?;
+    for person in add_follower(stage, room, root, author)? {
+        if is_inside(stage, room, person)? {
+            list(stage, room, person, root, Some(reply.time_us))?;
+            if person != author {
+                change(stage, room, person, |all| all.push(reply))?;
+            }
         }
     }
-    if people.first() != Some(&author) {
-        people.retain(|person| *person != author);
-        people.push(author);
+    Ok(())
+}
+
+/// Follows the thread that a message has begun or stands in, or stops that.
+pub(super) fn follow(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    seq: u64,
+    stop: bool,
+) -> Result<Done, ReadFailed> {
+    let person = allowed.command.actor;
+    let root = stage.event(room, seq)?.and_then(|row| root_of(&row)).unwrap_or(seq);
+    if stop {
+        let mut people = followers(stage, room, root)?;
+        if let Some(at) = people.iter().position(|other| *other == person) {
+            people.remove(at);
+            put_followers(stage, room, root, &people);
+        }
+        change(stage, room, person, |all| all.retain(|reply| reply.root != root))?;
+    } else {
+        add_follower(stage, room, root, person)?;
+    }
+    list(stage, room, person, root, (!stop).then_some(allowed.command.stamp_us))?;
+    Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
+}
+
+/// Makes a person the newest follower of a thread, and returns them all. The first one never has to make room.
+fn add_follower(stage: &mut Stage<'_>, room: RoomAt, root: u64, person: PersonId) -> Result<Vec<PersonId>, ReadFailed> {
+    let mut people = followers(stage, room, root)?;
+    if people.first() != Some(&person) {
+        people.retain(|other| *other != person);
+        people.push(person);
     }
     if people.len() > 1 + MAX_PARTICIPANTS {
-        people.remove(1);
+        list(stage, room, people.remove(1), root, None)?;
     }
-    stage.put(Table::Participants, &keys::event(room.id(), root), Some(encode_people(&people)));
+    put_followers(stage, room, root, &people);
+    Ok(people)
+}
+
+/// Moves a thread to the top of a person's list, or without a time takes it off.
+fn list(
+    stage: &mut Stage<'_>,
+    room: RoomAt,
+    person: PersonId,
+    root: u64,
+    time_us: Option<i64>,
+) -> Result<(), ReadFailed> {
+    let key = keys::person_room(person, room.id());
+    let mut all: Vec<FollowedThread> =
+        Row::stored(Table::Followed, stage.get(Table::Followed, &key)?).unwrap_or_default();
+    all.retain(|thread| thread.root != root);
+    let earliest_us = all.last().map_or(0, |newest| newest.time_us + 1);
+    all.extend(time_us.map(|time_us| FollowedThread { root, time_us: time_us.max(earliest_us) }));
+    all.drain(..all.len().saturating_sub(MAX_FOLLOWED_THREADS));
+    stage.put(Table::Followed, &key, (!all.is_empty()).then(|| all.encode()));
     Ok(())
 }
 
 /// A reply is redacted, and waits for nobody any more.
 pub(super) fn redact(stage: &mut Stage<'_>, room: RoomAt, root: u64, seq: u64) -> Result<(), ReadFailed> {
-    for person in participants(stage, room, root)? {
+    for person in followers(stage, room, root)? {
         change(stage, room, person, |all| all.retain(|reply| reply.seq != seq))?;
     }
     Ok(())
@@ -87,16 +137,22 @@ fn change(
     Ok(())
 }
 
-/// Who began the thread, and then who has written there, the latest last.
-fn participants(stage: &Stage<'_>, room: RoomAt, root: u64) -> Result<Vec<PersonId>, ReadFailed> {
-    let row = stage.get(Table::Participants, &keys::event(room.id(), root))?;
-    Ok(row.map(|row| expect_intact(decode_people(&row), Table::Participants)).unwrap_or_default())
+/// Who follows a thread, the latest last. Until anybody replies or chooses, it is the author of its first message.
+fn followers(stage: &mut Stage<'_>, room: RoomAt, root: u64) -> Result<Vec<PersonId>, ReadFailed> {
+    Ok(match stage.get(Table::Participants, &keys::event(room.id(), root))? {
+        Some(row) => expect_intact(decode_people(&row), Table::Participants),
+        None => stage.event(room, root)?.map(|row| row.actor).into_iter().collect(),
+    })
+}
+
+fn put_followers(stage: &mut Stage<'_>, room: RoomAt, root: u64, people: &[PersonId]) {
+    stage.put(Table::Participants, &keys::event(room.id(), root), Some(encode_people(people)));
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::read::{inbox, mentions, unread};
+    use crate::read::{followed_threads, inbox, mentions, unread};
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
     use crate::{Action, Content, Role};
 
@@ -122,5 +178,32 @@ mod tests {
         assert_eq!((counts.replies, counts.read, counts.marked), (vec![6], 6, 4));
         world.act_third(CID, Action::RedactMessage { room: ROOM, target: 6 }).unwrap();
         assert_eq!([ANN, BOB].map(|person| replies(&world, person)), [vec![5], vec![]]);
+    }
+
+    #[test]
+    fn a_thread_is_followed_without_writing_and_left_until_one_writes_again() {
+        let mut world = World::with_bob(Role::Member);
+        world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }).unwrap();
+        let [target, other] = ["when?", "where?"].map(|text| world.say(ANN, text).unwrap());
+        let reply = |world: &mut World, author| {
+            world.run_at(3, author, Action::Reply { room: ROOM, target }, &Content::text("now")).unwrap()
+        };
+        let listed = |world: &World, person| -> Vec<_> {
+            let page = followed_threads(&world.rows, person, None, 9).unwrap();
+            page.items.iter().map(|it| (it.thread.seq, it.thread.unread)).collect()
+        };
+        for (person, target, stop) in [(ANN, target, true), (CID, target, false), (CID, other, false)] {
+            world.act_third(person, Action::FollowThread { room: ROOM, target, stop }).unwrap();
+        }
+        assert_eq!(listed(&world, CID), [(other, 0), (target, 0)]);
+        let first = reply(&mut world, BOB);
+        assert_eq!([ANN, CID].map(|person| replies(&world, person)), [vec![], vec![first]]);
+        assert_eq!([ANN, CID].map(|person| listed(&world, person)), [vec![], vec![(target, 1), (other, 0)]]);
+
+        world.act_third(CID, Action::FollowThread { room: ROOM, target: first, stop: true }).unwrap();
+        let [_, last] = [ANN, BOB].map(|author| reply(&mut world, author));
+        assert_eq!([ANN, CID].map(|person| replies(&world, person)), [vec![last], vec![]]);
+        world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
+        assert_eq!(listed(&world, BOB), []);
     }
 }

@@ -23,6 +23,7 @@ use crate::store::rows::Table;
 mod acknowledge;
 mod book;
 mod branch;
+mod call;
 mod claim;
 mod close;
 mod create_room;
@@ -142,6 +143,10 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::MakePrivate { .. }, _) => Ok(room_settings::make_private(stage, allowed, room)),
         (Action::ShareHistory { .. }, _) => Ok(room_settings::share_history(stage, allowed, room, actor)),
         (Action::UnshareHistory { .. }, _) => Ok(room_settings::unshare_history(stage, allowed, room)),
+        (Action::RestrictPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, true)),
+        (Action::OpenPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, false)),
+        (Action::JoinCall { target, .. }, _) => call::join(stage, allowed, room, target),
+        (Action::RemindNow { target, .. }, _) => acknowledge::remind_now(stage, allowed, room, target),
         (Action::AskAcknowledgement { target, .. }, _) => acknowledge::ask(stage, allowed, room, target),
         (Action::Acknowledge { target, .. }, _) => acknowledge::confirm(stage, allowed, room, target),
         (Action::Remind { target, .. }, _) => acknowledge::remind(stage, allowed, room, target),
@@ -154,6 +159,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
             schedule::settle(stage, allowed, (person, room), seq, refusal)
         }
         (Action::MarkRepliesRead { root, seq, .. }, _) => inbox::mark_read(stage, allowed, room, root, seq),
+        (Action::FollowThread { target, stop, .. }, _) => inbox::follow(stage, allowed, room, target, stop),
         (Action::MarkUnread { seq, .. }, _) => Ok(mark_read::unread(stage, allowed, room, seq)),
         (Action::Erase { holds, changed, .. } | Action::Expire { holds, changed, .. }, _) => {
             erase::apply(stage, allowed, room, (holds, changed))

@@ -45,7 +45,7 @@ pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventR
 }
 
 /// The message that began a reply's thread.
-fn root_of(row: &EventRow) -> Option<u64> {
+pub(super) fn root_of(row: &EventRow) -> Option<u64> {
     row.target.filter(|_| row.kind == Kind::Reply)
 }
 

@@ -1,4 +1,4 @@
-//! Renames and archives a room, makes it private, and shares its history.
+//! Renames and archives a room, makes it private, shares its history, and restricts who posts.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;
@@ -24,6 +24,12 @@ pub(super) fn rename(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, a
 pub(super) fn archive(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, archived: bool) -> Done {
     stage.room_mut(at).settings.archived = archived;
     add_entry(stage, allowed, if archived { Kind::Archived } else { Kind::Unarchived }, at, Draft::default())
+}
+
+pub(super) fn restrict_posting(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, restricted: bool) -> Done {
+    stage.room_mut(at).settings.posting_restricted = restricted;
+    let kind = if restricted { Kind::PostingRestricted } else { Kind::PostingOpened };
+    add_entry(stage, allowed, kind, at, Draft::default())
 }
 
 pub(super) fn make_private(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) -> Done {

@@ -16,6 +16,8 @@ coded! {
         due_us: i64,
         /// When people are reminded next; 0 for never.
         remind_us: i64,
+        /// When they were last; 0 for never.
+        reminded_us: i64,
         /// How many have confirmed it.
         count: u64,
     }

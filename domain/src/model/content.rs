@@ -180,6 +180,8 @@ values! {
     branch: Branch = 25, ID_TEXT_BYTES bytes, Ids, since 3;
     /// When a message is to be sent, or until when it is to be confirmed, microseconds UTC.
     due: Due = 26, MAX_TIME_BYTES bytes, Time, since 3;
+    /// The message starts a call, and its text is the meeting's link.
+    call: Call = 27, NO_BYTES bytes, Flag, since 3;
 }
 
 /// The values that an action takes.

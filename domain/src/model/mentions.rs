@@ -41,6 +41,20 @@ coded! {
 
 impl Row for InboxReply {}
 
+coded! {
+    /// A thread that somebody follows. A row of [`crate::Table::Followed`] is a list of these, by ascending time.
+    #[derive(Copy)]
+    #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
+    struct FollowedThread {
+        /// The message that began it.
+        root: u64,
+        /// When it was last replied to, or followed. No two of a row are equal.
+        time_us: i64,
+    }
+}
+
+impl Row for FollowedThread {}
+
 pub(crate) fn encode(mentions: &[Mention]) -> Vec<u8> {
     let mut out = Vec::with_capacity(1 + mentions.len() * 32);
     out.put_u8(VERSION);

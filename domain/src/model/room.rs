@@ -18,7 +18,7 @@ mod state {
     pub(super) const RENAMED: u8 = 1 << 5;
     /// The seq follows from which on its history is shared.
     pub(super) const SHARED: u8 = 1 << 6;
-    pub(super) const ALL: u8 = OPEN | CLOSED | BRANCH | REJOINED | ARCHIVED | RENAMED | SHARED;
+    pub(super) const RESTRICTED: u8 = 1 << 7;
 }
 
 macro_rules! numbered {
@@ -112,6 +112,8 @@ pub struct Origin {
 pub struct RoomSettings {
     /// It takes no messages and no members until an owner brings it back.
     pub archived: bool,
+    /// Only owners post outside threads.
+    pub posting_restricted: bool,
     /// The entry that renamed it last.
     pub name_seq: Option<u64>,
     /// Of a private room: the seq from which on new members read it.
@@ -162,8 +164,9 @@ impl Room {
         out.put_u8(self.visibility.number());
         let bit = |is: bool, bit: u8| if is { bit } else { 0 };
         let branch = self.origin.map_or(0, |origin| state::BRANCH | bit(origin.rejoined, state::REJOINED));
-        let RoomSettings { archived, name_seq, shared_from } = self.settings;
+        let RoomSettings { archived, posting_restricted, name_seq, shared_from } = self.settings;
         let settings = bit(archived, state::ARCHIVED)
+            | bit(posting_restricted, state::RESTRICTED)
             | bit(name_seq.is_some(), state::RENAMED)
             | bit(shared_from.is_some(), state::SHARED);
         out.put_u8(bit(self.open, state::OPEN) | bit(self.closed, state::CLOSED) | branch | settings);
@@ -189,7 +192,7 @@ impl Room {
         let bits = r.u8()?;
         let [open, closed, is_branch, rejoined] =
             [state::OPEN, state::CLOSED, state::BRANCH, state::REJOINED].map(|bit| bits & bit != 0);
-        if bits & !state::ALL != 0 || (rejoined && !is_branch) {
+        if rejoined && !is_branch {
             return Err(r.malformed());
         }
         let created_us = r.i64()?;
@@ -205,7 +208,8 @@ impl Room {
         };
         let mut seq_if = |bit: u8| (bits & bit != 0).then(|| r.varint()).transpose();
         let (name_seq, shared_from) = (seq_if(state::RENAMED)?, seq_if(state::SHARED)?);
-        let settings = RoomSettings { archived: bits & state::ARCHIVED != 0, name_seq, shared_from };
+        let [archived, posting_restricted] = [state::ARCHIVED, state::RESTRICTED].map(|bit| bits & bit != 0);
+        let settings = RoomSettings { archived, posting_restricted, name_seq, shared_from };
         r.end()?;
         Ok(Self {
             visibility,

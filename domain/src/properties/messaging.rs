@@ -34,8 +34,16 @@ fn story() -> Vec<Command> {
         (ANN, Action::ShareHistory { room }, none()),
         (ANN, Action::AskAcknowledgement { room, target: 3 }, due(none())),
         (BOB, Action::Acknowledge { room, target: 3 }, none()),
+        (ANN, Action::RemindNow { room, target: 3 }, none()),
         (system, Action::Remind { room, target: 3 }, none()),
         (system, Action::EndReminding { room, target: 3, anybody: true }, none()),
+        (CID, Action::FollowThread { room, target: 3, stop: false }, none()),
+        (BOB, Action::FollowThread { room, target: 3, stop: true }, none()),
+        (ANN, Action::SendMessage { room }, Content { call: Some(String::new()), ..Content::text("https://a/b") }),
+        (BOB, Action::JoinCall { room, target: 18 }, none()),
+        (ANN, Action::RestrictPosting { room }, none()),
+        (ANN, Action::OpenPosting { room }, none()),
+        (ANN, Action::RestrictPosting { room }, none()),
         (ANN, Action::Archive { room }, none()),
         (ANN, Action::Unarchive { room }, none()),
         (ANN, Action::Archive { room }, none()),
@@ -65,7 +73,7 @@ fn their_commands_and_rows() {
 proptest! {
     /// The story's commands in any order, by anybody, and also by the request ids of scheduled messages.
     #[test]
-    fn batches_change_no_outcome_and_nobody_sees_what_is_scheduled(dice in prop::collection::vec((1..25usize, 0..6usize, 0..24u64), 1..80)) {
+    fn batches_change_no_outcome_and_nobody_sees_what_is_scheduled(dice in prop::collection::vec((1..story().len(), 0..6usize, 0..24u64), 1..80)) {
         let story = story();
         let mut commands = story[..6].to_vec();
         for (number, (step, actor, id)) in (100..).zip(dice) {

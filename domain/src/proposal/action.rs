@@ -1,7 +1,12 @@
 //! The actions of a room shard. One table defines them all; `docs/compatibility.md` says how to add one.
 
+mod numbers;
 mod takes;
 
+use self::numbers::{
+    CLAIM_REMINDER, FOLLOW_THREAD, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW, SAVE, UNSAVE,
+};
+pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
     DUE, EDITED, ERASED, EXPIRED, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
     NEW_NAME, NOTHING, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
@@ -13,20 +18,6 @@ use crate::model::content::{Takes, Value};
 use crate::model::field::Field;
 use crate::model::room::{Notify, Role, Visibility};
 use crate::proposal::action_table::{about, actions, entry, number};
-
-/// The number of [`Action::MarkRead`]. From it on, numbers are those of actions that make no entry in the record.
-pub const MARK_READ: u16 = 256;
-/// The number of [`Action::SetNotify`].
-pub const SET_NOTIFY: u16 = 257;
-/// The number of [`Action::ForgetMarks`].
-pub const FORGET_MARKS: u16 = 258;
-const SAVE: u16 = 259;
-const UNSAVE: u16 = 260;
-const CLAIM_REMINDER: u16 = 261;
-const NOTE_LEASE: u16 = 264;
-const MARK_UNREAD: u16 = 270;
-const REMIND: u16 = 271;
-const MARK_REPLIES_READ: u16 = 272;
 
 actions! {
     /// Creates a room; direct rooms name the other person.
@@ -133,6 +124,18 @@ actions! {
     /// Ends that.
     UnshareHistory(room) {} makes HistoryUnshared, takes NOTHING, since 3;
 
+    /// Lets only owners post. The others still reply in threads.
+    RestrictPosting(room) {} makes PostingRestricted, takes NOTHING, since 3;
+
+    /// Lets all members post again.
+    OpenPosting(room) {} makes PostingOpened, takes NOTHING, since 3;
+
+    /// Goes to the call that a message has started.
+    JoinCall(room) {
+        /// The message's seq.
+        target: u64,
+    } makes CallJoined, takes NOTHING, since 3;
+
     /// Asks the readers of an own message to confirm it.
     AskAcknowledgement(room) {
         /// The message's seq.
@@ -194,6 +197,20 @@ actions! {
         /// Up to here.
         seq: u64,
     } makes nothing as MARK_REPLIES_READ, takes NOTHING, since 3;
+
+    /// Brings a thread's replies into the actor's inbox. Replicated, but no record entry.
+    FollowThread(room) {
+        /// The message that began it.
+        target: u64,
+        /// Takes them out instead.
+        stop: bool,
+    } makes nothing as FOLLOW_THREAD, takes NOTHING, since 3;
+
+    /// Makes the reminder to confirm an own message due at once. The entry follows when people have been reminded.
+    RemindNow(room) {
+        /// The message's seq.
+        target: u64,
+    } makes nothing as REMIND_NOW, takes NOTHING, since 3;
 
     /// Closes a room for good, by an operator.
     Close(room) {} makes Closed, takes MAYBE_REASON, since 2;

@@ -53,6 +53,8 @@ pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result
         _ if room.origin.is_some() => Some(Refusal::BranchRoom),
         _ if room.closed => Some(Refusal::ClosedForGood),
         _ if room.settings.archived => Some(Refusal::RoomArchived),
+        // Everybody would post in the branch, and the room would then link to it.
+        _ if room.settings.posting_restricted => Some(Refusal::OnlyOwnersPost),
         _ => None,
     };
     Ok(OriginView { name: name(rows, id)?, head: room.head, bars, seats })

@@ -47,6 +47,8 @@ pub struct RoomView {
     pub archived: bool,
     /// It is private, and new members read what was said before.
     pub history_shared: bool,
+    /// Only its owners post.
+    pub posting_restricted: bool,
 }
 
 /// Which rooms to list.
@@ -152,6 +154,7 @@ pub(super) fn view<R: Rows>(
         group,
         archived: room.settings.archived && head == room.head,
         history_shared: room.settings.shared_from.is_some() && head == room.head,
+        posting_restricted: room.settings.posting_restricted && head == room.head,
         topic: topic.unwrap_or_default(),
         visibility: room.visibility.for_clients(),
         head,

@@ -7,6 +7,7 @@ use crate::base::refusal::Refusal;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_THREAD_PEOPLE};
 use crate::lookup::mark;
 use crate::model::entry::Entry;
+use crate::model::mentions::decode_people;
 use crate::model::sight::Sight;
 use crate::model::thread::{Reply, SHOWN, Thread};
 use crate::rules::authorize::outside;
@@ -14,7 +15,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A thread as a person sees it.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ThreadView {
     /// The message that began it.
     pub seq: u64,
@@ -45,6 +46,8 @@ pub struct ThreadPage {
     pub reactions: Vec<Reactions>,
     /// The thread; none if nobody has replied.
     pub thread: Option<ThreadView>,
+    /// Its replies come into the person's inbox.
+    pub following: bool,
 }
 
 /// Who looks: the person, what they may see, and up to where they have read.
@@ -81,6 +84,19 @@ pub(super) fn of_page<R: Rows>(
         threads.extend(view(rows, room, &reader, seq, &thread)?);
     }
     Ok(threads)
+}
+
+/// One thread, unless the person sees no reply in it.
+pub(super) fn summary<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    room: RoomId,
+    sight: &Sight,
+    root: u64,
+) -> Result<Option<ThreadView>, R::Error> {
+    let Some(row) = rows.get(Table::Thread, &keys::event(room, root))? else { return Ok(None) };
+    let reader = Reader { person, sight, mark: mark::of(rows, person, room)? };
+    view(rows, room, &reader, root, &expect_intact(Thread::decode(&row), Table::Thread))
 }
 
 /// A thread as its row tells it to who sees all of it; to others by the replies that they see.
@@ -167,13 +183,7 @@ pub fn thread<R: Rows>(
     let Some(member) = super::member(rows, id, person)? else { return Ok(Err(outside(&room, None))) };
     let (sight, head) = (Sight::from(&member), member.visible_head(room.head));
     let began = current::message(rows, id, &sight, root)?;
-    let row =
-        rows.get(Table::Thread, &keys::event(id, root))?.map(|row| expect_intact(Thread::decode(&row), Table::Thread));
-    let reader = Reader { person, sight: &sight, mark: mark::of(rows, person, id)? };
-    let thread = match &row {
-        Some(thread) => view(rows, id, &reader, root, thread)?,
-        None => None,
-    };
+    let thread = summary(rows, person, id, &sight, root)?;
     if began.is_none() && thread.is_none() {
         return Ok(Err(Refusal::TargetUnknown));
     }
@@ -192,7 +202,12 @@ pub fn thread<R: Rows>(
     if root_is_here && backwards {
         seqs.push(root);
     }
-    let mut page = ThreadPage { head, thread, ..ThreadPage::default() };
+    let following = member.is_current()
+        && match rows.get(Table::Participants, &keys::event(id, root))? {
+            Some(row) => expect_intact(decode_people(&row), Table::Participants).contains(&person),
+            None => began.is_some_and(|message| message.actor == person),
+        };
+    let mut page = ThreadPage { head, thread, following, ..ThreadPage::default() };
     let mut bytes_left = request.limit_bytes.clamp(1, MAX_PAGE_BYTES) as i64;
     let mut taken = 0;
     for seq in seqs.iter().take(limit) {

@@ -127,8 +127,13 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         }
         Action::CreateRoom { visibility, peer, .. } => create(actor, visibility, peer, facts),
         Action::Join { .. } => join(actor, facts),
-        Action::MarkRead { .. } | Action::MarkUnread { .. } | Action::MarkRepliesRead { .. } => {
-            read(facts).map(|()| RuleId::MembersMark)
+        Action::MarkRead { .. }
+        | Action::MarkUnread { .. }
+        | Action::MarkRepliesRead { .. }
+        | Action::FollowThread { stop: true, .. } => read(facts).map(|()| RuleId::MembersMark),
+        Action::FollowThread { target, .. } => {
+            read(facts)?;
+            said(facts.actor.ok_or(Refusal::RoomUnknown)?, target, facts).map(|_| RuleId::MembersMark)
         }
         Action::SetNotify { .. } => read(facts).map(|()| RuleId::MembersSetNotify),
         Action::Save { target, .. } => {
@@ -164,9 +169,14 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
     let (room, member) = inside(facts)?;
     match *action {
         _ if room.settings.archived && !room_settings::passes_archive(action) => Err(Refusal::RoomArchived),
-        Action::SendMessage { .. } | Action::Schedule { target: 0, .. } => Ok(RuleId::MembersSpeak),
-        Action::AskAcknowledgement { .. } if member.role == Role::Guest => Err(Refusal::NotAllowed),
-        Action::AskAcknowledgement { target, .. } => edit(actor, member, target, facts).map(|_| RuleId::AuthorsAsk),
+        Action::SendMessage { .. } | Action::Schedule { target: 0, .. } => room_settings::post(room, member),
+        Action::JoinCall { target, .. } => message(member, target, facts).map(|_| RuleId::MembersJoinCalls),
+        Action::AskAcknowledgement { .. } | Action::RemindNow { .. } if member.role == Role::Guest => {
+            Err(Refusal::NotAllowed)
+        }
+        Action::AskAcknowledgement { target, .. } | Action::RemindNow { target, .. } => {
+            edit(actor, member, target, facts).map(|_| RuleId::AuthorsAsk)
+        }
         Action::Acknowledge { target, .. } => match message(member, target, facts)?.author == actor {
             true => Err(Refusal::NotAsked),
             false => Ok(RuleId::MembersAcknowledge),

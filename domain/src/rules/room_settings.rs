@@ -9,7 +9,7 @@ use crate::rules::rule_id::RuleId;
 
 /// Whether a present member may change the settings of a room that is not direct.
 pub(super) fn change(action: &Action, room: &Room, member: &Member) -> Result<RuleId, Refusal> {
-    let RoomSettings { archived, shared_from, .. } = room.settings;
+    let RoomSettings { archived, posting_restricted, shared_from, .. } = room.settings;
     let changes = match action {
         _ if room.origin.is_some() => return Err(Refusal::BranchRoom),
         Action::Rename { .. } if room.visibility == Visibility::Group && member.role != Role::Guest => {
@@ -19,6 +19,8 @@ pub(super) fn change(action: &Action, room: &Room, member: &Member) -> Result<Ru
         Action::Rename { .. } => true,
         Action::Archive { .. } => !archived,
         Action::Unarchive { .. } => archived,
+        Action::RestrictPosting { .. } => !posting_restricted,
+        Action::OpenPosting { .. } => posting_restricted,
         Action::MakePrivate { .. } => room.visibility == Visibility::Public,
         Action::ShareHistory { .. } => room.visibility != Visibility::Public && shared_from.is_none(),
         Action::UnshareHistory { .. } if room.visibility == Visibility::Public => return Err(Refusal::InvalidAction),
@@ -40,6 +42,12 @@ pub(super) fn passes_archive(action: &Action) -> bool {
             | Action::Remove { .. }
             | Action::SetRole { .. }
     )
+}
+
+/// Whether a member may say something outside threads.
+pub(super) fn post(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
+    let is_barred = room.settings.posting_restricted && member.role != Role::Owner;
+    if is_barred { Err(Refusal::OnlyOwnersPost) } else { Ok(RuleId::MembersSpeak) }
 }
 
 /// Whether one more person fits in.

@@ -74,6 +74,8 @@ pub enum RuleId {
     MembersAcknowledge = 174,
     /// Authors take back what they have scheduled.
     AuthorsCancel = 175,
+    /// Members join the calls that they see.
+    MembersJoinCalls = 176,
     /// meta: records officers keep cases, scopes, holds and retention.
     OfficersKeepRecords = 30,
     /// meta: auditors look at what their scopes show.

@@ -212,7 +212,7 @@ tables! {
     UnreadMark = 100,
     /// person, room -> the newest replies in the person's threads.
     Replied = 101,
-    /// room, seq of a message -> who has written in its thread.
+    /// room, seq of a message -> who follows its thread.
     Participants = 102,
     /// time, room, seq -> what the leader has to do then.
     Timer = 103,
@@ -224,6 +224,8 @@ tables! {
     Acknowledgement = 107,
     /// person -> a day, and how often the person asked for confirmations on it.
     AckQuota = 108,
+    /// person, room -> the threads that the person follows.
+    Followed = 109,
     /// meta: person -> their picture.
     Face = 110,
     /// meta: custom group -> name, creator, members.

@@ -149,6 +149,7 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     event.mention_groups = ids(content.groups.as_deref()).map(str::to_owned).collect();
     event.mention_all = content.all.is_some();
     event.automatic = content.automatic.is_some();
+    event.call = content.call.is_some();
     event.released_by = content.reviewer.unwrap_or_default();
     event.written = content.written.and_then(|time_us| time_us.parse().ok()).map(timestamp);
     event.gone_seqs = content.gone.as_deref().and_then(seqs).unwrap_or_default();

@@ -4307,6 +4307,9 @@ pub struct Search {
     /// Where the page before ended, as it said; empty for the first.
     #[prost(bytes = "bytes", tag = "9")]
     pub after: ::prost::bytes::Bytes,
+    /// Comes with a file. Workers of earlier releases pass over this.
+    #[prost(bool, tag = "10")]
+    pub has_file: bool,
 }
 impl ::prost::Name for Search {
     const NAME: &'static str = "Search";

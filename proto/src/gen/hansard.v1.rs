@@ -14,8 +14,8 @@ pub struct Event {
     /// What happened. An open set, clients show kinds that they do not know in a general form: room_created, message,
     /// edit, redaction, joined, left, invited, removed, role, owner_named, topic, reaction, reaction_ended, pinned, unpinned, erased,
     /// expired, file_judged, file_released, closed, room_restored, branch_linked, branch_rejoined, renamed, archived, unarchived,
-    /// made_private, history_shared, history_unshared, acknowledgement_asked, acknowledged, acknowledgement_reminded. Auditors also see
-    /// scheduled, schedule_cancelled and schedule_failed.
+    /// made_private, history_shared, history_unshared, acknowledgement_asked, acknowledged, acknowledgement_reminded, posting_restricted,
+    /// posting_opened, call_joined. Auditors also see scheduled, schedule_cancelled and schedule_failed.
     #[prost(string, tag = "4")]
     pub kind: ::prost::alloc::string::String,
     /// The id of the person who did it; empty for the system.
@@ -25,7 +25,7 @@ pub struct Event {
     #[prost(string, tag = "6")]
     pub text: ::prost::alloc::string::String,
     /// edit, redaction, reaction, reaction_ended, pinned, unpinned, file_judged, file_released: the seq of the message that it is about.
-    /// So it is of the kinds of acknowledgements. schedule_cancelled, schedule_failed: that of the entry `scheduled`.
+    /// So it is of the kinds of acknowledgements, and of call_joined. schedule_cancelled, schedule_failed: that of the entry `scheduled`.
     /// room_restored: the last seq before those that were lost.
     #[prost(uint64, tag = "7")]
     pub target_seq: u64,
@@ -92,6 +92,9 @@ pub struct Event {
     /// acknowledgement_asked: until when. scheduled: when it is to be sent.
     #[prost(message, optional, tag = "55")]
     pub due: ::core::option::Option<::prost_types::Timestamp>,
+    /// message: it has started a call, which JoinCall leads to. `text` is the meeting's link.
+    #[prost(bool, tag = "56")]
+    pub call: bool,
 }
 impl ::prost::Name for Event {
     const NAME: &'static str = "Event";
@@ -1912,6 +1915,9 @@ pub struct Room {
     /// It is private, and new members read what was said before they came.
     #[prost(bool, tag = "51")]
     pub history_shared: bool,
+    /// Only its owners post: see RestrictPosting.
+    #[prost(bool, tag = "52")]
+    pub posting_restricted: bool,
 }
 impl ::prost::Name for Room {
     const NAME: &'static str = "Room";
@@ -2590,7 +2596,7 @@ pub struct OpenGroupTalkRequest {
     /// The identity of this intent; its scope is the person.
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
-    /// The ids of two to six others.
+    /// The ids of two to six others; or the caller's own alone, for a talk with nobody else that serves for notes.
     #[prost(string, repeated, tag = "2")]
     pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -2805,6 +2811,46 @@ impl ::prost::Name for ShareRoomHistoryResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.ShareRoomHistoryResponse".into()
+    }
+}
+/// See RestrictPosting.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RestrictPostingRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// Lets everybody post again instead.
+    #[prost(bool, tag = "3")]
+    pub stop: bool,
+}
+impl ::prost::Name for RestrictPostingRequest {
+    const NAME: &'static str = "RestrictPostingRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RestrictPostingRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RestrictPostingRequest".into()
+    }
+}
+/// See RestrictPosting.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RestrictPostingResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for RestrictPostingResponse {
+    const NAME: &'static str = "RestrictPostingResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RestrictPostingResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RestrictPostingResponse".into()
     }
 }
 /// Of what in a room somebody wants to be notified. Clients heed it; counts of what is unread do not depend on it.
@@ -3466,6 +3512,31 @@ pub mod room_service_client {
                 .insert(GrpcMethod::new("hansard.v1.RoomService", "ShareRoomHistory"));
             self.inner.unary(req, path, codec).await
         }
+        /// For owners: only owners post in the room; the others reply in threads, react and confirm. Or everybody posts again.
+        pub async fn restrict_posting(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RestrictPostingRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RestrictPostingResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/RestrictPosting",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "RestrictPosting"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -3640,6 +3711,14 @@ pub mod room_service_server {
             request: tonic::Request<super::ShareRoomHistoryRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ShareRoomHistoryResponse>,
+            tonic::Status,
+        >;
+        /// For owners: only owners post in the room; the others reply in threads, react and confirm. Or everybody posts again.
+        async fn restrict_posting(
+            &self,
+            request: tonic::Request<super::RestrictPostingRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RestrictPostingResponse>,
             tonic::Status,
         >;
     }
@@ -4621,6 +4700,51 @@ pub mod room_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.v1.RoomService/RestrictPosting" => {
+                    #[allow(non_camel_case_types)]
+                    struct RestrictPostingSvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::RestrictPostingRequest>
+                    for RestrictPostingSvc<T> {
+                        type Response = super::RestrictPostingResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RestrictPostingRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::restrict_posting(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RestrictPostingSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -4937,6 +5061,164 @@ impl ::prost::Name for Acknowledgement {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.Acknowledgement".into()
+    }
+}
+/// See RemindUnacknowledged.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemindUnacknowledgedRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for RemindUnacknowledgedRequest {
+    const NAME: &'static str = "RemindUnacknowledgedRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemindUnacknowledgedRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemindUnacknowledgedRequest".into()
+    }
+}
+/// See RemindUnacknowledged.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemindUnacknowledgedResponse {}
+impl ::prost::Name for RemindUnacknowledgedResponse {
+    const NAME: &'static str = "RemindUnacknowledgedResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RemindUnacknowledgedResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RemindUnacknowledgedResponse".into()
+    }
+}
+/// See GetCallSettings.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetCallSettingsRequest {}
+impl ::prost::Name for GetCallSettingsRequest {
+    const NAME: &'static str = "GetCallSettingsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetCallSettingsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetCallSettingsRequest".into()
+    }
+}
+/// See GetCallSettings.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetCallSettingsResponse {
+    /// The host at which StartCall makes new meetings; empty if there is none.
+    #[prost(string, tag = "1")]
+    pub provider: ::prost::alloc::string::String,
+    /// The hosts of meetings whose links people may bring, such as `*.zoom.us`.
+    #[prost(string, repeated, tag = "2")]
+    pub link_hosts: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Calls are allowed in rooms with people from outside the company.
+    #[prost(bool, tag = "3")]
+    pub with_outsiders: bool,
+}
+impl ::prost::Name for GetCallSettingsResponse {
+    const NAME: &'static str = "GetCallSettingsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetCallSettingsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetCallSettingsResponse".into()
+    }
+}
+/// See StartCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StartCallRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// A meeting at one of `link_hosts`, at most 1,024 bytes; empty: a new one at the provider.
+    #[prost(string, tag = "3")]
+    pub link: ::prost::alloc::string::String,
+    /// As of SendMessageRequest.
+    #[prost(bool, tag = "4")]
+    pub confirmed: bool,
+}
+impl ::prost::Name for StartCallRequest {
+    const NAME: &'static str = "StartCallRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.StartCallRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.StartCallRequest".into()
+    }
+}
+/// See StartCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StartCallResponse {
+    /// The entry.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+}
+impl ::prost::Name for StartCallResponse {
+    const NAME: &'static str = "StartCallResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.StartCallResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.StartCallResponse".into()
+    }
+}
+/// See JoinCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JoinCallRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The seq of the message that started the call.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for JoinCallRequest {
+    const NAME: &'static str = "JoinCallRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.JoinCallRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.JoinCallRequest".into()
+    }
+}
+/// See JoinCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JoinCallResponse {
+    /// The entry `call_joined`.
+    #[prost(message, optional, tag = "1")]
+    pub commit: ::core::option::Option<Commit>,
+    /// What to open. It may hold a token that is the caller's alone.
+    #[prost(string, tag = "2")]
+    pub url: ::prost::alloc::string::String,
+}
+impl ::prost::Name for JoinCallResponse {
+    const NAME: &'static str = "JoinCallResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.JoinCallResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.JoinCallResponse".into()
     }
 }
 /// See ScheduleMessage.
@@ -5519,6 +5801,9 @@ pub struct ListThreadResponse {
     /// The thread; absent if nobody has replied.
     #[prost(message, optional, tag = "20")]
     pub thread: ::core::option::Option<Thread>,
+    /// The caller follows it: see FollowThread.
+    #[prost(bool, tag = "21")]
+    pub following: bool,
 }
 impl ::prost::Name for ListThreadResponse {
     const NAME: &'static str = "ListThreadResponse";
@@ -6258,6 +6543,117 @@ impl ::prost::Name for ListFilesResponse {
         "/hansard.v1.ListFilesResponse".into()
     }
 }
+/// See FollowThread.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FollowThreadRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message that began the thread, or is to begin it.
+    #[prost(uint64, tag = "3")]
+    pub root_seq: u64,
+    /// Stops following it instead, until the caller writes there again.
+    #[prost(bool, tag = "4")]
+    pub stop: bool,
+}
+impl ::prost::Name for FollowThreadRequest {
+    const NAME: &'static str = "FollowThreadRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.FollowThreadRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.FollowThreadRequest".into()
+    }
+}
+/// See FollowThread.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FollowThreadResponse {}
+impl ::prost::Name for FollowThreadResponse {
+    const NAME: &'static str = "FollowThreadResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.FollowThreadResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.FollowThreadResponse".into()
+    }
+}
+/// See ListFollowedThreads.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListFollowedThreadsRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListFollowedThreadsRequest {
+    const NAME: &'static str = "ListFollowedThreadsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListFollowedThreadsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListFollowedThreadsRequest".into()
+    }
+}
+/// See ListFollowedThreads.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListFollowedThreadsResponse {
+    /// A page of threads. Of each room the newest 100 are kept.
+    #[prost(message, repeated, tag = "1")]
+    pub threads: ::prost::alloc::vec::Vec<FollowedThread>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for ListFollowedThreadsResponse {
+    const NAME: &'static str = "ListFollowedThreadsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListFollowedThreadsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListFollowedThreadsResponse".into()
+    }
+}
+/// A thread that the caller follows.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FollowedThread {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The thread. Its `unread` counts the replies that MarkRepliesRead has not marked.
+    #[prost(message, optional, tag = "2")]
+    pub thread: ::core::option::Option<Thread>,
+    /// The message that began it, as it reads now; absent if the caller can't see it.
+    #[prost(message, optional, tag = "3")]
+    pub root: ::core::option::Option<Event>,
+    /// Its newest reply, as it reads now; absent if there is none.
+    #[prost(message, optional, tag = "4")]
+    pub last: ::core::option::Option<Event>,
+    /// When it was last replied to, or when the caller began to follow it if that is later.
+    #[prost(message, optional, tag = "5")]
+    pub time: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for FollowedThread {
+    const NAME: &'static str = "FollowedThread";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.FollowedThread".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.FollowedThread".into()
+    }
+}
 /// Generated client implementations.
 pub mod message_service_client {
     #![allow(
@@ -6737,7 +7133,7 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "MarkUnread"));
             self.inner.unary(req, path, codec).await
         }
-        /// As ListMentions, and also the replies in threads that the caller has begun or written in.
+        /// As ListMentions, and also the replies in threads that the caller follows.
         pub async fn list_inbox(
             &mut self,
             request: impl tonic::IntoRequest<super::ListInboxRequest>,
@@ -7023,6 +7419,160 @@ pub mod message_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// For a message's author: reminds those at once who have not confirmed it, at most once an hour.
+        pub async fn remind_unacknowledged(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RemindUnacknowledgedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemindUnacknowledgedResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/RemindUnacknowledged",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.MessageService", "RemindUnacknowledged"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Brings a thread's replies into the caller's inbox from now on, or takes them out. Who begins a thread or writes in it follows it.
+        pub async fn follow_thread(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FollowThreadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FollowThreadResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/FollowThread",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "FollowThread"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The threads that the caller follows, over all rooms, the one with the newest reply first.
+        pub async fn list_followed_threads(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListFollowedThreadsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListFollowedThreadsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListFollowedThreads",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.MessageService", "ListFollowedThreads"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Whether the company has calls, and where.
+        pub async fn get_call_settings(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetCallSettingsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetCallSettingsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/GetCallSettings",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "GetCallSettings"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sends a message that invites a room to a meeting at the company's provider. What is said there is not on the record.
+        pub async fn start_call(
+            &mut self,
+            request: impl tonic::IntoRequest<super::StartCallRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::StartCallResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/StartCall",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "StartCall"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Records that the caller goes to a call, and gives the link by which they get in.
+        pub async fn join_call(
+            &mut self,
+            request: impl tonic::IntoRequest<super::JoinCallRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::JoinCallResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/JoinCall",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "JoinCall"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -7164,7 +7714,7 @@ pub mod message_service_server {
             tonic::Response<super::MarkUnreadResponse>,
             tonic::Status,
         >;
-        /// As ListMentions, and also the replies in threads that the caller has begun or written in.
+        /// As ListMentions, and also the replies in threads that the caller follows.
         async fn list_inbox(
             &self,
             request: tonic::Request<super::ListInboxRequest>,
@@ -7250,6 +7800,54 @@ pub mod message_service_server {
             request: tonic::Request<super::ListUnacknowledgedRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListUnacknowledgedResponse>,
+            tonic::Status,
+        >;
+        /// For a message's author: reminds those at once who have not confirmed it, at most once an hour.
+        async fn remind_unacknowledged(
+            &self,
+            request: tonic::Request<super::RemindUnacknowledgedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RemindUnacknowledgedResponse>,
+            tonic::Status,
+        >;
+        /// Brings a thread's replies into the caller's inbox from now on, or takes them out. Who begins a thread or writes in it follows it.
+        async fn follow_thread(
+            &self,
+            request: tonic::Request<super::FollowThreadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FollowThreadResponse>,
+            tonic::Status,
+        >;
+        /// The threads that the caller follows, over all rooms, the one with the newest reply first.
+        async fn list_followed_threads(
+            &self,
+            request: tonic::Request<super::ListFollowedThreadsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListFollowedThreadsResponse>,
+            tonic::Status,
+        >;
+        /// Whether the company has calls, and where.
+        async fn get_call_settings(
+            &self,
+            request: tonic::Request<super::GetCallSettingsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetCallSettingsResponse>,
+            tonic::Status,
+        >;
+        /// Sends a message that invites a room to a meeting at the company's provider. What is said there is not on the record.
+        async fn start_call(
+            &self,
+            request: tonic::Request<super::StartCallRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::StartCallResponse>,
+            tonic::Status,
+        >;
+        /// Records that the caller goes to a call, and gives the link by which they get in.
+        async fn join_call(
+            &self,
+            request: tonic::Request<super::JoinCallRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::JoinCallResponse>,
             tonic::Status,
         >;
     }
@@ -8545,6 +9143,285 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListUnacknowledgedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/RemindUnacknowledged" => {
+                    #[allow(non_camel_case_types)]
+                    struct RemindUnacknowledgedSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::RemindUnacknowledgedRequest>
+                    for RemindUnacknowledgedSvc<T> {
+                        type Response = super::RemindUnacknowledgedResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RemindUnacknowledgedRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::remind_unacknowledged(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RemindUnacknowledgedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/FollowThread" => {
+                    #[allow(non_camel_case_types)]
+                    struct FollowThreadSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::FollowThreadRequest>
+                    for FollowThreadSvc<T> {
+                        type Response = super::FollowThreadResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::FollowThreadRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::follow_thread(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = FollowThreadSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListFollowedThreads" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListFollowedThreadsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListFollowedThreadsRequest>
+                    for ListFollowedThreadsSvc<T> {
+                        type Response = super::ListFollowedThreadsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListFollowedThreadsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_followed_threads(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListFollowedThreadsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/GetCallSettings" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetCallSettingsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::GetCallSettingsRequest>
+                    for GetCallSettingsSvc<T> {
+                        type Response = super::GetCallSettingsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetCallSettingsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::get_call_settings(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetCallSettingsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/StartCall" => {
+                    #[allow(non_camel_case_types)]
+                    struct StartCallSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::StartCallRequest>
+                    for StartCallSvc<T> {
+                        type Response = super::StartCallResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::StartCallRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::start_call(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = StartCallSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/JoinCall" => {
+                    #[allow(non_camel_case_types)]
+                    struct JoinCallSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::JoinCallRequest>
+                    for JoinCallSvc<T> {
+                        type Response = super::JoinCallResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::JoinCallRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::join_call(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = JoinCallSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -13880,7 +14757,7 @@ pub mod account_service_server {
 pub struct SearchMessagesRequest {
     /// What people type, at most 1,024 bytes. Each word must be there, whatever its case and accents; "in quotes": the words one after the
     /// other; deploy*: words that begin so. Besides words: from:ann (or from:me), in:ops, after:2026-03-01 (from that day on), before:2026-04
-    /// (until that month), on:2026-03-17, has:mentions (of the caller).
+    /// (until that month), on:2026-03-17, has:mentions (of the caller), has:file.
     #[prost(string, tag = "1")]
     pub text: ::prost::alloc::string::String,
     /// The ids of the rooms to search, at most 1,000; empty: all of the caller's.

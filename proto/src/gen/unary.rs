@@ -79,6 +79,10 @@ impl Unary for v1::ShareRoomHistoryRequest {
     type Response = v1::ShareRoomHistoryResponse;
     const PATH: &'static str = "hansard.v1.RoomService/ShareRoomHistory";
 }
+impl Unary for v1::RestrictPostingRequest {
+    type Response = v1::RestrictPostingResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/RestrictPosting";
+}
 impl Unary for v1::SendMessageRequest {
     type Response = v1::SendMessageResponse;
     const PATH: &'static str = "hansard.v1.MessageService/SendMessage";
@@ -186,6 +190,30 @@ impl Unary for v1::ListAcknowledgementsRequest {
 impl Unary for v1::ListUnacknowledgedRequest {
     type Response = v1::ListUnacknowledgedResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListUnacknowledged";
+}
+impl Unary for v1::RemindUnacknowledgedRequest {
+    type Response = v1::RemindUnacknowledgedResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/RemindUnacknowledged";
+}
+impl Unary for v1::FollowThreadRequest {
+    type Response = v1::FollowThreadResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/FollowThread";
+}
+impl Unary for v1::ListFollowedThreadsRequest {
+    type Response = v1::ListFollowedThreadsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListFollowedThreads";
+}
+impl Unary for v1::GetCallSettingsRequest {
+    type Response = v1::GetCallSettingsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/GetCallSettings";
+}
+impl Unary for v1::StartCallRequest {
+    type Response = v1::StartCallResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/StartCall";
+}
+impl Unary for v1::JoinCallRequest {
+    type Response = v1::JoinCallResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/JoinCall";
 }
 impl Unary for v1::GetPeopleRequest {
     type Response = v1::GetPeopleResponse;

@@ -61,6 +61,7 @@ impl Calls {
             message_rates: Default::default(),
             files: None,
             files_max_bytes: 0,
+            calls: hansard_router_base::config::CallConfig::default(),
             rings_bytes: 1 << 20,
             capacity: Default::default(),
             drain_seconds: 0,

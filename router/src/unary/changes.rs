@@ -92,6 +92,11 @@ pub(super) fn share_history(asked: v1::ShareRoomHistoryRequest) -> Change {
     change(&asked.request_id, &asked.room, action, Bytes::new())
 }
 
+pub(super) fn restrict_posting(asked: v1::RestrictPostingRequest) -> Change {
+    let action = |room| if asked.stop { Action::OpenPosting { room } } else { Action::RestrictPosting { room } };
+    change(&asked.request_id, &asked.room, action, Bytes::new())
+}
+
 pub(super) fn close(asked: v1::CloseRoomRequest) -> Change {
     let content = because(&asked.reason)?;
     change(&asked.request_id, &asked.room, |room| Action::Close { room }, content)

@@ -7,7 +7,7 @@ use hansard_router_base::refuse::Fault;
 
 use super::{Body, Cx, EncodedResponse, Serve, answer, read};
 use super::{
-    account, as_of, audit, audit_reads, backlog, branches, changes, checkpoints, cluster, collect, erasure,
+    account, as_of, audit, audit_reads, backlog, branches, calls, changes, checkpoints, cluster, collect, erasure,
     group_talks, lists, messages, operators, people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews,
     rooms, search, social, timed,
 };
@@ -102,6 +102,7 @@ handlers! {
     ArchiveRoomRequest => changes::archive as ArchiveRoomResponse,
     MakeRoomPrivateRequest => changes::make_private as MakeRoomPrivateResponse,
     ShareRoomHistoryRequest => changes::share_history as ShareRoomHistoryResponse,
+    RestrictPostingRequest => changes::restrict_posting as RestrictPostingResponse,
     SendMessageRequest => messages::send,
     EditMessageRequest => changes::edit as EditMessageResponse,
     RedactMessageRequest => changes::redact as RedactMessageResponse,
@@ -117,6 +118,11 @@ handlers! {
     CancelScheduledRequest => timed::cancel,
     AskAcknowledgementRequest => timed::ask_acknowledgement,
     AcknowledgeRequest => timed::acknowledge,
+    RemindUnacknowledgedRequest => timed::remind,
+    FollowThreadRequest => messages::follow_thread,
+    GetCallSettingsRequest => calls::settings,
+    StartCallRequest => calls::start,
+    JoinCallRequest => calls::join,
     ReadAsOfRequest => as_of::read,
     ResolvePersonRequest => people::resolve,
     SetAbsenceRequest => people::set_absence,

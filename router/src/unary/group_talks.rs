@@ -21,8 +21,8 @@ const PAGES: usize = 10;
 pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result<v1::OpenGroupTalkResponse, Fault> {
     let request = fields::request(&asked.request_id)?;
     let mut people = BTreeSet::from_iter(fields::people("people", &asked.people)?);
-    people.remove(&cx.who.person);
-    if !(2..MAX_GROUP_TALK).contains(&(people.len() as u64)) {
+    let is_for_notes = people.remove(&cx.who.person) && people.is_empty();
+    if !is_for_notes && !(2..MAX_GROUP_TALK).contains(&(people.len() as u64)) {
         let wanted = format!(
             "a group talk is with 2 to {} others: open a direct room for one, and create a room for more",
             MAX_GROUP_TALK - 1
@@ -42,7 +42,7 @@ pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result
     for person in people {
         refused.extend(invite(cx, request, room, person).await?.map(|why| (person, why)));
     }
-    if refused.len() == ids.len() {
+    if !is_for_notes && refused.len() == ids.len() {
         // A talk with nobody would only stand in the caller's list.
         cx.commit(step(request, cx.who.person, room, Action::Leave { room })).await?;
         return Err(Fault::There(refused.swap_remove(0).1));
@@ -61,7 +61,7 @@ async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault>
     for _ in 0..PAGES {
         let list = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..Default::default() };
         let page = Box::pin(list.serve(cx)).await?;
-        let found = page.rooms.into_iter().find(|room| room.peers == people && !room.closed);
+        let found = page.rooms.into_iter().find(|room| room.group_talk && room.peers == people && !room.closed);
         if found.is_some() || page.next_page_token.is_empty() {
             return Ok(found);
         }

@@ -119,6 +119,17 @@ pub(super) async fn mark_replies_read(
     Ok(v1::MarkRepliesReadResponse {})
 }
 
+pub(super) async fn follow_thread(
+    cx: &Cx<'_>,
+    asked: v1::FollowThreadRequest,
+) -> Result<v1::FollowThreadResponse, Fault> {
+    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    let action = Action::FollowThread { room, target: fields::seq("root_seq", asked.root_seq)?, stop: asked.stop };
+    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
+    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    Ok(v1::FollowThreadResponse {})
+}
+
 pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let seq = fields::seq("seq", asked.seq)?;

@@ -6,6 +6,7 @@ mod audit;
 mod audit_reads;
 mod backlog;
 mod branches;
+mod calls;
 mod changes;
 mod checkpoints;
 mod cluster;

@@ -51,6 +51,15 @@ pub(super) async fn acknowledge(cx: &Cx<'_>, asked: v1::AcknowledgeRequest) -> R
     Ok(v1::AcknowledgeResponse { commit: commit(cx, proposal, v1::OwnState::Saved).await? })
 }
 
+pub(super) async fn remind(
+    cx: &Cx<'_>,
+    asked: v1::RemindUnacknowledgedRequest,
+) -> Result<v1::RemindUnacknowledgedResponse, Fault> {
+    let target = fields::seq("seq", asked.seq)?;
+    cx.commit(change(&asked.request_id, &asked.room, |room| Action::RemindNow { room, target }, Bytes::new())?).await?;
+    Ok(v1::RemindUnacknowledgedResponse {})
+}
+
 /// Commits what also changes something of the caller's own, and tells their other devices.
 async fn commit(cx: &Cx<'_>, proposal: Proposal, state: v1::OwnState) -> Result<Option<v1::Commit>, Fault> {
     let room = proposal.room;

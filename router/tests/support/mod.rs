@@ -142,6 +142,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         message_rates: Default::default(),
         files: None,
         files_max_bytes: 0,
+        calls: hansard_router::CallConfig::default(),
         rings_bytes: RINGS_BYTES,
         capacity: Default::default(),
         drain_seconds: 2,

@@ -26,6 +26,8 @@ pub(crate) struct Fields {
     pub(crate) sender: Field,
     /// Whom it mentions: people, groups, and the system for everybody.
     pub(crate) mention: Field,
+    /// True if the message comes with a file, and absent otherwise.
+    pub(crate) has_file: Field,
     /// The message's seq.
     pub(crate) seq: Field,
     /// The seq of the edit that this text is from; none for the message's first text. A scheduled text has its own
@@ -50,6 +52,7 @@ impl Fields {
             room: schema.add_bytes_field(ROOM, id.clone().set_fast()),
             sender: schema.add_bytes_field("sender", id.clone()),
             mention: schema.add_bytes_field("mention", id),
+            has_file: schema.add_bool_field("has_file", NumericOptions::default().set_indexed()),
             seq: schema.add_u64_field(SEQ, seq.clone()),
             edit: schema.add_u64_field(EDIT, seq),
             time: schema.add_i64_field(TIME, number),
@@ -68,6 +71,14 @@ pub(crate) fn gone(entry: &RecordEntry) -> Vec<u64> {
         }
         _ => Vec::new(),
     }
+}
+
+/// What all versions of a message take from its first one.
+#[derive(Clone, Copy)]
+pub(crate) struct Original {
+    /// When it was said, microseconds UTC.
+    pub(crate) time_us: i64,
+    pub(crate) has_file: bool,
 }
 
 /// A text that was said or scheduled, or that an edit put in its place.
@@ -112,8 +123,13 @@ impl TextVersion {
         self.content.text.as_ref().map_or(0, String::len)
     }
 
-    /// As the index takes it; `time_us` is the message's.
-    pub(crate) fn document(&self, fields: &Fields, time_us: i64) -> TantivyDocument {
+    /// What its own entry tells.
+    pub(crate) fn as_original(&self) -> Original {
+        Original { time_us: self.time_us, has_file: self.content.files.is_some() }
+    }
+
+    /// As the index takes it.
+    pub(crate) fn document(&self, fields: &Fields, original: Original) -> TantivyDocument {
         let mut document = TantivyDocument::new();
         document.add_text(fields.text, self.content.text.as_deref().unwrap_or_default());
         for file in self.content.attached() {
@@ -134,7 +150,10 @@ impl TextVersion {
         if let Some(edit) = self.edit.or(self.is_scheduled.then_some(self.seq)) {
             document.add_u64(fields.edit, edit);
         }
-        document.add_i64(fields.time, time_us);
+        document.add_i64(fields.time, original.time_us);
+        if original.has_file {
+            document.add_bool(fields.has_file, true);
+        }
         document
     }
 }

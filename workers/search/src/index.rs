@@ -14,11 +14,12 @@ use tantivy::query::{BooleanQuery, Occur, Query, TermQuery, TermSetQuery};
 use tantivy::schema::IndexRecordOption;
 use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyError, Term};
 
-use crate::documents::{Fields, TextVersion, gone};
+use crate::documents::{Fields, Original, TextVersion, gone};
 use crate::error::SearchError;
 use crate::find::Rooms;
 use crate::folder::{self, NextIndexes};
 use crate::low_priority::with_low_priority;
+use crate::query::with_file;
 
 /// Memory for words that are not written yet, bytes. Merging takes some more.
 const HEAP: usize = 32 << 20;
@@ -72,8 +73,8 @@ struct Progress {
 struct State {
     writer: IndexWriter,
     next: NextIndexes,
-    /// When messages were said that can't be looked up yet.
-    said_us: HashMap<(RoomId, u64), i64>,
+    /// The messages that can't be looked up yet.
+    originals: HashMap<(RoomId, u64), Original>,
     waiting_bytes: usize,
     /// When the first thing came that is not committed.
     waits_since: Option<Instant>,
@@ -106,7 +107,7 @@ impl Index {
         let state = State {
             writer,
             next,
-            said_us: HashMap::new(),
+            originals: HashMap::new(),
             waiting_bytes: 0,
             waits_since: None,
             is_noted: true,
@@ -139,12 +140,12 @@ impl Index {
         let mut state = self.lock();
         for entry in entries {
             if let Some(said) = TextVersion::of(entry) {
-                let time_us = self.time_of(&state, &said)?;
+                let original = self.original_of(&state, &said)?;
                 if said.edit.is_none() {
-                    state.said_us.insert((said.room, said.seq), time_us);
+                    state.originals.insert((said.room, said.seq), original);
                 }
                 state.waiting_bytes += said.weight();
-                state.writer.add_document(said.document(&self.fields, time_us))?;
+                state.writer.add_document(said.document(&self.fields, original))?;
                 self.waits(&mut state);
             }
             let header = &entry.header;
@@ -169,15 +170,18 @@ impl Index {
         self.progress().take(shard, now_us - HEARTBEAT_US);
     }
 
-    /// When a message was said: an edit stands where its message does.
-    fn time_of(&self, state: &State, said: &TextVersion) -> Result<i64, SearchError> {
+    /// An edit stands where its message does, and keeps its files.
+    fn original_of(&self, state: &State, said: &TextVersion) -> Result<Original, SearchError> {
         if said.edit.is_none() {
-            return Ok(said.time_us);
+            return Ok(said.as_original());
         }
-        if let Some(time_us) = state.said_us.get(&(said.room, said.seq)) {
-            return Ok(*time_us);
+        if let Some(original) = state.originals.get(&(said.room, said.seq)) {
+            return Ok(*original);
         }
-        Ok(self.said_at(said.room, said.seq)?.unwrap_or(said.time_us))
+        let files =
+            BooleanQuery::intersection(vec![Box::new(self.texts(said.room, &[said.seq])), with_file(&self.fields)]);
+        let has_file = files.count(&self.reader.searcher())? > 0;
+        Ok(Original { time_us: self.said_at(said.room, said.seq)?.unwrap_or(said.time_us), has_file })
     }
 
     /// All versions of these messages, and the texts of these edits.
@@ -237,7 +241,7 @@ impl Index {
             commit.commit()
         })?;
         self.reader.reload()?;
-        state.said_us.clear();
+        state.originals.clear();
         (state.waiting_bytes, state.waits_since) = (0, None);
         (state.is_noted, state.noted) = (true, Instant::now());
         self.progress().settle(false);

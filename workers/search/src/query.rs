@@ -32,6 +32,7 @@ pub struct SearchQuery {
     pub(crate) phrases: Vec<Vec<Part>>,
     pub(crate) senders: Vec<PersonId>,
     pub(crate) mentions: Vec<PersonId>,
+    pub(crate) has_file: bool,
     /// Said at this time or later, microseconds UTC.
     pub(crate) from_us: i64,
     /// Said before this time.
@@ -84,6 +85,7 @@ impl SearchQuery {
             phrases,
             senders: people(&search.senders)?,
             mentions: people(&search.mentions)?,
+            has_file: search.has_file,
             from_us: search.from_us,
             until_us: if search.until_us == 0 { i64::MAX } else { search.until_us },
             best_first: search.best_first,
@@ -109,12 +111,20 @@ impl SearchQuery {
                 all.push((Occur::Must, Box::new(ConstScoreQuery::new(Box::new(TermSetQuery::new(ids)), 0.0))));
             }
         }
+        if self.has_file {
+            all.push((Occur::Must, Box::new(ConstScoreQuery::new(with_file(fields), 0.0))));
+        }
         match all.len() {
             0 => Box::new(AllQuery),
             1 => all.remove(0).1,
             _ => Box::new(BooleanQuery::new(all)),
         }
     }
+}
+
+/// Finds the messages that come with a file.
+pub(crate) fn with_file(fields: &Fields) -> Box<dyn Query> {
+    Box::new(TermQuery::new(Term::from_field_bool(fields.has_file, true), IndexRecordOption::Basic))
 }
 
 fn phrase(text: Field, parts: &[Part]) -> Box<dyn Query> {

@@ -38,6 +38,9 @@ async fn the_writer_sees_who_has_not_confirmed_and_only_these_are_reminded() {
 
     let slip = ann.seq("send all 'wrong room'");
     ann.run(&format!("confirmations ask all {slip} --until 3d"));
+    ann.run(&format!("confirmations remind all {slip}"));
+    eventually("people are reminded ahead of time", || cid.run("saved").contains("wrong room")).await;
+    ann.refused(&format!("confirmations remind all {slip}"), "REMINDED_LATELY");
     ann.run(&format!("redact all {slip}"));
     assert!(cid.json("confirmations").is_empty());
 }

@@ -1,5 +1,6 @@
 //! What docs/messaging.md describes, by the commands that people type.
 
+mod calls;
 mod colleagues;
 mod confirmations;
 mod manual;

@@ -80,3 +80,36 @@ fn a_room_that_was_made_private_shows_its_past_only_while_that_is_shared() {
     ann.run(&format!("room invite plans {eva}"));
     assert_eq!([ben, cid, dan, eva].map(|who| who.api.reads(&room, "first thoughts")), [true, false, true, false]);
 }
+
+#[test]
+fn where_only_owners_post_the_others_reply_and_follow() {
+    let [ann, ben] = newcomers(["ann", "ben"]);
+    ann.room("news", &[&ben]);
+    // The leader now remembers that he may post.
+    ben.run("send news hello");
+    ben.refused("room restrict-posting news", "NOT_ALLOWED");
+    ann.run("room restrict-posting news");
+    for line in ["send news mine", "send news mine --at 2h"] {
+        ben.refused(line, "ONLY_OWNERS_POST");
+    }
+    let seq = ann.seq("send news 'we move'");
+    ben.run(&format!("threads follow news {seq}"));
+    ann.run(&format!("reply news {seq} 'in May'"));
+    ben.sees("inbox", &["in May"], &[]);
+    ben.sees("threads", &["we move"], &[]);
+    ann.run(&format!("threads unfollow news {seq}"));
+    ben.run(&format!("reply news {seq} good"));
+    assert!(ann.json("inbox").is_empty() && ann.json("threads").is_empty());
+    ann.run("room restrict-posting news --stop");
+    ben.run("send news mine");
+}
+
+#[test]
+fn a_talk_with_oneself_is_the_same_each_time_and_no_other_room() {
+    let [ann] = newcomers(["ann"]);
+    let other = ann.room("alone", &[]);
+    let notes = ann.run(&format!("dm {ann}"));
+    assert!(notes != other && notes == ann.run(&format!("dm {ann}")));
+    ann.run("send me milk");
+    assert!(ann.api.reads(&notes, "milk"));
+}

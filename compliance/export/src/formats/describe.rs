@@ -123,7 +123,10 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
                 changes.scheduled(entry).map(|by| format!("[scheduled at {}, in {}]", utc(&by.time), by.seq));
             let told = Some(changes.told(entry, people)).filter(|told| !told.is_empty());
             let files = entry.files().into_iter().map(file);
+            let call =
+                entry.content.get("call").map(|_| "[started a call, whose words are not on the record]".to_owned());
             said.into_iter()
+                .chain(call)
                 .chain(files)
                 .chain(answers)
                 .chain(scheduled)
@@ -154,6 +157,9 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
         "made_private" => "[made the room private]".to_owned(),
         "history_shared" => format!("[let new members read what was said before, back to entry {target}]"),
         "history_unshared" => "[no longer lets new members read what was said before]".to_owned(),
+        "posting_restricted" => "[lets only owners post]".to_owned(),
+        "posting_opened" => "[lets everybody post again]".to_owned(),
+        "call_joined" => format!("[went to the call of message {target}]"),
         "acknowledgement_asked" => format!("[asked to confirm message {target} until {}]", due()),
         "acknowledged" => format!("[confirmed having read message {target}]"),
         "acknowledgement_reminded" => format!("[reminded those who had not confirmed message {target}]"),

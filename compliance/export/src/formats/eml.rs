@@ -32,6 +32,9 @@ const KINDS: &[&str] = &[
     "made_private",
     "history_shared",
     "history_unshared",
+    "posting_restricted",
+    "posting_opened",
+    "call_joined",
 ];
 
 /// Writes the EML format.

@@ -11,6 +11,7 @@ pub(super) const MESSAGE: Takes = Takes::only(
         Value::Groups,
         Value::All,
         Value::Automatic,
+        Value::Call,
         Value::Files,
         Value::Confirmed,
         Value::Written,

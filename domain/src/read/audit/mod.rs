@@ -426,6 +426,7 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
         group: group_of(rows, id, room, room.members > 0)?,
         archived: false,
         history_shared: false,
+        posting_restricted: false,
         head: room.head,
         created_us: room.created_us,
         members: room.members,

@@ -64,15 +64,38 @@ impl Read for v1::ListThreadRequest {
             to_seq: page.to,
             head_seq: page.head,
             reactions: page.reactions.into_iter().map(reactions).collect(),
-            thread: page.thread.map(|of| v1::Thread {
-                seq: of.seq,
-                replies: of.replies,
-                last_seq: of.last,
-                last_time: (of.last > 0).then(|| timestamp(of.last_us)),
-                people: of.people.iter().map(ToString::to_string).collect(),
-                unread: of.unread,
-            }),
+            thread: page.thread.as_ref().map(thread),
+            following: page.following,
         })
+    }
+}
+
+fn thread(of: &read::ThreadView) -> v1::Thread {
+    v1::Thread {
+        seq: of.seq,
+        replies: of.replies,
+        last_seq: of.last,
+        last_time: (of.last > 0).then(|| timestamp(of.last_us)),
+        people: of.people.iter().map(ToString::to_string).collect(),
+        unread: of.unread,
+    }
+}
+
+impl Read for v1::ListFollowedThreadsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListFollowedThreadsResponse, Status> {
+        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let before = time_position(&self.page_token)?;
+        let Listing { items, more } = cx.rows(move |rows| read::followed_threads(rows, person, before, size)).await?;
+        let next_page_token =
+            next_token(&items, more, |last| TimePosition { time_us: last.time_us, room: last.room }.to_string());
+        let threads = items.into_iter().map(|followed| v1::FollowedThread {
+            room: followed.room.to_string(),
+            thread: Some(thread(&followed.thread)),
+            root: followed.root.map(|entry| event(followed.room, &entry)),
+            last: followed.last.map(|entry| event(followed.room, &entry)),
+            time: Some(timestamp(followed.time_us)),
+        });
+        Ok(v1::ListFollowedThreadsResponse { threads: threads.collect(), next_page_token, incomplete: false })
     }
 }
 

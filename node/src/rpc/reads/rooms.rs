@@ -35,6 +35,7 @@ fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: boo
         peers: view.group.iter().flatten().map(ToString::to_string).collect(),
         archived: view.archived,
         history_shared: view.history_shared,
+        posting_restricted: view.posting_restricted,
     })
 }
 

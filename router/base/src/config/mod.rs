@@ -1,5 +1,6 @@
 //! A router's settings, and their validation.
 
+mod calls;
 mod ldap;
 mod sign_in;
 
@@ -10,6 +11,7 @@ use hansard_domain::meta::book::Zone;
 use hansard_runtime::net::TlsPaths;
 use serde::{Deserialize, Serialize};
 
+pub use calls::{CallConfig, CallConfigError};
 pub use ldap::LdapConfig;
 pub use sign_in::{Hidden, SignInConfig, SignInError, name_of};
 
@@ -83,6 +85,9 @@ pub struct RouterConfig {
     /// Bytes of the largest file that is taken.
     #[serde(default = "default_file")]
     pub files_max_bytes: u64,
+    /// Where calls are held. It must be the same on all routers.
+    #[serde(default)]
+    pub calls: CallConfig,
     /// Rate and session limits.
     #[serde(default)]
     pub rates: Rates,
@@ -134,6 +139,9 @@ pub enum ConfigError {
     /// The sign-in settings are unusable or unsafe.
     #[error(transparent)]
     SignIn(#[from] SignInError),
+    /// The settings of calls are unusable or unsafe.
+    #[error(transparent)]
+    Calls(#[from] CallConfigError),
 }
 
 impl RouterConfig {
@@ -175,6 +183,7 @@ impl RouterConfig {
         }
         self.check_keys()?;
         self.sign_in.check(self)?;
+        self.calls.check()?;
         self.nodes.iter().try_for_each(|node| self.check_plaintext("nodes", node, "tls", self.tls.is_some()))
     }
 

@@ -111,6 +111,7 @@ pub(super) async fn thread(
     let call = Call::ReadThread(wire::ReadThread { room: bytes(room), root_seq, after_seq, before_seq, limit });
     let Outcome::Thread(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
     Ok(v1::ListThreadResponse {
+        following: false,
         events: page.entries.iter().map(|entry| convert::event(room, entry)).collect(),
         from_seq: page.from_seq,
         to_seq: page.to_seq,

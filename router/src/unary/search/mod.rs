@@ -109,7 +109,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
     is_possible &= both(&mut wanted, if own { named_rooms(cx, &typed).await? } else { rooms_by_id(&typed)? });
     let mentions = if asked.mentions_me || typed.mentions_me { mentions(cx).await? } else { Vec::new() };
     let is_empty = typed.phrases.is_empty() && senders.is_empty() && wanted.is_empty() && mentions.is_empty();
-    if is_possible && is_empty && from_us.is_none() && until_us.is_none() {
+    if is_possible && is_empty && !typed.has_file && from_us.is_none() && until_us.is_none() {
         return Err(field(
             reason::INVALID_ARGUMENT,
             "text",
@@ -124,6 +124,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
         from_us: from_us.unwrap_or(0).max(0),
         until_us: until_us.unwrap_or(0),
         best_first,
+        has_file: typed.has_file,
         limit: limit as u32,
         after,
     };

@@ -29,6 +29,8 @@ pub(super) struct Typed {
     pub(super) until_us: Option<i64>,
     /// Mentions the caller.
     pub(super) mentions_me: bool,
+    /// Comes with a file.
+    pub(super) has_file: bool,
 }
 
 /// The caller's clock.
@@ -98,10 +100,13 @@ impl Typed {
             Some("has") if ["mention", "mentions"].iter().any(|it| it.eq_ignore_ascii_case(word)) => {
                 self.mentions_me = true;
             }
+            Some("has") if ["file", "files", "attachment"].iter().any(|it| it.eq_ignore_ascii_case(word)) => {
+                self.has_file = true;
+            }
             Some("mentions") if word.trim_start_matches('@').eq_ignore_ascii_case("me") => self.mentions_me = true,
             Some(other) => {
-                let known = if other == "has" { "has:mentions" } else { "mentions:me" };
-                return Err(wrong(format!("`{other}:{word}` is not known; there is `{known}`, {AS_WORDS}")));
+                let known = if other == "has" { "`has:mentions` and `has:file`" } else { "`mentions:me`" };
+                return Err(wrong(format!("`{other}:{word}` is not known; there is {known}, {AS_WORDS}")));
             }
         }
         Ok(())
@@ -191,7 +196,8 @@ mod tests {
     #[test]
     fn fields_say_who_where_and_when() {
         let typed =
-            read(r#"From:ann from:"Bob Lee" in:#ops has:mentions on:2026-03 before:2026-03-17 x"#, BERLIN).unwrap();
+            read(r#"From:ann from:"Bob Lee" in:#ops has:mentions has:File on:2026-03 before:2026-03-17 x"#, BERLIN)
+                .unwrap();
         let hour_us = 60 * MINUTE_US;
         let day = |month, day| Timestamp::date(2026, month, day).unwrap().seconds * 1_000_000 - hour_us;
         let wanted = Typed {
@@ -201,6 +207,7 @@ mod tests {
             from_us: Some(day(3, 1)),
             until_us: Some(day(3, 17)),
             mentions_me: true,
+            has_file: true,
         };
         assert_eq!(typed, wanted);
         let of = |text| read(text, BERLIN).map(|typed| (typed.from_us, typed.until_us)).map_err(|_| ());

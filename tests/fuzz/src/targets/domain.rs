@@ -49,6 +49,7 @@ fn contents() -> Vec<Vec<u8>> {
         groups: Some("2b".repeat(16)),
         all: field(""),
         automatic: field(""),
+        call: field(""),
         gone: field("4 17 18"),
         files: field("a file"),
         verdict: field("a verdict"),

@@ -112,6 +112,7 @@ impl World {
                 message_rates: Default::default(),
                 files: None,
                 files_max_bytes: 0,
+                calls: hansard_router::CallConfig::default(),
                 rings_bytes: 64 << 20,
                 capacity: Default::default(),
                 drain_seconds: 1,

@@ -73,6 +73,27 @@ fn a_scheduled_text_is_a_candidate_for_auditors_alone_until_it_is_erased() {
 }
 
 #[test]
+fn a_message_has_its_file_after_an_edit_in_the_same_commit_or_a_later_one() {
+    let mut record = Record::default();
+    record.add(Kind::Message, OPS, ANN, &Content { files: Some("a file".into()), ..Content::text("draft") });
+    record.say(OPS, ANN, "draft");
+    for seq in [1, 2] {
+        record.add(Kind::Edit, OPS, ANN, &Content::text("final")).target = Some(seq);
+    }
+    for together in [1, 4] {
+        let folder = tempfile::tempdir().unwrap();
+        let index = Index::open(folder.path(), "c").unwrap();
+        for part in record.entries.chunks(together) {
+            index.take(SHARD, part).unwrap();
+            index.commit().unwrap();
+        }
+        for word in ["draft", "final"] {
+            assert_eq!(find(&index, &whole(), &Search { has_file: true, ..search(&[word]) }), [(0x10, 1)]);
+        }
+    }
+}
+
+#[test]
 fn words_phrases_people_and_dates_find_what_is_in_sight() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());

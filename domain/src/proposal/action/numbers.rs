@@ -1,0 +1,17 @@
+//! The numbers of the actions that make no entry in the record. The others have the number of their entry's kind.
+
+/// The number of [`super::Action::MarkRead`]. From it on, numbers are those of actions that make no entry in the record.
+pub const MARK_READ: u16 = 256;
+/// The number of [`super::Action::SetNotify`].
+pub const SET_NOTIFY: u16 = 257;
+/// The number of [`super::Action::ForgetMarks`].
+pub const FORGET_MARKS: u16 = 258;
+pub(super) const SAVE: u16 = 259;
+pub(super) const UNSAVE: u16 = 260;
+pub(super) const CLAIM_REMINDER: u16 = 261;
+pub(super) const NOTE_LEASE: u16 = 264;
+pub(super) const MARK_UNREAD: u16 = 270;
+pub(super) const REMIND: u16 = 271;
+pub(super) const MARK_REPLIES_READ: u16 = 272;
+pub(super) const FOLLOW_THREAD: u16 = 273;
+pub(super) const REMIND_NOW: u16 = 274;

@@ -1,0 +1,70 @@
+//! The threads that a person follows.
+
+use super::threads::{self, ThreadView};
+use super::{current, mentions, newest_first};
+use crate::base::ids::{PersonId, RoomId};
+use crate::lookup::listing::Listing;
+use crate::lookup::mark;
+use crate::model::entry::Entry;
+use crate::model::member::Member;
+use crate::model::mentions::{FollowedThread, InboxReply};
+use crate::model::row::Row;
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
+
+/// A thread in a person's list.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FollowedView {
+    /// The room.
+    pub room: RoomId,
+    /// The thread, with the number of replies that are unread in the person's inbox.
+    pub thread: ThreadView,
+    /// The message that began it, if the person sees that.
+    pub root: Option<Entry>,
+    /// Its newest reply.
+    pub last: Option<Entry>,
+    /// When it was last replied to, or followed; microseconds UTC.
+    pub time_us: i64,
+}
+
+/// A person's threads in the rooms of this shard, newest first: those before a time and room, at most `limit`.
+pub fn followed_threads<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    before: Option<(i64, RoomId)>,
+    limit: usize,
+) -> Result<Listing<FollowedView>, R::Error> {
+    let present = |room| Ok(super::member(rows, room, person)?.filter(Member::is_current));
+    let of_room = |room| {
+        if present(room)?.is_none() {
+            return Ok(Vec::new());
+        }
+        let row = rows.get(Table::Followed, &keys::person_room(person, room))?;
+        let all: Vec<FollowedThread> = Row::stored(Table::Followed, row).unwrap_or_default();
+        Ok(all.into_iter().map(|thread| (thread.time_us, thread)).collect())
+    };
+    let load = |room, FollowedThread { root: seq, time_us }| {
+        let Some(member) = present(room)? else { return Ok(None) };
+        let sight = Sight::from(&member);
+        let thread = threads::summary(rows, person, room, &sight, seq)?.unwrap_or_default();
+        let root = current::message(rows, room, &sight, seq)?;
+        let last = if thread.last > 0 { current::message(rows, room, &sight, thread.last)? } else { None };
+        let bytes = root.iter().chain(&last).map(|entry| entry.content.len()).sum();
+        let thread = ThreadView { seq, unread: unread(rows, person, room, &member, seq)?, ..thread };
+        Ok(Some((FollowedView { room, thread, root, last, time_us }, bytes)))
+    };
+    newest_first::page(rows, (Table::Followed, person), (before, limit), of_room, load)
+}
+
+/// A reply that mentions the person also stands in the room, so it is read with the room, too.
+fn unread<R: Rows>(rows: &R, person: PersonId, room: RoomId, member: &Member, root: u64) -> Result<u64, R::Error> {
+    let row = rows.get(Table::Replied, &keys::person_room(person, room))?;
+    let mut replies: Vec<InboxReply> = Row::stored(Table::Replied, row).unwrap_or_default();
+    replies.retain(|reply| reply.root == root && !reply.is_read && member.sees(reply.seq));
+    if !replies.is_empty() {
+        let (read, mentions) = (mark::of(rows, person, room)?, mentions::in_room(rows, person, room, member)?);
+        replies.retain(|reply| reply.seq > read || mentions.iter().all(|mention| mention.message != reply.seq));
+    }
+    Ok(replies.len() as u64)
+}

@@ -1,0 +1,124 @@
+//! Calls: a message invites a room to a meeting at the company's provider, and who goes there is recorded (ADR 35).
+
+use std::future::{Ready, ready};
+
+use bytes::Bytes;
+use hansard_domain::limits::MAX_CALL_LINK_BYTES;
+use hansard_domain::{Action, Content, Refusal, RoomId};
+use hansard_proto::{fields, status, v1};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::requests::proposal::Proposal;
+use jsonwebtoken::{EncodingKey, Header};
+use serde_json::json;
+use tonic::Code;
+
+use super::{Cx, Serve, rooms};
+
+/// Seconds for which a token lets somebody in. Jitsi checks it on connecting alone, so the meeting may last longer.
+const TOKEN_SECONDS: i64 = 15 * 60;
+
+pub(super) fn settings(
+    cx: &Cx<'_>,
+    _: v1::GetCallSettingsRequest,
+) -> Ready<Result<v1::GetCallSettingsResponse, Fault>> {
+    let calls = &cx.edge.calls;
+    ready(Ok(v1::GetCallSettingsResponse {
+        provider: calls.provider().unwrap_or_default(),
+        link_hosts: calls.link_hosts.clone(),
+        with_outsiders: calls.with_outsiders,
+    }))
+}
+
+pub(super) async fn start(cx: &Cx<'_>, asked: v1::StartCallRequest) -> Result<v1::StartCallResponse, Fault> {
+    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    let calls = &cx.edge.calls;
+    if calls.url.is_none() && calls.link_hosts.is_empty() {
+        return Err(barred("calls are not set up: ask an operator to set call_url or call_link_hosts"));
+    }
+    let link = match asked.link.trim() {
+        // A repeated request must name the same meeting, and no request the meeting of another room.
+        "" => calls.new_link(&[room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()]),
+        link if link.len() > MAX_CALL_LINK_BYTES => {
+            return Err(too_long(reason::TEXT_TOO_LONG, "link", link.len(), MAX_CALL_LINK_BYTES, "bytes"));
+        }
+        link => calls.takes_own_link(link).then(|| link.to_owned()),
+    };
+    let link = link.ok_or_else(|| {
+        let wanted = match calls.link_hosts.join(", ") {
+            hosts if hosts.is_empty() => "the company takes no links of other meetings: leave `link` out".to_owned(),
+            hosts => format!("give the https link of a meeting at one of {hosts}"),
+        };
+        field(reason::INVALID_ARGUMENT, "link", wanted)
+    })?;
+    refuse_outsiders(cx, room).await?;
+    let content =
+        Content { call: Some(String::new()), confirmed: asked.confirmed.then(String::new), ..Content::text(link) };
+    let proposal = Proposal { request, room, action: Action::SendMessage { room }, content: content.encode() };
+    Ok(v1::StartCallResponse { commit: cx.commit(proposal).await? })
+}
+
+pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::JoinCallResponse, Fault> {
+    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    let (target, calls) = (fields::seq("seq", asked.seq)?, &cx.edge.calls);
+    let read = v1::ListThreadRequest { room: asked.room, root_seq: target, page_size: 1, ..Default::default() };
+    let message = Box::pin(read.serve(cx)).await?.events.pop().filter(|message| message.call);
+    let link = message.ok_or_else(|| Fault::Here(status::from_refusal(Refusal::NoCall)))?.text;
+    let meeting = calls.meeting_of(&link);
+    if meeting.is_none() && !calls.takes_own_link(&link) {
+        return Err(barred("the company no longer holds calls where this one was: start a new one"));
+    }
+    refuse_outsiders(cx, room).await?;
+    // All that can fail is done before the commit, so that a refusal means that nothing was recorded.
+    let signed = match meeting.filter(|_| !calls.jitsi_secret.0.is_empty()) {
+        Some(meeting) => Some((meeting, own_name(cx).await?)),
+        None => None,
+    };
+    let commit =
+        cx.commit(Proposal { request, room, action: Action::JoinCall { room, target }, content: Bytes::new() }).await?;
+    // A token runs from its entry's time, or a former member could repeat an old request for a new token.
+    let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(wrong_answer)?.seconds;
+    let url = match signed {
+        Some((meeting, name)) => with_parameter(&link, &format!("jwt={}", jitsi_token(cx, meeting, &name, joined_s))),
+        None => link,
+    };
+    Ok(v1::JoinCallResponse { commit, url })
+}
+
+/// What is said in a call passes no content rule, so a company has to choose that outsiders may hear it.
+async fn refuse_outsiders(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
+    if !cx.edge.calls.with_outsiders && rooms::view(cx, room).await?.is_some_and(|room| room.outside) {
+        return Err(barred("the company allows no calls in rooms with people from outside"));
+    }
+    Ok(())
+}
+
+fn barred(why: &str) -> Fault {
+    Fault::Here(status::new(Code::FailedPrecondition, Refusal::CallBarred.reason(), why))
+}
+
+async fn own_name(cx: &Cx<'_>) -> Result<String, Fault> {
+    let person = Box::pin(v1::GetPeopleRequest::default().serve(cx)).await?.people.pop().ok_or_else(wrong_answer)?;
+    Ok([person.name, person.user_name].into_iter().find(|name| !name.is_empty()).unwrap_or(person.subject))
+}
+
+/// The claims are those of `doc/tokens.md` in lib-jitsi-meet. `sub` is any domain, since the XMPP domain of a Jitsi
+/// need not be its host: its containers call it `meet.jitsi`.
+fn jitsi_token(cx: &Cx<'_>, meeting: &str, name: &str, joined_s: i64) -> String {
+    let calls = &cx.edge.calls;
+    let claims = json!({
+        "iss": calls.jitsi_app_id,
+        "aud": calls.jitsi_app_id,
+        "sub": "*",
+        "room": meeting,
+        "exp": joined_s + TOKEN_SECONDS,
+        "context": { "user": { "id": cx.who.person.to_string(), "name": name } },
+    });
+    let key = EncodingKey::from_secret(calls.jitsi_secret.0.as_bytes());
+    jsonwebtoken::encode(&Header::default(), &claims, &key).expect("HS256 takes any secret")
+}
+
+fn with_parameter(link: &str, parameter: &str) -> String {
+    let (address, fragment) = link.split_at(link.find('#').unwrap_or(link.len()));
+    format!("{address}{}{parameter}{fragment}", if address.contains('?') { '&' } else { '?' })
+}
