@@ -32,6 +32,7 @@ const ABOUT = new Set([
   'reaction_ended',
   'acknowledged',
   'acknowledgement_reminded',
+  'call_joined',
   'schedule_cancelled',
   'schedule_failed',
 ]);

@@ -109,6 +109,7 @@ talk-about = { $kind ->
         [acknowledgement_asked] { $who } bat, Nr. { $seq } bis { $due } zu bestätigen
         [acknowledged] { $who } bestätigte, Nr. { $seq } gelesen zu haben
         [acknowledgement_reminded] Wer Nr. { $seq } nicht bestätigt hatte, wurde erinnert
+        [call_joined] { $who } ging in den Anruf von Nr. { $seq }
         [schedule_cancelled] { $who } nahm die geplante Nachricht Nr. { $seq } zurück
         [schedule_failed] Die geplante Nachricht Nr. { $seq } wurde nicht gesendet
         [redaction] { $who } löschte Nr. { $seq }

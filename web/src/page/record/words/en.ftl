@@ -109,6 +109,7 @@ talk-about = { $kind ->
         [acknowledgement_asked] { $who } gave members until { $due } to confirm no. { $seq }
         [acknowledged] { $who } confirmed having read no. { $seq }
         [acknowledgement_reminded] Those who had not confirmed no. { $seq } were reminded
+        [call_joined] { $who } went to the call of no. { $seq }
         [schedule_cancelled] { $who } took scheduled message no. { $seq } back
         [schedule_failed] Scheduled message no. { $seq } was not sent
         [redaction] { $who } deleted no. { $seq }

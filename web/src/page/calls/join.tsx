@@ -1,0 +1,50 @@
+// Goes to a call, in a tab of its own: the content security policy allows no frames of other hosts.
+import { signal } from '@preact/signals';
+import type { VNode } from 'preact';
+import type { JoinCallResponseJson } from '../../gen/hansard/v1/call_pb.ts';
+import { tell } from '../room/actions.ts';
+import { incomingCall, request } from '../session.ts';
+import { Dialog } from '../ui/dialog.tsx';
+import { t } from '../words.ts';
+
+/** Browsers open a tab only shortly after a click, so after a slow answer the reader has to follow this link. */
+const blockedUrl = signal('');
+let isJoining = false;
+
+export async function join({ room, seq }: { room?: string; seq?: string }): Promise<void> {
+  if (isJoining) return;
+  isJoining = true;
+  incomingCall.value = undefined;
+  try {
+    const { url = '' } = await request<JoinCallResponseJson>('MessageService/JoinCall', { room, seq });
+    const tab = window.open(url);
+    if (tab) tab.opener = null;
+    else blockedUrl.value = url;
+  } catch (error) {
+    tell(error);
+  }
+  isJoining = false;
+}
+
+export function BlockedTab(): VNode | null {
+  if (!blockedUrl.value) return null;
+  const close = (): void => {
+    blockedUrl.value = '';
+  };
+  return (
+    <Dialog title={t('call-ready')} onClose={close}>
+      <footer>
+        <a
+          class="button primary"
+          href={blockedUrl.value}
+          target="_blank"
+          rel="noreferrer"
+          autofocus
+          onClick={() => setTimeout(close)}
+        >
+          {t('call-open')}
+        </a>
+      </footer>
+    </Dialog>
+  );
+}

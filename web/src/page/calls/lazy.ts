@@ -1,0 +1,34 @@
+// What every page knows of calls. The rest is loaded only in a company that has them.
+import { effect, signal } from '@preact/signals';
+import type { GetCallSettingsResponseJson } from '../../gen/hansard/v1/call_pb.ts';
+import { isNotes, type Room } from '../../shared/news.ts';
+import { hasLevel3 } from '../server.ts';
+import { call, link } from '../session.ts';
+import { lazy } from '../ui/lazy.tsx';
+
+/** Absent if the company has no calls. */
+export const callSettings = signal<GetCallSettingsResponseJson | undefined>(undefined);
+/** The room in which the reader is about to start a call. */
+export const startingCall = signal('');
+
+effect(() => {
+  if (!hasLevel3.value || link.value !== 'up') return;
+  call<GetCallSettingsResponseJson>('MessageService/GetCallSettings', {}).then(
+    settings => {
+      callSettings.value = settings.provider || settings.linkHosts ? settings : undefined;
+    },
+    () => undefined,
+  );
+});
+
+export function mayCall(room: Room): boolean {
+  const settings = callSettings.value;
+  if (!settings || room.closed || room.asOf || isNotes(room) || (room.outside && !settings.withOutsiders)) return false;
+  return !room.postingRestricted || room.role === 'ROLE_OWNER';
+}
+
+const load = () => import('./calls.tsx');
+
+export const CallButton = lazy(async () => (await load()).CallButton, true);
+export const CallCard = lazy(async () => (await load()).CallCard, true);
+export const CallOverlays = lazy(async () => (await load()).CallOverlays, true);
