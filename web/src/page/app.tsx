@@ -3,6 +3,7 @@ import { WifiOff } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { unreadCount } from '../model/sidebar.ts';
+import { CallOverlays, callSettings } from './calls/lazy.ts';
 import { creating } from './creating.ts';
 import { OfficeAlone } from './offices/lazy.ts';
 import { organise, organising } from './organise/open.ts';
@@ -67,6 +68,7 @@ export function App(): VNode {
       <Offline />
       {me.value ? <Sidebar /> : <div class="sidebar" />}
       <div class="content">{me.value ? <Content /> : <Loading />}</div>
+      {callSettings.value && <CallOverlays />}
       <Palette />
       {creating.value && <NewRoom />}
       {choosing.value && <AbsenceDialog />}

@@ -16,6 +16,8 @@ interface Preferences extends Layout {
   quietTo: string;
   /** Where people from outside sign in, as the last invitation said it. */
   guestsAt: string;
+  /** The link by which one last started a call. */
+  meetingLink: string;
   /** Who has chosen; empty before anybody has signed in. */
   person: string;
 }
@@ -33,6 +35,7 @@ const DEFAULTS: Preferences = {
   quietFrom: '',
   quietTo: '',
   guestsAt: '',
+  meetingLink: '',
   person: '',
 };
 

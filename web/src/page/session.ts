@@ -82,6 +82,9 @@ export const unacknowledgedChanges = signal(0);
 export const threadChanges = signal(0);
 export const settingsChanges = signal(0);
 
+/** The newest call of which this page is to tell. */
+export const incomingCall = signal<EventJson | undefined>(undefined);
+
 /** Who types, by room. */
 export const typing = signal<ReadonlyMap<string, readonly string[]>>(new Map());
 
@@ -244,6 +247,7 @@ function hearNews(news: News): void {
   if (!news.notify) return;
   // Who does not say so at once is taken for dead, and another page is asked.
   worker.post({ do: 'alive' });
+  for (const event of news.notify) if (event.call) incomingCall.value = event;
   onNotify(news.notify);
 }
 

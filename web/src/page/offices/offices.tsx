@@ -35,7 +35,7 @@ export function OfficeAlone(): VNode | null {
 export function Reach({ room }: { room: Room }): VNode {
   if (!room.asOf) return <Origin id={room.origin} />;
   const words = { room: titleOf(room), home: placeOf(room.home), kind: room.peer ? 'talk' : 'room' };
-  const mayBranch = !room.peer && !room.origin && !room.closed && room.asOf > 0;
+  const mayBranch = !room.postingRestricted && !room.peer && !room.origin && !room.closed && room.asOf > 0;
   return (
     <div class="reach away" role="status">
       <Icon of={Unplug} />

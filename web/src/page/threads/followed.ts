@@ -33,7 +33,9 @@ async function read(count: number, onlyUnread: boolean): Promise<Followed> {
       pageSize: PAGE,
       pageToken,
     });
-    for (const thread of page.threads ?? []) if (!onlyUnread || unreadIn(thread)) found.set(keyOf(thread), thread);
+    // Of a thread that is erased throughout there is nothing to show.
+    const threads = (page.threads ?? []).filter(({ root, last }) => root || last);
+    for (const thread of threads) if (!onlyUnread || unreadIn(thread)) found.set(keyOf(thread), thread);
     isIncomplete ||= page.incomplete ?? false;
     pageToken = ++pages < MOST_PAGES ? (page.nextPageToken ?? '') : '';
   } while (pageToken && found.size < count);
