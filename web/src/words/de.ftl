@@ -367,6 +367,7 @@ cluster = Cluster
 ## Was der Server ablehnt: Auf Englisch sagt er es selbst
 refused-room-unknown = Diesen Raum gibt es nicht, oder er steht Ihnen nicht offen.
 refused-not-member = Sie sind nicht in diesem Raum. Treten Sie zuerst bei.
+refused-only-owners-post = Hier schreibt nur die Leitung. Antworten Sie in einem Thread.
 refused-not-allowed = Ihre Rolle in diesem Raum erlaubt das nicht.
 refused-room-closed = Der Raum ist geschlossen.
 refused-room-archived = Der Raum ist archiviert. Seine Leitung kann ihn zurückholen.

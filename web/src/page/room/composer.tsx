@@ -98,7 +98,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
       dropDraft(here);
     } else if (event.key === 'ArrowUp' && !textarea.value) {
       const own = open.ownLast();
-      if (!own || extras?.requestAt(own)) return;
+      if (!own || own.event.call || extras?.requestAt(own)) return;
       event.preventDefault();
       edit(own, place);
     } else if (hasCommand(event) && !event.shiftKey && extras?.formatByKey(textarea, letterOf(event))) {

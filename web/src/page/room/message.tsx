@@ -6,6 +6,7 @@ import type { Named } from '../../model/mentions.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
 import { dayAndTimeOf, dayNumber, dayOf, timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
+import { CallCard } from '../calls/lazy.ts';
 import { Files } from '../files/lazy.ts';
 import { panel } from '../panel/open.ts';
 import { personOf } from '../session.ts';
@@ -18,6 +19,7 @@ import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { isWritable, react, showVersions } from './actions.ts';
 import { mentionedIn } from './members.ts';
+import { openedRoom } from './open-room.ts';
 import { SystemLine } from './system-line.tsx';
 import { Replies } from './thread.tsx';
 import { Tools } from './tools.tsx';
@@ -140,6 +142,15 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
 
 function Body({ entry, mentioned, isSought }: { entry: Entry; mentioned: Named[]; isSought: boolean }): VNode {
   if (entry.redacted) return <p class="deleted">{t('deleted')}</p>;
+  if (entry.event.call) {
+    // A thread's pages don't say who has joined, but its room's do.
+    const { joined } = openedRoom(entry.event.room)?.find(entry.seq) ?? entry;
+    return (
+      <div class="text">
+        <CallCard event={entry.event} joined={joined} />
+      </div>
+    );
+  }
   const { files } = entry.event;
   const text = saidWith(entry.text, files);
   const said = text && <Text text={text} mentions={mentioned} />;

@@ -3,6 +3,7 @@ import { ArrowLeft, Building2, Files, Pin, Search, Star, UserPlus, Users } from 
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { isNotes, mayInvite, type Room } from '../../shared/news.ts';
+import { CallButton, mayCall } from '../calls/lazy.ts';
 import { cameFrom } from '../came-from.ts';
 import { DropPlace } from '../files/attach.tsx';
 import { Reach } from '../offices/lazy.ts';
@@ -128,6 +129,7 @@ function Head({ id }: { id: string }): VNode | null {
           )
         )}
       </div>
+      {mayCall(room) && <CallButton room={id} />}
       <button
         type="button"
         class="icon-button star also-in-details"

@@ -165,7 +165,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
             });
           return (
             <>
-              {isOwn && mayChange && !extras?.requestAt(entry) && (
+              {isOwn && mayChange && !entry.event.call && !extras?.requestAt(entry) && (
                 <MenuItem
                   icon={<Icon of={Pencil} />}
                   onClick={then(() => edit(entry, isInThread ? threadPlaceOf(entry) : undefined))}

@@ -4,6 +4,7 @@ import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { reminderIn } from '../../model/commands.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { isTalk, mayInvite, type Room } from '../../shared/news.ts';
+import { mayCall, startingCall } from '../calls/lazy.ts';
 import { addToDraft, draftOf, dropDraft, type Writing } from '../drafts.ts';
 import { notifyOf } from '../notify.ts';
 import { panel } from '../panel/open.ts';
@@ -39,6 +40,7 @@ interface Command {
 
 const COMMANDS: Command[] = [
   { name: 'remind', fits: () => hasLevel3.peek(), run: remind },
+  { name: 'call', fits: mayCall, run: startCall },
   { name: 'invite', fits: room => !room.peer && mayInvite(room), run: invite },
   { name: 'topic', fits: room => !isTalk(room), run: setTopic },
   { name: 'away', run: beAway },
@@ -111,6 +113,11 @@ async function remind({ rest }: Given): Promise<string> {
   const { commit } = await request<{ commit: CommitJson }>(SEND, { room, text: what });
   await save({ room, seq: commit.seq ?? '' }, new Date(time));
   return t('command-reminder-set', { when: whenOf(time) });
+}
+
+async function startCall({ room }: Given): Promise<string> {
+  startingCall.value = room.id;
+  return '';
 }
 
 async function invite({ room, rest, writing }: Given): Promise<string> {

@@ -40,7 +40,7 @@ interface ItemsProps {
 }
 
 export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
-  const { room = '', sender } = entry.event;
+  const { room = '', sender, call } = entry.event;
   const item = (label: string, icon: IconNode, act: () => void): VNode => (
     <MenuItem icon={<Icon of={icon} />} onClick={closing(act)}>
       {label}
@@ -56,8 +56,8 @@ export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
     <>
       {hasLevel3.value && place === room && item(t('mark-from-here'), MailOpen, mark)}
       {hasLevel3.value && isWritable(room) && <FollowItem entry={entry} closing={closing} />}
-      {mayPostIn(place) && item(t('quote-message'), TextQuote, () => quote(entry, place))}
-      {item(t('forward-item'), Forward, () => forward(entry))}
+      {!call && mayPostIn(place) && item(t('quote-message'), TextQuote, () => quote(entry, place))}
+      {!call && item(t('forward-item'), Forward, () => forward(entry))}
       {mayAsk && item(t(requestAt(entry) ? 'ack-move' : 'ack-ask-item'), BadgeCheck, () => askOfMessage(entry))}
       {entry.reactions.length > 0 && item(t('who-reacted'), UsersRound, () => showReactors(entry))}
       {navigator.clipboard && item(t('copy-text'), Copy, copy)}

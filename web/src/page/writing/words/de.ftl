@@ -139,6 +139,7 @@ ack-who = Wer bestätigt hat
 ack-progress = Bestätigt: { $done } von { $all }.
 ack-remind = Jetzt erinnern
 ack-reminded = Die Übrigen wurden erinnert.
+refused-reminded-lately = Es wurde vor weniger als einer Stunde erinnert. Versuchen Sie es später wieder.
 ack-save = Als CSV speichern
 ack-time = Zeit ({ $zone })
 ack-find = Name, Büro oder Abteilung
