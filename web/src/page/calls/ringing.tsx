@@ -3,7 +3,7 @@ import { X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { isQuiet } from '../../model/quiet.ts';
-import { now } from '../../shared/clock.ts';
+import { clusterNow } from '../../shared/clock.ts';
 import { isTalk } from '../../shared/news.ts';
 import { reachOf } from '../people.tsx';
 import { preferences } from '../preferences.ts';
@@ -32,7 +32,7 @@ function isUndisturbed(): boolean {
 export function Ringing(): VNode | null {
   const event = incomingCall.value;
   const room = roomOf(event?.room ?? '').value;
-  const leftMs = Date.parse(event?.time ?? '') + RING_SECONDS * 1000 - now();
+  const leftMs = Date.parse(event?.time ?? '') + RING_SECONDS * 1000 - clusterNow();
   // The open room is read at once. Another one was read on a device where the reader has seen the call.
   const isSeen = room && room.read >= Number(event?.seq) && (route()[1] !== room.id || document.hidden);
   const rings =
