@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { preview } from 'vite';
 import type { EventJson } from '../../src/shared/news.ts';
-import { type Company, startCompany } from './company.ts';
+import { type Company, startCompany, startRouter } from './company.ts';
 
 const PATIENCE_MS = 30_000;
 const AGAIN_MS = 500;
@@ -56,6 +56,11 @@ export class Cluster {
   /** A router of its own for a company whose people sign in. */
   company(name: string, settings: Record<string, string> = {}): Promise<Company> {
     return startCompany(join(this.data, 'dev/router1.toml'), name, settings);
+  }
+
+  /** A further router that is as the first one, but for these flags. */
+  routerWith(flags: Record<string, string>): Promise<Company> {
+    return startRouter(join(this.data, 'dev/router1.toml'), flags);
   }
 
   /** Its address for programs. */

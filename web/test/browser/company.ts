@@ -33,6 +33,19 @@ export async function startCompany(
     'oidc-name': 'the company',
     ...more,
   };
+  const router = await startRouter(settings, own);
+  return {
+    address: router.address,
+    async stop() {
+      await router.stop();
+      provider.closeAllConnections();
+      provider.close();
+    },
+  };
+}
+
+/** A router by a file of settings, and these flags besides. */
+export async function startRouter(settings: string, own: Record<string, string>): Promise<Company> {
   const ports = { 'grpc-listen': '127.0.0.1:0', 'ws-listen': '127.0.0.1:0', 'metrics-listen': '127.0.0.1:0' };
   const options = Object.entries({ config: settings, ...ports, ...own }).flatMap(([name, value]) => [
     `--${name}`,
@@ -48,8 +61,6 @@ export async function startCompany(
     async stop() {
       const ended = once(child, 'exit');
       child.kill('SIGKILL');
-      provider.closeAllConnections();
-      provider.close();
       await Promise.all([ended, page.close()]);
     },
   };

@@ -70,6 +70,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           <span class="seq">{t('entry-number', { seq })}</span>
           {kind === 'edit' && <span class="tag">{t('edit-of', { seq: targetSeq })}</span>}
           {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
+          {event.call && <span class="tag">{t('audit-call')}</span>}
           {isRedacted && <span class="tag gone">{t('redacted')}</span>}
           {isChanged && !isRedacted && kind === 'message' && <span class="tag">{t('was-edited')}</span>}
         </header>

@@ -101,6 +101,7 @@ file-judged = { $state ->
     }
 audit-scheduled = Geplant
 audit-scheduled-for = Zu senden am { $time }. Kein anderes Mitglied sieht diesen Eintrag.
+audit-call = Anruf, nicht aufgezeichnet
 audit-confirmations = Wer es bestätigt hat
 audit-confirmed-count = Bestätigt: { $confirmed } von { $people }
 audit-not-confirmed = Nicht bestätigt

@@ -101,6 +101,7 @@ file-judged = { $state ->
     }
 audit-scheduled = Scheduled
 audit-scheduled-for = To be sent on { $time }. No other member sees this entry.
+audit-call = Call, not recorded
 audit-confirmations = Who has confirmed it
 audit-confirmed-count = Confirmed by { $confirmed } of { $people }
 audit-not-confirmed = Not confirmed
