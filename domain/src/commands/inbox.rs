@@ -7,7 +7,7 @@ use crate::base::ids::PersonId;
 use crate::dedup::Fingerprint;
 use crate::level::INBOX;
 use crate::limits::{MAX_FOLLOWED_THREADS, MAX_MENTIONS_KEPT, MAX_PARTICIPANTS};
-use crate::model::mentions::{FollowedThread, InboxReply, decode_people, encode_people};
+use crate::model::mentions::{FollowedThread, InboxReply, decode_followers, encode_people};
 use crate::model::row::Row;
 use crate::proposal::command::Command;
 use crate::stage::{RoomAt, Stage};
@@ -140,7 +140,7 @@ fn change(
 /// Who follows a thread, the latest last. Until anybody replies or chooses, it is the author of its first message.
 fn followers(stage: &mut Stage<'_>, room: RoomAt, root: u64) -> Result<Vec<PersonId>, ReadFailed> {
     Ok(match stage.get(Table::Participants, &keys::event(room.id(), root))? {
-        Some(row) => expect_intact(decode_people(&row), Table::Participants),
+        Some(row) => expect_intact(decode_followers(&row), Table::Participants),
         None => stage.event(room, root)?.map(|row| row.actor).into_iter().collect(),
     })
 }

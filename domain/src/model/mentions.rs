@@ -88,3 +88,8 @@ pub(crate) fn decode_people(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
     r.version(VERSION)?;
     r.items(MAX_MENTIONED, |r| r.array().map(PersonId::from_bytes))
 }
+
+/// Reads who follows a thread, which [`encode_people`] wrote. Unlike with mentions, a row may say "nobody".
+pub(crate) fn decode_followers(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
+    if bytes == [VERSION] { Ok(Vec::new()) } else { decode_people(bytes) }
+}

@@ -7,7 +7,7 @@ use crate::base::refusal::Refusal;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_THREAD_PEOPLE};
 use crate::lookup::mark;
 use crate::model::entry::Entry;
-use crate::model::mentions::decode_people;
+use crate::model::mentions::decode_followers;
 use crate::model::sight::Sight;
 use crate::model::thread::{Reply, SHOWN, Thread};
 use crate::rules::authorize::outside;
@@ -204,7 +204,7 @@ pub fn thread<R: Rows>(
     }
     let following = member.is_current()
         && match rows.get(Table::Participants, &keys::event(id, root))? {
-            Some(row) => expect_intact(decode_people(&row), Table::Participants).contains(&person),
+            Some(row) => expect_intact(decode_followers(&row), Table::Participants).contains(&person),
             None => began.is_some_and(|message| message.actor == person),
         };
     let mut page = ThreadPage { head, thread, following, ..ThreadPage::default() };

@@ -87,10 +87,15 @@ pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::
 
 /// What is said in a call passes no content rule, so a company has to choose that outsiders may hear it.
 async fn refuse_outsiders(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
-    if !cx.edge.calls.with_outsiders && rooms::view(cx, room).await?.is_some_and(|room| room.outside) {
-        return Err(barred("the company allows no calls in rooms with people from outside"));
+    if cx.edge.calls.with_outsiders {
+        return Ok(());
     }
-    Ok(())
+    match rooms::view(cx, room).await {
+        Ok(Some(room)) if room.outside => Err(barred("the company allows no calls in rooms with people from outside")),
+        // The shard refuses who is not in the room, but for a request that it has committed before.
+        Err(fault) if !fault.has_reason(Refusal::RoomUnknown.reason()) => Err(fault),
+        _ => Ok(()),
+    }
 }
 
 fn barred(why: &str) -> Fault {
