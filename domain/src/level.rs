@@ -92,6 +92,9 @@ pub const REVIEWS_ALONE: u64 = 3;
 /// The level from which on whom operators lock out, and into which zone they move somebody, is told with all that is done with the record.
 pub const OPERATORS_TOLD: u64 = 3;
 
+/// The level from which on browsers subscribe to Web Push.
+pub const PUSH: u64 = 3;
+
 /// The level from which on there are faces, custom groups and custom emoji.
 pub const SOCIAL: u64 = 3;
 

@@ -159,6 +159,12 @@ pub const MAX_PICTURE_BYTES: usize = 16 * 1_024;
 pub const MAX_PICTURES_AT_ONCE: usize = 50;
 /// Faces, names and additions to custom groups by one person in a day: each goes to every node.
 pub const MAX_SOCIAL_CHANGES_A_DAY: u64 = 200;
+/// Browsers of one person that get pushes: each costs a request for every notification.
+pub const MAX_PUSH_SUBSCRIPTIONS: usize = 10;
+/// Bytes of a push endpoint: several times what the browsers' makers hand out.
+pub const MAX_PUSH_ENDPOINT_BYTES: usize = 2_048;
+/// People whose subscriptions and settings the push worker reads at once, so that they fit into one answer.
+pub const MAX_SUBSCRIBERS_AT_ONCE: usize = 100;
 /// People that one request of the directory looks through: it holds their names in memory to sort them.
 pub const MAX_DIRECTORY_SCAN: usize = 50_000;
 /// Acts of two people that wait: more than anybody decides about.

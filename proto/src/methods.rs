@@ -109,6 +109,11 @@ macro_rules! with_methods {
             ConfirmActRequest: Unrestricted, Small, Router;
             RefuseActRequest: Unrestricted, Small, Router;
             ListActsRequest: Any, List, Meta;
+            ListPushSubscriptionsRequest: Unrestricted, List, Meta;
+            SubscribePushRequest: Unrestricted, Small, Router;
+            UnsubscribePushRequest: Unrestricted, Small, Router;
+            TestPushRequest: Unrestricted, Small, Router;
+            ListNotificationsRequest: Chat, Page, NewestFirst(notifications by time), texts;
 
             // SearchService
             SearchMessagesRequest: Chat, Search, Router;

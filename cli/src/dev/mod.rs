@@ -71,6 +71,12 @@ pub(crate) struct RunArgs {
     /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
     #[arg(long, value_name = "TOML")]
     router_setting: Vec<String>,
+    /// Run without the push worker, which calls the push services of browsers that switch notifications on.
+    #[arg(long, conflicts_with = "push_setting")]
+    no_push: bool,
+    /// Add a line to the push worker's settings, such as 'proxy = "http://proxy.example.com:3128"'; may be repeated.
+    #[arg(long, value_name = "TOML")]
+    push_setting: Vec<String>,
     #[command(flatten)]
     place: DataDirArgs,
     /// Write addresses, process ids and tokens to this file (JSON) once the cluster serves.

@@ -15,6 +15,7 @@ use super::offices::setup::{OFFICES, PEOPLE};
 use super::{people, ports};
 use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
+use crate::tools::key;
 
 /// Where routers stand without `--offices`, in turn. Nodes always stand in all three.
 const ROUTER_SITES: [&str; 2] = ["boston", "denver"];
@@ -41,6 +42,8 @@ pub(crate) struct Options {
     pub(crate) search: bool,
     /// What looks into files, as the setting `scan` has it; without it there are no files.
     pub(crate) scan: Option<String>,
+    /// Further settings of the push worker, which the first node runs; without them there is none.
+    pub(crate) push: Option<String>,
 }
 
 /// A process to run.
@@ -140,6 +143,10 @@ impl Plan {
             if host.is_some_and(|host| host.name == server.name) {
                 host_workers(&mut text, layout, options, office);
             }
+            if let Some(more) = options.push.as_ref().filter(|_| server.name == self.nodes[0].name) {
+                write_push_settings(layout, more)?;
+                put(&mut text, "push_config", &path(&layout.config(PUSH)));
+            }
             if let Some(lines) = lines {
                 put(&mut text, "reach", lines.reach(server.site));
             }
@@ -165,6 +172,19 @@ fn host_workers(text: &mut String, layout: &Layout, options: &Options, office: O
     }
     put(text, "worker_tls_cert", &path(&layout.cert(WORKER)));
     put(text, "worker_tls_key", &path(&layout.key(WORKER)));
+}
+
+/// The name of the push worker's key and settings file.
+const PUSH: &str = "push";
+
+fn write_push_settings(layout: &Layout, more: &str) -> Result<()> {
+    if !layout.key(PUSH).exists() {
+        key::make_vapid(&layout.key(PUSH))?;
+    }
+    let mut text = "# Written by `hansard dev` at every start.\n".to_owned();
+    put(&mut text, "vapid_key", &path(&layout.key(PUSH)));
+    put(&mut text, "contact", "mailto:hansard-dev@example.com");
+    files::write(&layout.config(PUSH), (text + more).as_bytes())
 }
 
 /// The name of the workers' certificate and settings file.
@@ -266,6 +286,7 @@ mod tests {
             for_load_tests: false,
             search: true,
             scan: Some("none".to_owned()),
+            push: None,
         };
         plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options, None).unwrap();
         let text = std::fs::read_to_string(layout.config("node4")).unwrap();

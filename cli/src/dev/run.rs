@@ -61,6 +61,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         for_load_tests: args.for_load_tests,
         search: !args.no_search,
         scan: (!args.no_files).then_some(scan),
+        push: (!args.no_push).then(|| args.push_setting.join("\n")),
     };
     plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.lines))?;
     let commands = control::listen(&layout)?;

@@ -22,7 +22,7 @@ use crate::os::{descriptors, memory, parent};
 use crate::settings;
 use crate::settings::node::{NodeSettings, config};
 use crate::settings::table::Flags;
-use crate::worker::{digest, export, files, scan, search};
+use crate::worker::{digest, export, files, push, scan, search};
 
 /// Settings of a node.
 #[derive(Debug, Args)]
@@ -58,6 +58,9 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
         (Some(file), Some(record)) => Some(digest::for_node(file, &config.name, record.clone(), counters.clone())?),
         _ => None,
     };
+    let pushes = hansard_push::Counters::default();
+    let push = settings.push_config.as_deref().zip(record.clone());
+    let push = push.map(|(file, record)| push::for_node(file, record, pushes.clone())).transpose()?;
     let (scanner, most) = (settings.scan.as_deref().unwrap_or_default(), settings.files_max_bytes);
     let unscanned = Some(scanner).filter(|scanner| *scanner == NO_SCANNER);
     let keeper = settings
@@ -97,6 +100,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     tracing::info!(node = %name, rpc, metrics, "node runs");
     counters.register(&handle.inspector().registry());
     scans.register(&handle.inspector().registry());
+    pushes.register(&handle.inspector().registry());
     let export = record.clone().zip(export);
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));
     let keeper = record.clone().zip(keeper).map(|(record, keeper)| tokio::spawn(files::host(record, keeper)));
@@ -104,7 +108,8 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let search = search.map(|(record, folder)| tokio::spawn(search::host(record, format!("search@{name}"), folder)));
     let digest = digest.map(|digest| tokio::spawn(digest::host(digest)));
     let scan = scan.map(|scan| tokio::spawn(scan::host(scan)));
-    let workers: Vec<_> = export.into_iter().chain(search).chain(digest).chain(keeper).chain(scan).collect();
+    let push = push.map(|push| tokio::spawn(push::host(push)));
+    let workers: Vec<_> = [export, search, digest, keeper, scan, push].into_iter().flatten().collect();
     let stopped = tokio::select! {
         signal = stop_signal() => Ok(signal?),
         why = handle.misplaced() => Err(why),
@@ -132,8 +137,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The connection to the record for hosted workers; none if the settings ask for no worker.
 fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
-    let NodeSettings { export_folder, digest_config, search_folder, files, .. } = settings;
-    if export_folder.is_none() && digest_config.is_none() && search_folder.is_none() && files.is_none() {
+    let NodeSettings { export_folder, digest_config, push_config, search_folder, files, .. } = settings;
+    if [export_folder, digest_config, push_config, search_folder].into_iter().all(Option::is_none) && files.is_none() {
         return Ok(None);
     }
     let tls = match (&config.tls, &settings.worker_tls_cert, &settings.worker_tls_key) {

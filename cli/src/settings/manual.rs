@@ -7,6 +7,7 @@ use hansard_runtime::config::Kind;
 
 use super::digest::DigestSettings;
 use super::node::NodeSettings;
+use super::push::PushSettings;
 use super::router::RouterSettings;
 use super::scan::ScanSettings;
 use super::table::{Setting, Table};
@@ -51,6 +52,7 @@ fn the_generated_page_of_settings_is_up_to_date() {
     rows(&mut page, "Of a node", NodeSettings::SETTINGS);
     rows(&mut page, "Of a worker", WorkerSettings::SETTINGS);
     rows(&mut page, "Of `hansard worker digest`", DigestSettings::SETTINGS);
+    rows(&mut page, "Of `hansard worker push`", PushSettings::SETTINGS);
     rows(&mut page, "Of `hansard worker scan`", ScanSettings::SETTINGS);
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/settings.md");
     if std::env::var_os("HANSARD_GEN").is_some() {

@@ -6,6 +6,7 @@ pub(crate) mod digest;
 #[cfg(test)]
 mod manual;
 pub(crate) mod node;
+pub(crate) mod push;
 pub(crate) mod router;
 pub(crate) mod scan;
 pub(crate) mod table;

@@ -44,6 +44,7 @@ settings! {
         shard_cache_bytes: usize, "BYTES", "16777216", "Memory for rooms, members and newest requests of one shard that are used again and again";
         export_folder: Option<PathBuf>, "DIR", "", "Export the whole record into this folder, live, beside the node; one node of a cluster is enough";
         digest_config: Option<PathBuf>, "FILE", "", "Write e-mails to people who are away, beside the node, with the settings of hansard worker digest in this file; a second node may do so, too, and nobody is written to twice";
+        push_config: Option<PathBuf>, "FILE", "", "Notify browsers that have no page open, beside the node, with the settings of hansard worker push in this file";
         search_folder: Option<PathBuf>, "DIR", "", "Keep an index of what was said in this folder, beside the node, so that people can search; one node of each site is enough";
         files: Option<String>, "PLACE", "", "Where files are kept that people send, as routers have it: what was erased, and what was never sent, is deleted there beside the node; one node of a cluster is enough";
         scan: Option<String>, "SCANNER", "", "What looks into files before anybody can open them, beside the node: clamd's socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or icap://HOST:1344/SERVICE; none: nobody does, and each can be opened at once. Else they wait for hansard worker scan";

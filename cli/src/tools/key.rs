@@ -1,4 +1,4 @@
-//! `hansard key`: the file with which a cluster seals what it stores, and its copy in escrow.
+//! `hansard key`: the file with which a cluster seals what it stores, its copy in escrow, and the key for Web Push.
 
 use std::io::{BufRead, IsTerminal};
 use std::num::NonZeroU32;
@@ -37,6 +37,8 @@ pub(crate) enum KeyCommand {
     Escrow(CopyArgs),
     /// Make the key file again from such a copy.
     Restore(CopyArgs),
+    /// Make the key by which push services know this cluster, for `hansard worker push --vapid-key`.
+    Vapid(FileArgs),
 }
 
 #[derive(Debug, Args)]
@@ -81,6 +83,10 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
             files::write_private(&file, ring.text().as_bytes())?;
             print_sealing_key(&file)?;
         }
+        KeyCommand::Vapid(FileArgs { file }) => {
+            make_vapid(&file)?;
+            print::line(&format!("keep a copy of {}: another key ends all push subscriptions", file.display()))?;
+        }
         KeyCommand::Check(args) => return check(&args),
         KeyCommand::Escrow(args) => {
             let ring = KeyFile(args.from.clone()).keyring()?;
@@ -105,6 +111,11 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
 /// Makes a key file.
 pub(crate) fn make(file: &Path) -> Result<()> {
     write_new(file, &Keyring::new(random_key()?).text())
+}
+
+/// Makes the push worker's key.
+pub(crate) fn make_vapid(file: &Path) -> Result<()> {
+    write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
 }
 
 fn print_sealing_key(file: &Path) -> Result<()> {

@@ -9,11 +9,9 @@ use anyhow::{Context, Result};
 use clap::Args;
 use hansard_digest::{Counters, Digest};
 use hansard_record::{Record, RecordConfig};
-use hansard_runtime::drain::drain;
-use hansard_runtime::net::{Role, TcpTransport};
-use hansard_runtime::telemetry::{self, TelemetryConfig};
-use hansard_runtime::{Health, Metrics, SystemClock, config, serve_health, stop_signal};
+use hansard_runtime::{Metrics, SystemClock, config};
 
+use super::{RESTART_DELAY, process};
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::digest::{DigestSettings, digest_config};
@@ -33,33 +31,18 @@ pub(crate) struct DigestArgs {
 pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
     let settings = settings::load(args.config.as_deref(), &args.flags)?;
     let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
-    if let Some(tls) = &tls {
-        tls.check(Role::Worker).context("bad configuration")?;
-    }
-    let (nodes, site, patience) = (settings.nodes.clone(), settings.site.clone(), settings.patience_seconds);
-    let record = RecordConfig { nodes, site, tls, patience: Duration::from_secs(patience) };
-    let record = Record::new(record, settings::transport(&settings.reach)?)?;
-    let telemetry = TelemetryConfig { log: Some(settings.log.clone()), otlp_endpoint: None };
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", &settings.name)?;
-    let (metrics, health) = (Metrics::new(), Health::new());
-    metrics.introduce("worker", &settings.name, &settings.site);
-    let counters = Counters::default();
-    counters.register(&metrics);
-    let digest = Digest::new(digest_config(&settings, settings.name.clone()), record, Arc::new(SystemClock), counters);
-    let digest = digest.context("bad configuration")?;
-    let (_serving, ended) = drain();
-    let _probes = match &settings.metrics_listen {
-        Some(address) => {
-            health.set_started();
-            health.set_ready(Ok(()));
-            Some(serve_health(&TcpTransport, address, health, metrics, ended).await?)
-        }
-        None => None,
+    let DigestSettings { name, site, nodes, reach, log, metrics_listen, patience_seconds, .. } = &settings;
+    let record = RecordConfig {
+        nodes: nodes.clone(),
+        site: site.clone(),
+        tls,
+        patience: Duration::from_secs(*patience_seconds),
     };
-    tokio::select! {
-        ended = digest.run() => match ended? {},
-        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
-    }
+    let (record, metrics, counters) = (process::connect(record, reach)?, Metrics::new(), Counters::default());
+    metrics.introduce("worker", name, site);
+    counters.register(&metrics);
+    let digest = Digest::new(digest_config(&settings, name.clone()), record, Arc::new(SystemClock), counters);
+    process::run(name, log, metrics, metrics_listen.as_deref(), digest.context("bad configuration")?.run()).await
 }
 
 /// Builds the digest worker that a node hosts, from a file with the settings of `hansard worker digest`. The node
@@ -84,6 +67,3 @@ pub(crate) async fn host(digest: Digest) {
         tokio::time::sleep(RESTART_DELAY).await;
     }
 }
-
-/// How long the hosted worker waits after a failure before it starts again.
-const RESTART_DELAY: Duration = Duration::from_secs(10);

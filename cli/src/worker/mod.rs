@@ -4,6 +4,8 @@ pub(crate) mod digest;
 pub(crate) mod export;
 mod figures;
 pub(crate) mod files;
+mod process;
+pub(crate) mod push;
 pub(crate) mod scan;
 pub(crate) mod search;
 mod unsent;
@@ -19,6 +21,7 @@ use hansard_record::Record;
 use self::digest::DigestArgs;
 use self::export::ExportArgs;
 use self::figures::FiguresArgs;
+use self::push::PushArgs;
 use self::scan::ScanArgs;
 use self::witness::WitnessArgs;
 use crate::backup::schedule::{self, ScheduleArgs};
@@ -44,6 +47,10 @@ pub(crate) enum WorkerCommand {
     ///
     /// Once for each absence, until it is stopped; see docs/digest.md.
     Digest(Box<DigestArgs>),
+    /// Notify phones and desktops that have no page open, by Web Push, until it is stopped.
+    ///
+    /// Push services learn neither names nor rooms nor texts; see docs/push.md.
+    Push(Box<PushArgs>),
     /// Keep an index of what was said, and answer what people search for, until it is stopped.
     ///
     /// `hansard node --search-folder` runs the same beside a node.
@@ -105,6 +112,7 @@ pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
         WorkerCommand::Witness(args) => witness::run(*args).await,
         WorkerCommand::Backup(args) => schedule::run(*args).await,
         WorkerCommand::Digest(args) => digest::run(*args).await,
+        WorkerCommand::Push(args) => Box::pin(push::run(*args)).await,
         WorkerCommand::Search(args) => {
             let (record, telemetry) = args.common.connect()?;
             search::run(record, &telemetry, &args.name, &args.folder).await

@@ -16,6 +16,11 @@ const CALLS: &[(&str, &str)] = &[
     ("AccountService/GetAccount", r#"{}"#),
     ("AccountService/SetSettings", r#"{"settings":"{}"}"#),
     ("AccountService/SetDigest", r#"{}"#),
+    ("AccountService/ListPushSubscriptions", r#"{}"#),
+    ("AccountService/SubscribePush", r#"{}"#),
+    ("AccountService/UnsubscribePush", r#"{"credential":"BOB"}"#),
+    ("AccountService/TestPush", r#"{}"#),
+    ("AccountService/ListNotifications", r#"{}"#),
     ("AccountService/ListCredentials", r#"{"person":"BOB"}"#),
     (
         "AccountService/CreateToken",
@@ -195,6 +200,7 @@ const SECRETS: [(&str, &str); 10] = [
 /// Who learns what by which method. Whoever is not named learns nothing by any: a stranger, somebody behind a wall, a
 /// guest, a member's bot, a member who is locked out. `id`: the answer names the room, though the request did not.
 const MATRIX: &str = "\
+member, ListNotifications: id later-text
 member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic later-name
 member, ListThread: text reply later-reply later-reaction
 member, ListPins: text

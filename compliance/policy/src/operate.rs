@@ -164,7 +164,11 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
         AccountAction::Social(SocialAction::SetFace { .. }) => Err(Refusal::NotAllowed),
         AccountAction::Social(SocialAction::RemoveFace { .. }) => operate,
         AccountAction::Social(_) => operate.or(Ok(RuleId::PeopleKeepAccounts)),
+        AccountAction::Push(action) if !action.is_of_worker() && action.person().is_some_and(own) => {
+            Ok(RuleId::PeopleKeepAccounts)
+        }
         AccountAction::UseCredential(_)
+        | AccountAction::Push(_)
         | AccountAction::LinkSubject { .. }
         | AccountAction::MailReset { .. }
         | AccountAction::AcceptInvitation { .. } => Err(Refusal::NotAllowed),
@@ -173,6 +177,7 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
 
 #[cfg(test)]
 mod tests {
+    use hansard_domain::meta::accounts::push::PushAction;
     use hansard_domain::meta::accounts::social::Picture;
     use hansard_domain::meta::accounts::{Attributes, Deed};
     use hansard_domain::{CredentialId, GroupId, HoldId};
@@ -226,6 +231,9 @@ mod tests {
             (look, [looks; 3]),
             (AccountAction::Social(SocialAction::RemoveFace { person: ANN }), [own; 3]),
             (AccountAction::Social(SocialAction::RemoveFace { person: BEN }), [no, operate, no]),
+            (AccountAction::Push(PushAction::Test { person: ANN }), [own; 3]),
+            (AccountAction::Push(PushAction::Test { person: BEN }), [Err(Refusal::NotAllowed); 3]),
+            (AccountAction::Push(PushAction::Expire { person: ANN, created_us: 1 }), [Err(Refusal::NotAllowed); 3]),
             (
                 AccountAction::Social(SocialAction::SetFace { person: BEN, picture: Picture::default() }),
                 [Err(Refusal::NotAllowed); 3],

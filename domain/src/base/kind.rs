@@ -258,6 +258,16 @@ kinds! {
     EmojiAdded = 197, "emoji_added";
     /// A custom emoji is no more.
     EmojiRemoved = 198, "emoji_removed";
+    /// The push worker has another key, or posts to other push services.
+    PushSenderSet = 200, "push_sender_set";
+    /// A browser gets pushes from now on.
+    PushSubscribed = 201, "push_subscribed";
+    /// A person has ended the pushes to a browser.
+    PushUnsubscribed = 202, "push_unsubscribed";
+    /// A push service has given a subscription up.
+    PushExpired = 203, "push_expired";
+    /// A person has asked for a test of their pushes.
+    PushTested = 204, "push_tested";
     /// Somebody was approved for a room, whoever is there.
     RoomAllowed = 130, "room_allowed";
     /// An office that is cut off has taken a revocation or a browser's session, which waits for `meta`.

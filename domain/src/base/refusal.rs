@@ -240,6 +240,14 @@ refusals! {
     TooManyEmoji = 195, "TOO_MANY_EMOJI", ResourceExhausted, "a person can have added 100 emoji, and all together 2,000: remove one that is not used";
     /// meta: the daily limit of changes to faces, custom groups and emoji is reached.
     TooManyChanges = 196, "TOO_MANY_CHANGES", ResourceExhausted, "you have made 200 changes to pictures, groups and emoji today: ask anew after midnight UTC";
+    /// meta: no push worker has published its key.
+    NoPushWorker = 200, "NO_PUSH_WORKER", FailedPrecondition, "push is not set up here: ask the operators to run `hansard worker push`";
+    /// meta: a subscription belongs to a browser's sign-in.
+    BrowsersOnly = 201, "BROWSERS_ONLY", FailedPrecondition, "only a browser that is signed in gets pushes: sign in on the page, without a token";
+    /// meta: the endpoint is not on the allow-list.
+    PushServiceRefused = 202, "PUSH_SERVICE_REFUSED", FailedPrecondition, "the endpoint is no https address at an allowed push service: ask the operators to add its host to `push_hosts`";
+    /// meta: there is nowhere to send a test.
+    NotSubscribed = 203, "NOT_SUBSCRIBED", FailedPrecondition, "none of your browsers gets pushes: switch notifications on in one";
     /// meta: no such collection in the case.
     CollectionUnknown = 122, "COLLECTION_UNKNOWN", NotFound, "there is no such collection in this case: see `hansard audit collection list`";
     /// The room's shard can't be reached, and no replica nearby may answer for it.

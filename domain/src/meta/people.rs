@@ -1,7 +1,7 @@
 //! People and their tokens.
 
-use super::accounts::Checked;
 use super::accounts::audit::surely;
+use super::accounts::{Checked, push};
 use super::outcome::MetaOutcome;
 use super::rows::{decode_subject, encode_epoch, encode_person, encode_subject, encode_token, subject_key, token_key};
 use super::view::MetaView;
@@ -74,6 +74,9 @@ pub(super) fn revoke_token(
     let expires_s = view.tokens.get(token).map_or(expires_s, |known| expires_s.max(*known));
     stage.put(Table::Revoked, &token_key(token), Some(encode_token(token, expires_s)));
     view.tokens.insert(token.to_owned(), expires_s);
+    if let Ok(credential) = token.parse() {
+        push::end_of_browser(stage, credential)?;
+    }
     Ok(Ok(()))
 }
 
@@ -97,6 +100,7 @@ pub(super) fn revoke(
     epoch.not_before_s = epoch.not_before_s.max(not_before_s);
     stage.put(Table::Epoch, person.as_bytes(), Some(encode_epoch(epoch)));
     view.people.insert(person, epoch);
+    push::end_all(stage, person)?;
     Ok(Ok(()))
 }
 

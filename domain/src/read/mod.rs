@@ -15,6 +15,7 @@ pub mod keeping;
 pub mod members;
 pub mod mentions;
 mod newest_first;
+pub mod notifications;
 pub mod office;
 pub mod pins;
 pub mod quarantine;

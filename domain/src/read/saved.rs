@@ -99,7 +99,7 @@ pub(crate) fn reminder_key(person: PersonId, room: RoomId, bookmark: &Bookmark) 
     [&bookmark.send_us.to_be_bytes()[..], &keys::person_room(person, room), &bookmark.seq.to_be_bytes()].concat()
 }
 
-fn reminder(key: &[u8], row: &[u8]) -> Option<Reminder> {
+pub(super) fn reminder(key: &[u8], row: &[u8]) -> Option<Reminder> {
     let (person, rest) = key.get(8..)?.split_first_chunk()?;
     Some(Reminder {
         person: PersonId::from_bytes(*person),

@@ -238,6 +238,10 @@ tables! {
     EmojiPicture = 114,
     /// meta: person -> how many custom groups and emoji are theirs, and their changes of a day.
     Usage = 115,
+    /// meta: the push worker's public key, and the push services that it posts to.
+    PushSender = 120,
+    /// meta: person -> their browsers that get pushes.
+    PushSubscriptions = 121,
     /// meta: shard -> how often it was rescued, and whether it still waits for voters.
     RescueCount = 136,
 }

@@ -8,7 +8,7 @@ use hansard_domain::content::seqs_text;
 use hansard_domain::level::NEWEST;
 use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_META_COMMANDS};
 use hansard_domain::meta::accounts::{
-    AccountAction,
+    AccountAction, push,
     social::{self, SocialAction},
 };
 use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
@@ -282,7 +282,7 @@ impl Settling<'_> {
         }
         for Erasure { contents, ground } in &self.told.gone {
             if let Contents::Face(person) = *contents
-                && social::face(&store.rows(), person)?.is_some()
+                && (social::face(&store.rows(), person)?.is_some() || !push::stored(&store.rows(), person)?.is_empty())
             {
                 let erase = SocialAction::EraseFace { person, case: String::new(), ground: ground.clone() };
                 actions.push(MetaAction::Account(AccountAction::Social(erase)));

@@ -28,6 +28,7 @@ mod ownerless_bots;
 mod peer;
 mod people;
 mod policy;
+mod push;
 mod quarantine;
 mod reads;
 mod record;

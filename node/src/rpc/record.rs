@@ -18,7 +18,7 @@ use hansard_runtime::net::Role;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{digest, exports, files, handshake, reply, reviews, search};
+use super::{digest, exports, files, handshake, push, reply, reviews, search};
 use crate::{
     error::HandshakeError,
     shard::{ProposeError, ReadError, Replica},
@@ -88,7 +88,7 @@ impl RecordService for Record {
         self.admit(&request)?;
         let wire::FollowRecordRequest { shard, from } = request.into_inner();
         let follower = Follower { node: self.0.clone(), shard: shard_id(&shard)?, next: from };
-        follower.replica()?;
+        live_replica(&self.0, follower.shard)?;
         Ok(Response::new(Box::pin(stream::try_unfold(follower, |mut follower| async move {
             let entries = follower.next().await?;
             Ok::<_, Status>(Some((wire::FollowRecordResponse { entries }, follower)))
@@ -231,6 +231,31 @@ impl RecordService for Record {
         digest::note(&self.0, request.get_ref()).await.map(Response::new)
     }
 
+    async fn change_push(
+        &self,
+        request: Request<wire::ChangePushRequest>,
+    ) -> Result<Response<wire::ChangePushResponse>, Status> {
+        self.admit(&request)?;
+        push::change(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn list_notified(
+        &self,
+        request: Request<wire::ListNotifiedRequest>,
+    ) -> Result<Response<wire::ListNotifiedResponse>, Status> {
+        self.admit(&request)?;
+        let replica = live_replica(&self.0, shard_id(&request.get_ref().shard)?)?;
+        push::notified(&self.0, &replica, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn read_subscribers(
+        &self,
+        request: Request<wire::ReadSubscribersRequest>,
+    ) -> Result<Response<wire::ReadSubscribersResponse>, Status> {
+        self.admit(&request)?;
+        push::subscribers(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
     async fn list_reminded(
         &self,
         request: Request<wire::ListRemindedRequest>,
@@ -322,20 +347,11 @@ struct Follower {
 }
 
 impl Follower {
-    /// Returns the local replica while it is in contact with its group. A partitioned replica would wrongly appear to
-    /// have no new entries.
-    fn replica(&self) -> Result<Replica, Status> {
-        let replica = self.node.member.host.replica(self.shard).filter(|_| !self.node.member.is_draining());
-        let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
-        let leads = replica.leadership().borrow().leader;
-        leads.map(|_| replica).ok_or_else(|| Status::unavailable("the replica here knows no leader"))
-    }
-
     /// The next entries, or none if for a while there is nothing new.
     async fn next(&mut self) -> Result<Vec<Bytes>, Status> {
         let until = tokio::time::Instant::now() + HEARTBEAT;
         loop {
-            let replica = self.replica()?;
+            let replica = live_replica(&self.node, self.shard)?;
             let mut applied = replica.progress().applied();
             let (shard, from) = (self.shard, self.next);
             let page = replica.read_applied(move |rows| read::record(rows, shard, from, MAX_PAGE, MESSAGE_BYTES));
@@ -351,6 +367,15 @@ impl Follower {
             }
         }
     }
+}
+
+/// Returns the local replica while it is in contact with its group. A partitioned replica would wrongly appear to
+/// have no new entries.
+fn live_replica(node: &Node, shard: ShardId) -> Result<Replica, Status> {
+    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
+    let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
+    let leads = replica.leadership().borrow().leader;
+    leads.map(|_| replica).ok_or_else(|| Status::unavailable("the replica here knows no leader"))
 }
 
 fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {

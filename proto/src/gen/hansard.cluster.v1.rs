@@ -7827,6 +7827,190 @@ pub mod edge_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// See ChangePush.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangePushRequest {
+    /// The number of the entry's kind: push_sender_set or push_expired.
+    #[prost(uint32, tag = "1")]
+    pub kind: u32,
+    /// The action, in domain's format.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub content: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for ChangePushRequest {
+    const NAME: &'static str = "ChangePushRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ChangePushRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ChangePushRequest".into()
+    }
+}
+/// See ChangePush.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangePushResponse {
+    /// Whether the answerer leads meta.
+    #[prost(bool, tag = "1")]
+    pub done: bool,
+    /// Otherwise who leads it; 0 if nobody is known.
+    #[prost(uint64, tag = "2")]
+    pub leader: u64,
+    /// Nothing was done, since the cluster's feature level is too low.
+    #[prost(bool, tag = "3")]
+    pub too_early: bool,
+}
+impl ::prost::Name for ChangePushResponse {
+    const NAME: &'static str = "ChangePushResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ChangePushResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ChangePushResponse".into()
+    }
+}
+/// See ListNotified.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListNotifiedRequest {
+    /// The shard.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The first index of its record to look at.
+    #[prost(uint64, tag = "2")]
+    pub from: u64,
+    /// The first that is not looked at.
+    #[prost(uint64, tag = "3")]
+    pub to: u64,
+    /// Older entries are passed over, microseconds UTC.
+    #[prost(int64, tag = "4")]
+    pub since_us: i64,
+    /// Reminders are listed that come due from then on, microseconds UTC.
+    #[prost(int64, tag = "5")]
+    pub reminders_from_us: i64,
+    /// And before then.
+    #[prost(int64, tag = "6")]
+    pub reminders_until_us: i64,
+}
+impl ::prost::Name for ListNotifiedRequest {
+    const NAME: &'static str = "ListNotifiedRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ListNotifiedRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ListNotifiedRequest".into()
+    }
+}
+/// See ListNotified.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListNotifiedResponse {
+    /// Entries of the record.
+    #[prost(uint64, tag = "1")]
+    pub entries: u64,
+    /// The first index that was not looked at.
+    #[prost(uint64, tag = "2")]
+    pub next: u64,
+    /// Who has a subscription, and an unread message among these entries that notifies them. Of meta: who asked for a test.
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// The reminders.
+    #[prost(message, repeated, tag = "4")]
+    pub reminders: ::prost::alloc::vec::Vec<PushReminder>,
+    /// Anybody at all has a subscription.
+    #[prost(bool, tag = "5")]
+    pub in_use: bool,
+}
+impl ::prost::Name for ListNotifiedResponse {
+    const NAME: &'static str = "ListNotifiedResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ListNotifiedResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ListNotifiedResponse".into()
+    }
+}
+/// A reminder of a saved message.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PushReminder {
+    /// Whose.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub person: ::prost::bytes::Bytes,
+    /// When it is due, microseconds UTC.
+    #[prost(int64, tag = "2")]
+    pub remind_us: i64,
+}
+impl ::prost::Name for PushReminder {
+    const NAME: &'static str = "PushReminder";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.PushReminder".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.PushReminder".into()
+    }
+}
+/// See ReadSubscribers.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadSubscribersRequest {
+    /// At most 100.
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for ReadSubscribersRequest {
+    const NAME: &'static str = "ReadSubscribersRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadSubscribersRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadSubscribersRequest".into()
+    }
+}
+/// See ReadSubscribers.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadSubscribersResponse {
+    /// Those of them who have a subscription.
+    #[prost(message, repeated, tag = "1")]
+    pub subscribers: ::prost::alloc::vec::Vec<Subscriber>,
+}
+impl ::prost::Name for ReadSubscribersResponse {
+    const NAME: &'static str = "ReadSubscribersResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadSubscribersResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadSubscribersResponse".into()
+    }
+}
+/// Somebody who gets pushes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Subscriber {
+    /// The person.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub person: ::prost::bytes::Bytes,
+    /// They have said that they are busy now.
+    #[prost(bool, tag = "2")]
+    pub busy: bool,
+    /// What their clients keep with the account, such as quiet hours.
+    #[prost(string, tag = "3")]
+    pub settings: ::prost::alloc::string::String,
+    /// Their subscriptions, in domain's format.
+    #[prost(bytes = "bytes", repeated, tag = "4")]
+    pub subscriptions: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for Subscriber {
+    const NAME: &'static str = "Subscriber";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.Subscriber".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.Subscriber".into()
+    }
+}
 /// See ListReplicas.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListReplicasRequest {}
@@ -9733,6 +9917,90 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Publishes the push worker's key, or ends a subscription that its push service has given up.
+        pub async fn change_push(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ChangePushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangePushResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ChangePush",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "ChangePush"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Whom a part of a shard's record notifies, from the answerer's replica.
+        pub async fn list_notified(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListNotifiedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListNotifiedResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ListNotified",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "ListNotified"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Where pushes to these people go, from the answerer's replica of meta.
+        pub async fn read_subscribers(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReadSubscribersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadSubscribersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ReadSubscribers",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "hansard.cluster.v1.RecordService",
+                        "ReadSubscribers",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -9919,6 +10187,30 @@ pub mod record_service_server {
             request: tonic::Request<super::NoteExportRequest>,
         ) -> std::result::Result<
             tonic::Response<super::NoteExportResponse>,
+            tonic::Status,
+        >;
+        /// Publishes the push worker's key, or ends a subscription that its push service has given up.
+        async fn change_push(
+            &self,
+            request: tonic::Request<super::ChangePushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangePushResponse>,
+            tonic::Status,
+        >;
+        /// Whom a part of a shard's record notifies, from the answerer's replica.
+        async fn list_notified(
+            &self,
+            request: tonic::Request<super::ListNotifiedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListNotifiedResponse>,
+            tonic::Status,
+        >;
+        /// Where pushes to these people go, from the answerer's replica of meta.
+        async fn read_subscribers(
+            &self,
+            request: tonic::Request<super::ReadSubscribersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadSubscribersResponse>,
             tonic::Status,
         >;
     }
@@ -10889,6 +11181,142 @@ pub mod record_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = NoteExportSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ChangePush" => {
+                    #[allow(non_camel_case_types)]
+                    struct ChangePushSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ChangePushRequest>
+                    for ChangePushSvc<T> {
+                        type Response = super::ChangePushResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ChangePushRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::change_push(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ChangePushSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ListNotified" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListNotifiedSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ListNotifiedRequest>
+                    for ListNotifiedSvc<T> {
+                        type Response = super::ListNotifiedResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListNotifiedRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::list_notified(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListNotifiedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ReadSubscribers" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReadSubscribersSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ReadSubscribersRequest>
+                    for ReadSubscribersSvc<T> {
+                        type Response = super::ReadSubscribersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadSubscribersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::read_subscribers(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReadSubscribersSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

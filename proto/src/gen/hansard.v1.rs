@@ -12382,6 +12382,240 @@ impl HomeForm {
         }
     }
 }
+/// See ListPushSubscriptions.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListPushSubscriptionsRequest {}
+impl ::prost::Name for ListPushSubscriptionsRequest {
+    const NAME: &'static str = "ListPushSubscriptionsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListPushSubscriptionsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListPushSubscriptionsRequest".into()
+    }
+}
+/// See ListPushSubscriptions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListPushSubscriptionsResponse {
+    /// What browsers subscribe with (RFC 8292), an uncompressed point of P-256; empty if no push worker is set up.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub server_key: ::prost::bytes::Bytes,
+    /// At most 10, the oldest first.
+    #[prost(message, repeated, tag = "2")]
+    pub subscriptions: ::prost::alloc::vec::Vec<PushSubscription>,
+}
+impl ::prost::Name for ListPushSubscriptionsResponse {
+    const NAME: &'static str = "ListPushSubscriptionsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListPushSubscriptionsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListPushSubscriptionsResponse".into()
+    }
+}
+/// A browser that gets pushes. Its endpoint and keys are never shown.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PushSubscription {
+    /// The id of the credential by which the browser is signed in.
+    #[prost(string, tag = "1")]
+    pub credential: ::prost::alloc::string::String,
+    /// What that credential is called.
+    #[prost(string, tag = "2")]
+    pub label: ::prost::alloc::string::String,
+    /// The host of the browser's push service.
+    #[prost(string, tag = "3")]
+    pub service: ::prost::alloc::string::String,
+    /// When it subscribed.
+    #[prost(message, optional, tag = "4")]
+    pub created: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for PushSubscription {
+    const NAME: &'static str = "PushSubscription";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.PushSubscription".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.PushSubscription".into()
+    }
+}
+/// See SubscribePush.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SubscribePushRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// Where pushes are posted: an https URL of at most 2,048 bytes, at a push service that the operators allow.
+    #[prost(string, tag = "2")]
+    pub endpoint: ::prost::alloc::string::String,
+    /// The browser's public key (RFC 8291), 65 bytes.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub p256dh: ::prost::bytes::Bytes,
+    /// Its authentication secret, 16 bytes.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub auth: ::prost::bytes::Bytes,
+    /// The IANA name of the time zone in which quiet hours count for this browser; UTC if it is none.
+    #[prost(string, tag = "5")]
+    pub time_zone: ::prost::alloc::string::String,
+}
+impl ::prost::Name for SubscribePushRequest {
+    const NAME: &'static str = "SubscribePushRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SubscribePushRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SubscribePushRequest".into()
+    }
+}
+/// See SubscribePush.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SubscribePushResponse {
+    /// As of PushSubscription.
+    #[prost(string, tag = "1")]
+    pub credential: ::prost::alloc::string::String,
+}
+impl ::prost::Name for SubscribePushResponse {
+    const NAME: &'static str = "SubscribePushResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SubscribePushResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SubscribePushResponse".into()
+    }
+}
+/// See UnsubscribePush.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnsubscribePushRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// As of PushSubscription.
+    #[prost(string, tag = "2")]
+    pub credential: ::prost::alloc::string::String,
+}
+impl ::prost::Name for UnsubscribePushRequest {
+    const NAME: &'static str = "UnsubscribePushRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.UnsubscribePushRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.UnsubscribePushRequest".into()
+    }
+}
+/// See UnsubscribePush.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnsubscribePushResponse {}
+impl ::prost::Name for UnsubscribePushResponse {
+    const NAME: &'static str = "UnsubscribePushResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.UnsubscribePushResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.UnsubscribePushResponse".into()
+    }
+}
+/// See TestPush.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TestPushRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+}
+impl ::prost::Name for TestPushRequest {
+    const NAME: &'static str = "TestPushRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TestPushRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TestPushRequest".into()
+    }
+}
+/// See TestPush.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TestPushResponse {}
+impl ::prost::Name for TestPushResponse {
+    const NAME: &'static str = "TestPushResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TestPushResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TestPushResponse".into()
+    }
+}
+/// See ListNotifications.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListNotificationsRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListNotificationsRequest {
+    const NAME: &'static str = "ListNotificationsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListNotificationsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListNotificationsRequest".into()
+    }
+}
+/// See ListNotifications.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListNotificationsResponse {
+    /// A page of them.
+    #[prost(message, repeated, tag = "1")]
+    pub notifications: ::prost::alloc::vec::Vec<Notification>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for ListNotificationsResponse {
+    const NAME: &'static str = "ListNotificationsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListNotificationsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListNotificationsResponse".into()
+    }
+}
+/// An unread message of which the caller wants to be notified.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Notification {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The message, as it reads now.
+    #[prost(message, optional, tag = "2")]
+    pub event: ::core::option::Option<Event>,
+    /// When it was sent.
+    #[prost(message, optional, tag = "3")]
+    pub time: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for Notification {
+    const NAME: &'static str = "Notification";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Notification".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Notification".into()
+    }
+}
 /// Something that lets somebody in. The server keeps no secret, only what it needs to know one again.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Credential {
@@ -13823,6 +14057,135 @@ pub mod account_service_client {
                 .insert(GrpcMethod::new("hansard.v1.AccountService", "ListActs"));
             self.inner.unary(req, path, codec).await
         }
+        /// The caller's browsers that get pushes, and the key to subscribe with.
+        pub async fn list_push_subscriptions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListPushSubscriptionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListPushSubscriptionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AccountService/ListPushSubscriptions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.AccountService", "ListPushSubscriptions"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Has pushes sent to the calling browser for as long as it is signed in. The eleventh browser replaces the first.
+        pub async fn subscribe_push(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SubscribePushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SubscribePushResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AccountService/SubscribePush",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AccountService", "SubscribePush"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Ends the pushes to one of the caller's browsers.
+        pub async fn unsubscribe_push(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UnsubscribePushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UnsubscribePushResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AccountService/UnsubscribePush",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AccountService", "UnsubscribePush"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Has a test sent to all of the caller's browsers that get pushes.
+        pub async fn test_push(
+            &mut self,
+            request: impl tonic::IntoRequest<super::TestPushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TestPushResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AccountService/TestPush",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AccountService", "TestPush"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// What pushes are about: of each room the newest unread message that notifies the caller, the newest first.
+        pub async fn list_notifications(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListNotificationsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListNotificationsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AccountService/ListNotifications",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.AccountService", "ListNotifications"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -13953,6 +14316,46 @@ pub mod account_service_server {
             request: tonic::Request<super::ListActsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListActsResponse>,
+            tonic::Status,
+        >;
+        /// The caller's browsers that get pushes, and the key to subscribe with.
+        async fn list_push_subscriptions(
+            &self,
+            request: tonic::Request<super::ListPushSubscriptionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListPushSubscriptionsResponse>,
+            tonic::Status,
+        >;
+        /// Has pushes sent to the calling browser for as long as it is signed in. The eleventh browser replaces the first.
+        async fn subscribe_push(
+            &self,
+            request: tonic::Request<super::SubscribePushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SubscribePushResponse>,
+            tonic::Status,
+        >;
+        /// Ends the pushes to one of the caller's browsers.
+        async fn unsubscribe_push(
+            &self,
+            request: tonic::Request<super::UnsubscribePushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UnsubscribePushResponse>,
+            tonic::Status,
+        >;
+        /// Has a test sent to all of the caller's browsers that get pushes.
+        async fn test_push(
+            &self,
+            request: tonic::Request<super::TestPushRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TestPushResponse>,
+            tonic::Status,
+        >;
+        /// What pushes are about: of each room the newest unread message that notifies the caller, the newest first.
+        async fn list_notifications(
+            &self,
+            request: tonic::Request<super::ListNotificationsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListNotificationsResponse>,
             tonic::Status,
         >;
     }
@@ -14697,6 +15100,237 @@ pub mod account_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListActsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AccountService/ListPushSubscriptions" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListPushSubscriptionsSvc<T: AccountService>(pub Arc<T>);
+                    impl<
+                        T: AccountService,
+                    > tonic::server::UnaryService<super::ListPushSubscriptionsRequest>
+                    for ListPushSubscriptionsSvc<T> {
+                        type Response = super::ListPushSubscriptionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListPushSubscriptionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AccountService>::list_push_subscriptions(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListPushSubscriptionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AccountService/SubscribePush" => {
+                    #[allow(non_camel_case_types)]
+                    struct SubscribePushSvc<T: AccountService>(pub Arc<T>);
+                    impl<
+                        T: AccountService,
+                    > tonic::server::UnaryService<super::SubscribePushRequest>
+                    for SubscribePushSvc<T> {
+                        type Response = super::SubscribePushResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SubscribePushRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AccountService>::subscribe_push(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SubscribePushSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AccountService/UnsubscribePush" => {
+                    #[allow(non_camel_case_types)]
+                    struct UnsubscribePushSvc<T: AccountService>(pub Arc<T>);
+                    impl<
+                        T: AccountService,
+                    > tonic::server::UnaryService<super::UnsubscribePushRequest>
+                    for UnsubscribePushSvc<T> {
+                        type Response = super::UnsubscribePushResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::UnsubscribePushRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AccountService>::unsubscribe_push(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = UnsubscribePushSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AccountService/TestPush" => {
+                    #[allow(non_camel_case_types)]
+                    struct TestPushSvc<T: AccountService>(pub Arc<T>);
+                    impl<
+                        T: AccountService,
+                    > tonic::server::UnaryService<super::TestPushRequest>
+                    for TestPushSvc<T> {
+                        type Response = super::TestPushResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::TestPushRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AccountService>::test_push(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = TestPushSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AccountService/ListNotifications" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListNotificationsSvc<T: AccountService>(pub Arc<T>);
+                    impl<
+                        T: AccountService,
+                    > tonic::server::UnaryService<super::ListNotificationsRequest>
+                    for ListNotificationsSvc<T> {
+                        type Response = super::ListNotificationsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListNotificationsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AccountService>::list_notifications(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListNotificationsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

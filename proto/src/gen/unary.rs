@@ -355,6 +355,26 @@ impl Unary for v1::ListActsRequest {
     type Response = v1::ListActsResponse;
     const PATH: &'static str = "hansard.v1.AccountService/ListActs";
 }
+impl Unary for v1::ListPushSubscriptionsRequest {
+    type Response = v1::ListPushSubscriptionsResponse;
+    const PATH: &'static str = "hansard.v1.AccountService/ListPushSubscriptions";
+}
+impl Unary for v1::SubscribePushRequest {
+    type Response = v1::SubscribePushResponse;
+    const PATH: &'static str = "hansard.v1.AccountService/SubscribePush";
+}
+impl Unary for v1::UnsubscribePushRequest {
+    type Response = v1::UnsubscribePushResponse;
+    const PATH: &'static str = "hansard.v1.AccountService/UnsubscribePush";
+}
+impl Unary for v1::TestPushRequest {
+    type Response = v1::TestPushResponse;
+    const PATH: &'static str = "hansard.v1.AccountService/TestPush";
+}
+impl Unary for v1::ListNotificationsRequest {
+    type Response = v1::ListNotificationsResponse;
+    const PATH: &'static str = "hansard.v1.AccountService/ListNotifications";
+}
 impl Unary for v1::SearchMessagesRequest {
     type Response = v1::SearchMessagesResponse;
     const PATH: &'static str = "hansard.v1.SearchService/SearchMessages";

@@ -8,8 +8,8 @@ use hansard_router_base::refuse::Fault;
 use super::{Body, Cx, EncodedResponse, Serve, answer, read};
 use super::{
     account, as_of, audit, audit_reads, backlog, branches, calls, changes, checkpoints, cluster, collect, erasure,
-    group_talks, lists, messages, operators, people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews,
-    rooms, search, social, timed,
+    group_talks, lists, messages, operators, people, policy, proofs, push, quarantine, rehearsal, rescue, retention,
+    reviews, rooms, search, social, timed,
 };
 
 macro_rules! serve {
@@ -138,6 +138,9 @@ handlers! {
     GetAccountRequest => account::get,
     SetSettingsRequest => account::set_settings,
     SetDigestRequest => account::set_digest,
+    SubscribePushRequest => push::subscribe,
+    UnsubscribePushRequest => push::unsubscribe,
+    TestPushRequest => push::test,
     CreateTokenRequest => account::create_token,
     EndCredentialRequest => account::end_credential,
     CreateBotRequest => account::create_bot,

@@ -22,6 +22,7 @@ pub(crate) mod page;
 mod people;
 mod policy;
 mod proofs;
+mod push;
 mod quarantine;
 mod rehearsal;
 mod rescue;

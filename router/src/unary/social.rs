@@ -77,14 +77,19 @@ async fn commit(cx: &Cx<'_>, request_id: &str, action: SocialAction) -> Result<O
     Ok(done.person.map(|person| people::seen_by(cx.who.person, &views::person(&person), cx.edge.clock.now_us())))
 }
 
-/// Commits an action. A node of an earlier release does not know its kind, which means that the level is too low.
+/// Commits an action.
 pub(super) async fn change(cx: &Cx<'_>, request: RequestId, action: SocialAction) -> Result<MetaChanged, Fault> {
-    cx.change(request, &AccountAction::Social(action)).await.map_err(|fault| match fault {
+    cx.change(request, &AccountAction::Social(action)).await.map_err(level_too_low)
+}
+
+/// A node of an earlier release does not know a newer kind, which means that the level is too low.
+pub(super) fn level_too_low(fault: Fault) -> Fault {
+    match fault {
         Fault::There(refused) if refused.message == "no such kind" => {
             Fault::There(status::from_refusal(Refusal::LevelTooLow))
         }
         other => other,
-    })
+    }
 }
 
 async fn picture(uploaded: Bytes, kind: Icon) -> Result<Picture, Fault> {

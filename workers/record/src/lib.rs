@@ -12,6 +12,7 @@ mod held_messages;
 mod link;
 mod locations;
 mod person;
+mod push;
 mod run;
 mod searches;
 mod tree;

@@ -5,7 +5,7 @@ use toml::Table;
 use crate::{finding::Finding, tree::Tree};
 
 /// Each crate by the last part of its folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
-const FLOORS: [(&str, &[&str]); 27] = [
+const FLOORS: [(&str, &[&str]); 28] = [
     ("domain", &[]),
     ("failpoint", &[]),
     ("runtime", &[]),
@@ -31,6 +31,7 @@ const FLOORS: [(&str, &[&str]); 27] = [
     ("client", &["domain", "evidence", "proto"]),
     ("record", &["domain", "proto", "runtime"]),
     ("digest", &["domain", "proto", "record", "runtime"]),
+    ("push", &["domain", "proto", "record", "runtime"]),
     ("scan", &["antivirus", "domain", "files", "record", "runtime"]),
     ("search", &["domain", "proto", "record", "runtime"]),
     ("loadtest", &["client", "domain", "proto"]),
@@ -50,6 +51,7 @@ const FLOORS: [(&str, &[&str]); 27] = [
             "objects",
             "policy",
             "proto",
+            "push",
             "record",
             "router",
             "runtime",

@@ -8,11 +8,14 @@ use super::attributes::{Attribute, Attributes};
 use super::audit::{AuditAction, Grant};
 use super::credentials::{CredentialKind, OWN_ISSUER};
 use super::deed::Deed;
+use super::push::{PushAction, PushTarget};
 use super::social::SocialAction;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, REVIEWS_ALONE, SECOND_PEOPLE, SOCIAL};
+use crate::level::{
+    ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, PUSH, REVIEWS_ALONE, SECOND_PEOPLE, SOCIAL,
+};
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
 /// What a text is that is kept with an account.
@@ -154,6 +157,8 @@ pub enum AccountAction {
     Audit(AuditAction),
     /// Since the third feature level: a face, a custom group or a custom emoji changes.
     Social(SocialAction),
+    /// Likewise: Web Push.
+    Push(PushAction),
 }
 
 impl AccountAction {
@@ -178,6 +183,7 @@ impl AccountAction {
             Self::MailReset { .. } => Kind::ResetMailed,
             Self::Audit(action) => action.kind(),
             Self::Social(action) => action.kind(),
+            Self::Push(action) => action.kind(),
         }
     }
 
@@ -198,6 +204,7 @@ impl AccountAction {
             ) => Some(*person),
             Self::Audit(action) => action.person(),
             Self::Social(action) => action.person(),
+            Self::Push(action) => action.person(),
             _ => None,
         }
     }
@@ -218,6 +225,7 @@ impl AccountAction {
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,
             Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Figures, .. }) => REVIEWS_ALONE,
             Self::Social(_) => SOCIAL,
+            Self::Push(_) => PUSH,
             _ => ACCOUNTS,
         }
     }
@@ -269,6 +277,9 @@ impl AccountAction {
         let mut kept = self.clone();
         if let Self::MakeCredential { data, .. } | Self::AcceptInvitation { data, .. } = &mut kept {
             *data = Bytes::new();
+        }
+        if let Self::Push(PushAction::Subscribe { target, .. }) = &mut kept {
+            *target = PushTarget::default();
         }
         if let Self::Social(SocialAction::SetFace { picture, .. } | SocialAction::AddEmoji { picture, .. }) = &mut kept
         {
@@ -336,6 +347,7 @@ impl AccountAction {
             }
             Self::Audit(action) => action.encode_to(&mut out),
             Self::Social(action) => action.encode_to(&mut out),
+            Self::Push(action) => action.encode_to(&mut out),
         }
         out.into()
     }
@@ -397,6 +409,7 @@ impl AccountAction {
             Kind::ResetMailed => Self::MailReset { act: r.varint()?, hash: r.array()? },
             kind if AuditAction::makes(kind) => Self::Audit(AuditAction::read(kind, r)?),
             kind if SocialAction::makes(kind) => Self::Social(SocialAction::read(kind, r)?),
+            kind if PushAction::makes(kind) => Self::Push(PushAction::read(kind, r)?),
             _ => return Err(r.malformed()),
         })
     }

@@ -8,7 +8,7 @@ use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
 use super::people::{self, account, is_known};
 use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_owner};
-use super::{Checked, Cx, acts, audit, directory, two_person};
+use super::{Checked, Cx, acts, audit, directory, push, two_person};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
@@ -297,6 +297,7 @@ fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
 
 /// Takes a credential's row away, and what it is found by, unless another one is found by that now.
 fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
+    push::end_of_browser(stage, id)?;
     let found = credential(stage, id)?.filter(|found| found.attributes.has(Attribute::ExternalId));
     if let Some(found) = found {
         let key = Unique::Session.key(found.attributes.text(Attribute::ExternalId));

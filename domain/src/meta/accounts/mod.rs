@@ -20,6 +20,7 @@ mod joined_tests;
 mod mailed_reset;
 mod names;
 mod people;
+pub mod push;
 mod read;
 mod roster;
 mod rows;
@@ -130,5 +131,6 @@ pub(super) fn apply(
         AccountAction::MailReset { act, hash } => mailed_reset::reset(cx, *act, hash),
         AccountAction::Audit(action) => audit::apply(cx, action),
         AccountAction::Social(action) => social::apply(cx, action),
+        AccountAction::Push(action) => push::apply(cx, action),
     }
 }

@@ -6,7 +6,7 @@ use super::acts::{Act, ActState};
 use super::attributes::Attributes;
 use super::credentials::{Credential, CredentialKind};
 use super::deed::Deed;
-use super::{audit, social};
+use super::{audit, push, social};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::Sealed;
@@ -251,6 +251,6 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecErr
         Table::Act => Act::decode(bytes).map(|row| row.encode()),
         Table::Board => Board::decode(bytes).map(|row| row.encode()),
         Table::PersonWord | Table::GroupWord | Table::GroupMember | Table::PersonGroup => Ok(bytes.to_vec()),
-        _ => return audit::row(table, bytes).or_else(|| social::row(table, bytes)),
+        _ => return audit::row(table, bytes).or_else(|| social::row(table, bytes)).or_else(|| push::row(table, bytes)),
     })
 }

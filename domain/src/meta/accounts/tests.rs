@@ -122,7 +122,7 @@ fn changed(person: PersonId, attribute: Attribute, value: &str) -> AccountAction
     AccountAction::ChangeAccount { person, revision: 0, changes }
 }
 
-fn token(secret: [u8; 32], person: PersonId, kind: CredentialKind) -> AccountAction {
+pub(super) fn token(secret: [u8; 32], person: PersonId, kind: CredentialKind) -> AccountAction {
     let mut attributes = Attributes::default().with(Attribute::SecretHash, secret);
     attributes.set_number(Attribute::ExpiresS, Some(END_S));
     AccountAction::MakeCredential { id: id_of_hash(&secret), kind, person, attributes, data: "".into() }

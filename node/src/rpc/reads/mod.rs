@@ -13,6 +13,7 @@ mod operators;
 mod people;
 mod policy;
 mod proofs;
+mod push;
 mod rooms;
 mod social;
 

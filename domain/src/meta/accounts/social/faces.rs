@@ -4,7 +4,7 @@ use super::Picture;
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::meta::accounts::audit::{self, encode};
-use crate::meta::accounts::{Attribute, Attributes, Checked, Cx, people};
+use crate::meta::accounts::{Attribute, Attributes, Checked, Cx, people, push};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
@@ -21,6 +21,7 @@ pub(in crate::meta::accounts) fn remove(cx: &mut Cx<'_, '_>, person: PersonId) -
 }
 
 /// Removes a person's picture on a legal ground, and has it scrubbed from the disks together with their earlier ones.
+/// This is the step in `meta` of a person's erasure, so their push subscriptions go in the same way.
 pub(super) fn erase(cx: &mut Cx<'_, '_>, person: PersonId, case: &str, ground: &str) -> Checked {
     if !audit::keeps_records(cx)? {
         return Ok(Err(Refusal::NotOfficer));
@@ -33,6 +34,8 @@ pub(super) fn erase(cx: &mut Cx<'_, '_>, person: PersonId, case: &str, ground: &
         return Ok(Err(Refusal::Held));
     }
     cx.stage.erased(Table::Face, person.as_bytes());
+    cx.stage.erased(Table::PushSubscriptions, person.as_bytes());
+    push::end_all(cx.stage, person)?;
     remove(cx, person).map(Ok)
 }
 

@@ -1,0 +1,68 @@
+//! `hansard worker push`: notifies browsers that have no page open. A node can host it, too.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use hansard_push::{Counters, Push};
+use hansard_record::{Record, RecordConfig};
+use hansard_runtime::{Metrics, SystemClock, config};
+
+use super::{RESTART_DELAY, process};
+use crate::exit::Exit;
+use crate::settings;
+use crate::settings::push::{PushSettings, push_config};
+use crate::settings::table::{Flags, Table};
+
+/// `hansard worker push`
+#[derive(Debug, Args)]
+pub(crate) struct PushArgs {
+    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, vapid_key.
+    #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
+    config: Option<PathBuf>,
+    #[command(flatten)]
+    flags: Flags<PushSettings>,
+}
+
+/// Sends pushes until it is told to stop.
+pub(crate) async fn run(args: PushArgs) -> Result<Exit> {
+    let settings = settings::load(args.config.as_deref(), &args.flags)?;
+    let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
+    let PushSettings { name, site, nodes, reach, log, metrics_listen, patience_seconds, .. } = &settings;
+    let record = RecordConfig {
+        nodes: nodes.clone(),
+        site: site.clone(),
+        tls,
+        patience: Duration::from_secs(*patience_seconds),
+    };
+    let (record, metrics, counters) = (process::connect(record, reach)?, Metrics::new(), Counters::default());
+    metrics.introduce("worker", name, site);
+    counters.register(&metrics);
+    let push = Push::new(push_config(&settings), record, Arc::new(SystemClock), counters);
+    process::run(name, log, metrics, metrics_listen.as_deref(), push.context("bad configuration")?.run()).await
+}
+
+/// Builds the push worker that a node hosts, from a file with the settings of `hansard worker push`. The node
+/// supplies the connection to the cluster.
+pub(crate) fn for_node(file: &Path, record: Record, counters: Counters) -> Result<Push> {
+    // The environment and the flags are the node's.
+    let (keys, nothing) = (PushSettings::keys(), BTreeMap::<String, String>::new());
+    let settings: PushSettings =
+        config::load(&keys, Some(file), std::iter::empty(), &[], &nothing).context("bad configuration")?;
+    Push::new(push_config(&settings), record, Arc::new(SystemClock), counters)
+        .with_context(|| format!("bad configuration: {}", file.display()))
+}
+
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+pub(crate) async fn host(push: Push) {
+    loop {
+        match push.run().await {
+            Ok(never) => match never {},
+            Err(error) => tracing::error!(%error, "no pushes are sent; it begins again"),
+        }
+        tokio::time::sleep(RESTART_DELAY).await;
+    }
+}

@@ -1,0 +1,133 @@
+//! The unread messages of which people want to be notified. Whom the push worker wakes, and what their browsers then
+//! show, both go by [`newest`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::saved::{Reminder, reminder};
+use super::{RecordEntry, current, mentions, newest_first};
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::lookup::listing::Listing;
+use crate::lookup::{events, mark};
+use crate::model::entry::Entry;
+use crate::model::member::Member;
+use crate::model::room::{Notify, Room, Visibility};
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+/// Entries of a room that are looked through for its newest message, past reactions and the like.
+const MAX_SCANNED: usize = 200;
+/// Reminders of one answer: all members of a large room may be reminded at the same moment.
+const MAX_REMINDERS: usize = 50_000;
+
+/// Of each of a person's rooms in this shard the newest unread message that notifies them, newest first: those before a
+/// time and room, at most `limit`.
+pub fn notifications<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    before: Option<(i64, RoomId)>,
+    limit: usize,
+) -> Result<Listing<(RoomId, Entry)>, R::Error> {
+    let of_room = |id| {
+        let Ok((room, member)) = super::inside(rows, id, person)? else { return Ok(Vec::new()) };
+        let found = newest(rows, (id, &room), (person, &member), (1, room.head))?;
+        Ok(found.map(|(seq, time_us)| (time_us, (seq, member))).into_iter().collect())
+    };
+    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, |room, (seq, member)| {
+        Ok(current::message(rows, room, &Sight::from(&member), seq)?.map(|entry| {
+            let bytes = entry.content.len();
+            ((room, entry), bytes)
+        }))
+    })
+}
+
+/// Whom the messages among these entries notify. `subscribed_us` says since when somebody gets pushes, if they do.
+pub fn notified<R: Rows>(
+    rows: &R,
+    entries: &[RecordEntry],
+    subscribed_us: impl Fn(PersonId) -> Result<Option<i64>, R::Error>,
+) -> Result<BTreeSet<PersonId>, R::Error> {
+    let mut rooms = BTreeMap::new();
+    for header in entries.iter().map(|entry| &entry.header).filter(|header| header.kind.is_message()) {
+        let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
+        let (_, last, is_addressed) = rooms.entry(room).or_insert((seq, seq, false));
+        *last = seq;
+        *is_addressed |= header.kind == Kind::Reply || rows.get(Table::Mentions, &keys::event(room, seq))?.is_some();
+    }
+    let mut people = BTreeSet::new();
+    for (id, (first, last, is_addressed)) in rooms {
+        let Some(room) = super::room(rows, id)? else { continue };
+        let mut candidates = Vec::new();
+        rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, row| {
+            let member = expect_intact(Member::decode(row), Table::Member);
+            // Most messages of a large room are for nobody in particular, and cost no further reads.
+            if member.is_current() && (is_addressed || wish(&room, &member) == Notify::All) {
+                candidates.extend(key.last_chunk().map(|person| (PersonId::from_bytes(*person), member)));
+            }
+            true
+        })?;
+        for (person, member) in candidates {
+            if let Some(since_us) = subscribed_us(person)?
+                && newest(rows, (id, &room), (person, &member), (first, last))?
+                    .is_some_and(|(_, at_us)| at_us > since_us)
+            {
+                people.insert(person);
+            }
+        }
+    }
+    Ok(people)
+}
+
+/// The reminders that come due from one time until before another, and that no e-mail has taken yet.
+pub fn reminders_between<R: Rows>(rows: &R, from_us: i64, until_us: i64) -> Result<Vec<Reminder>, R::Error> {
+    let mut found = Vec::new();
+    if (0..until_us).contains(&from_us) {
+        rows.scan(Table::Reminder, &from_us.to_be_bytes(), &until_us.to_be_bytes(), false, &mut |key, row| {
+            found.extend(reminder(key, row).filter(|it| it.remind_us >= from_us));
+            found.len() < MAX_REMINDERS
+        })?;
+    }
+    Ok(found)
+}
+
+fn wish(room: &Room, member: &Member) -> Notify {
+    let is_talk = matches!(room.visibility, Visibility::Direct | Visibility::Group);
+    member.notify.unwrap_or(if is_talk { Notify::All } else { Notify::Mentions })
+}
+
+/// Seq and time of the newest unread message from `first` to `last` that notifies a member.
+fn newest<R: Rows>(
+    rows: &R,
+    (id, room): (RoomId, &Room),
+    (person, member): (PersonId, &Member),
+    (first, last): (u64, u64),
+) -> Result<Option<(u64, i64)>, R::Error> {
+    let wish = wish(room, member);
+    if wish == Notify::Nothing || member.hidden {
+        return Ok(None);
+    }
+    let unread_from = first.max(member.since).max(mark::of(rows, person, id)?.saturating_add(1));
+    let is_news = |row: &EventRow| row.kind.is_message() && row.actor != person && !row.state.is_hidden();
+    // Replies are read in their threads, so the room's mark says nothing of them.
+    let mut seqs: BTreeSet<u64> =
+        mentions::replies_in_room(rows, person, id, member, true)?.iter().map(|reply| reply.seq).collect();
+    if unread_from <= last && wish == Notify::All {
+        let mut left = MAX_SCANNED;
+        events::visit(rows, id, (unread_from, last), true, &mut |seq, row| {
+            left -= 1;
+            seqs.extend(is_news(&row).then_some(seq));
+            left > 0 && !is_news(&row)
+        })?;
+    } else if unread_from <= last {
+        let mentions = mentions::in_room(rows, person, id, member)?;
+        seqs.extend(mentions.iter().map(|mention| mention.message).filter(|seq| *seq >= unread_from));
+    }
+    for seq in seqs.into_iter().rev().filter(|seq| (first..=last).contains(seq)) {
+        if let Some(row) = super::event(rows, id, seq)?.filter(is_news) {
+            return Ok(Some((seq, row.time_us)));
+        }
+    }
+    Ok(None)
+}

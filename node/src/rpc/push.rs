@@ -1,0 +1,129 @@
+//! Calls of the push worker: whom to wake, and where. It is told no rooms and no texts.
+
+use hansard_domain::{
+    Kind, PersonId, ShardId,
+    level::PUSH,
+    limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_SUBSCRIBERS_AT_ONCE},
+    meta::{
+        self as domain, MetaAction, MetaOutcome,
+        accounts::{
+            self, AccountAction, Attribute, Attributes, NotesKind,
+            push::{self, PushAction},
+        },
+    },
+    read::{self, notifications},
+};
+use hansard_proto::{cluster::v1 as wire, convert::bytes, status, v1};
+use hansard_storage::ShardRows;
+use tonic::Status;
+
+use super::reply;
+use crate::{
+    meta,
+    shard::{ProposeError, ReadError, Replica},
+    state::Node,
+};
+
+fn unavailable(error: ReadError) -> Status {
+    Status::unavailable(error.to_string())
+}
+
+/// It need not know a leader, so that pushes go on in an office that is cut off.
+fn local_meta(node: &Node) -> Result<Replica, Status> {
+    node.member.host.replica(ShardId::META).ok_or_else(|| Status::unavailable("this node has no replica of meta"))
+}
+
+/// Commits an action of the worker's. A worker that starts with what is published already makes no entry.
+pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Result<wire::ChangePushResponse, Status> {
+    let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number);
+    let action = match kind.map(|kind| AccountAction::from_content(kind, &wanted.content)) {
+        Some(Ok(AccountAction::Push(action))) if action.is_of_worker() => action,
+        _ => return Err(Status::invalid_argument("this is no action of the push worker")),
+    };
+    let done = wire::ChangePushResponse { done: true, ..Default::default() };
+    let elsewhere =
+        |leader: Option<u64>| wire::ChangePushResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
+    if node.member.view().is_none_or(|view| view.level() < PUSH) {
+        return Ok(wire::ChangePushResponse { too_early: true, ..done });
+    }
+    if let PushAction::SetSender { sender } = &action
+        && replica.read_applied(push::sender).await.map_err(unavailable)? == *sender
+    {
+        return Ok(done);
+    }
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(AccountAction::Push(action)))).await {
+        Ok(MetaOutcome::Refused(refusal)) => Err(status::to_tonic(&status::from_refusal(refusal))),
+        Ok(_) => Ok(done),
+        Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
+        Err(error) => Err(status::to_tonic(&reply::proposing(error))),
+    }
+}
+
+/// Whom a page of a replica's record notifies, and whose reminders come due.
+pub(super) async fn notified(
+    node: &Node,
+    replica: &Replica,
+    wanted: wire::ListNotifiedRequest,
+) -> Result<wire::ListNotifiedResponse, Status> {
+    let (shard, meta) = (replica.id(), local_meta(node)?.rows());
+    let look = move |rows: &ShardRows| {
+        let mut entries = match wanted.to.saturating_sub(wanted.from).min(MAX_PAGE as u64) {
+            0 => Vec::new(),
+            count => read::record(rows, shard, wanted.from, count as usize, MAX_PAGE_BYTES)?,
+        };
+        let next = wanted.from + entries.len() as u64;
+        entries.retain(|entry| entry.header.refused.is_none() && entry.header.time_us >= wanted.since_us);
+        let people = if shard == ShardId::META {
+            entries.iter().filter(|entry| entry.header.kind == Kind::PushTested).map(|it| it.header.actor).collect()
+        } else {
+            let subscribed_us = |person| Ok(push::stored(&meta, person)?.first().map(|oldest| oldest.created_us));
+            notifications::notified(rows, &entries, subscribed_us)?
+        };
+        let reminders = notifications::reminders_between(rows, wanted.reminders_from_us, wanted.reminders_until_us)?;
+        let reminders =
+            reminders.iter().map(|it| wire::PushReminder { person: bytes(it.person), remind_us: it.remind_us });
+        Ok(wire::ListNotifiedResponse {
+            entries: read::record_size(rows)?,
+            next,
+            people: people.into_iter().map(bytes).collect(),
+            reminders: reminders.collect(),
+            in_use: push::in_use(&meta)?,
+        })
+    };
+    replica.read_applied(look).await.map_err(unavailable)
+}
+
+/// The subscriptions of these people, and what may hold a push back.
+pub(super) async fn subscribers(
+    node: &Node,
+    wanted: &wire::ReadSubscribersRequest,
+) -> Result<wire::ReadSubscribersResponse, Status> {
+    let now_us = node.member.seams.clock.now_us();
+    let people: Option<Vec<PersonId>> = wanted.people.iter().map(|id| PersonId::from_slice(id).ok()).collect();
+    let people = people.filter(|people| people.len() <= MAX_SUBSCRIBERS_AT_ONCE).ok_or_else(|| {
+        Status::invalid_argument(format!("`people` has at most {MAX_SUBSCRIBERS_AT_ONCE} ids of 16 bytes"))
+    })?;
+    let look = move |rows: &ShardRows| {
+        let mut subscribers = Vec::new();
+        for person in people {
+            let found = push::subscriptions(rows, person, now_us)?;
+            if !found.is_empty() {
+                subscribers.push(wire::Subscriber {
+                    person: bytes(person),
+                    busy: domain::person(rows, person)?.is_some_and(|it| is_busy(&it.account.attributes, now_us)),
+                    settings: accounts::notes(rows, person, NotesKind::Settings)?.1,
+                    subscriptions: found.iter().map(|(subscription, _)| subscription.encode().into()).collect(),
+                });
+            }
+        }
+        Ok(wire::ReadSubscribersResponse { subscribers })
+    };
+    local_meta(node)?.read_applied(look).await.map_err(unavailable)
+}
+
+fn is_busy(account: &Attributes, now_us: i64) -> bool {
+    account.number(Attribute::Availability) == Some(v1::Availability::Busy as i64)
+        && account.number(Attribute::AbsentFrom).is_none_or(|from_us| from_us <= now_us)
+        && account.number(Attribute::AbsentUntil).is_none_or(|until_us| until_us > now_us)
+}

@@ -1,0 +1,185 @@
+//! RFC 8030: posts pushes. Each push service has a queue, a rate and connections of its own, so a slow one delays no other.
+
+use std::collections::HashSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use chrono::DateTime;
+use hansard_domain::PersonId;
+use hansard_domain::meta::accounts::push::{PushAction, Subscription, service_of};
+use hansard_record::RecordError;
+use hansard_runtime::Metrics;
+use hansard_runtime::bucket::Bucket;
+use http::{Request, header, response};
+use prometheus_client::metrics::counter::Counter;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, timeout};
+use tower::BoxError;
+
+use crate::encrypt::encrypt;
+use crate::schedule::PushKind;
+use crate::{Push, retry};
+
+/// Of one service: requests under way, requests a second, and pushes that wait. Further ones are dropped.
+const MAX_IN_FLIGHT: usize = 32;
+const MAX_PER_SECOND: u32 = 500;
+const MAX_QUEUED: usize = 20_000;
+/// How long a request may take, with its connection.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Seconds before each try, unless the service asks for more.
+const PAUSES_S: [u64; 4] = [0, 1, 10, 60];
+/// The longest `Retry-After` that is waited for, seconds.
+const MAX_RETRY_AFTER_S: u64 = 600;
+/// How long a service keeps a push for a device that is off, seconds.
+const TTL_S: u32 = 24 * 3_600;
+/// After 20 pushes with a topic Google delivers one in three minutes to a device, so it is told none.
+const THROTTLES_TOPICS: &str = "fcm.googleapis.com";
+
+/// Counts what became of pushes.
+#[derive(Clone, Debug, Default)]
+pub struct Counters {
+    sent: Counter,
+    failed: Counter,
+    expired: Counter,
+}
+
+impl Counters {
+    /// Shows them.
+    pub fn register(&self, metrics: &Metrics) {
+        metrics.register(|registry| {
+            registry.register("pushes_sent", "Pushes that a push service has taken", self.sent.clone());
+            registry.register(
+                "pushes_failed",
+                "Tries that it has not, and pushes that were dropped",
+                self.failed.clone(),
+            );
+            registry.register("pushes_expired", "Pushes to subscriptions that it has given up", self.expired.clone());
+        });
+    }
+}
+
+/// One push to one browser.
+pub(crate) struct Delivery {
+    pub(crate) person: PersonId,
+    pub(crate) kind: PushKind,
+    pub(crate) subscription: Subscription,
+}
+
+/// A subscription, by its time, which is unique in a cluster, and what is pushed to it.
+type QueueKey = (i64, PushKind);
+
+/// The bounds of one push service.
+pub(crate) struct Service {
+    queued: Mutex<HashSet<QueueKey>>,
+    in_flight: Semaphore,
+    rate: Mutex<Bucket>,
+}
+
+/// A place in a service's queue, until it is dropped.
+struct Queued<'a>(&'a Service, QueueKey);
+
+impl Drop for Queued<'_> {
+    fn drop(&mut self) {
+        lock(&self.0.queued).remove(&self.1);
+    }
+}
+
+impl Service {
+    pub(crate) fn new() -> Self {
+        let rate = Mutex::new(Bucket::new(MAX_PER_SECOND, MAX_PER_SECOND, Instant::now()));
+        Self { queued: Mutex::default(), in_flight: Semaphore::new(MAX_IN_FLIGHT), rate }
+    }
+
+    /// `None` if the queue is full, or the same push waits there already.
+    fn enqueue(&self, key: QueueKey, dropped: &Counter) -> Option<Queued<'_>> {
+        let mut queued = lock(&self.queued);
+        if queued.len() >= MAX_QUEUED {
+            dropped.inc();
+            return None;
+        }
+        queued.insert(key).then(|| Queued(self, key))
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Push {
+    /// Tries until the service has taken the push or refused it. An endpoint is a secret, so only its host is logged.
+    pub(crate) async fn deliver(&self, delivery: Delivery) -> Result<(), RecordError> {
+        let (person, created_us) = (delivery.person, delivery.subscription.created_us);
+        let (target, mut retry_after_s) = (&delivery.subscription.target, 0);
+        // The list may have been longer when the browser subscribed.
+        let Some(at) = service_of(&target.endpoint, &self.sender.hosts) else {
+            self.counters.failed.inc();
+            return Ok(());
+        };
+        let (service, host) = (&self.services[at], target.authority());
+        for pause_s in PAUSES_S {
+            let Some(queued) = service.enqueue((created_us, delivery.kind), &self.counters.failed) else { break };
+            sleep(Duration::from_secs(pause_s.max(retry_after_s))).await;
+            let turn = service.in_flight.acquire().await;
+            let wait = lock(&service.rate).owe(1, TIMEOUT, Instant::now());
+            sleep(wait).await;
+            drop(queued);
+            let answer = timeout(TIMEOUT, Box::pin(self.post(&delivery))).await.unwrap_or_else(|late| Err(late.into()));
+            drop(turn);
+            match answer.as_ref().map(|head| (head.status.as_u16(), head)) {
+                Ok((200..300, _)) => {
+                    self.counters.sent.inc();
+                    break;
+                }
+                Ok((404 | 410, _)) => {
+                    self.counters.expired.inc();
+                    Box::pin(retry(|| self.record.change_push(PushAction::Expire { person, created_us }))).await?;
+                    break;
+                }
+                Ok((status, head)) => {
+                    self.counters.failed.inc();
+                    tracing::warn!(host, status, "a push service does not take a push");
+                    if !matches!(status, 429 | 500..) {
+                        break;
+                    }
+                    retry_after_s = self.retry_after_s(head).unwrap_or(0).min(MAX_RETRY_AFTER_S);
+                }
+                Err(error) => {
+                    self.counters.failed.inc();
+                    tracing::warn!(
+                        host,
+                        ?error,
+                        "a push did not get to its service: see the settings proxy and push_ca"
+                    );
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn post(&self, delivery: &Delivery) -> Result<response::Parts, BoxError> {
+        let target = &delivery.subscription.target;
+        let authority = target.authority();
+        let mut request = Request::post(&target.endpoint["https://".len() + authority.len()..])
+            .header(header::HOST, authority)
+            .header(header::AUTHORIZATION, self.vapid.authorization(authority, self.clock.now_us() / 1_000_000)?)
+            .header(header::CONTENT_TYPE, "application/octet-stream")
+            .header(header::CONTENT_ENCODING, "aes128gcm")
+            .header("ttl", TTL_S)
+            // Phones that save power hold back what is less urgent.
+            .header("urgency", "high");
+        if authority != THROTTLES_TOPICS {
+            request = request.header("topic", "unread");
+        }
+        let request = request.body(encrypt(target, delivery.kind.text())?.into())?;
+        self.https.send(authority, request).await
+    }
+
+    /// The header holds seconds or a date.
+    fn retry_after_s(&self, head: &response::Parts) -> Option<u64> {
+        let text = head.headers.get(header::RETRY_AFTER)?.to_str().ok()?;
+        match DateTime::parse_from_rfc2822(text) {
+            Ok(date) => u64::try_from(date.timestamp() - self.clock.now_us() / 1_000_000).ok(),
+            Err(_) => text.parse().ok(),
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! The calls of the push worker.
+
+use hansard_domain::meta::accounts::AccountAction;
+use hansard_domain::meta::accounts::push::PushAction;
+use hansard_domain::{PersonId, ShardId};
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::convert::bytes;
+
+use crate::error::RecordError;
+use crate::link::Record;
+
+impl Record {
+    /// Commits an action of the push worker's; false if the cluster's feature level has no push yet.
+    ///
+    /// # Errors
+    /// As [`Record::shards`].
+    pub async fn change_push(&self, action: PushAction) -> Result<bool, RecordError> {
+        let action = AccountAction::Push(action);
+        let request = &wire::ChangePushRequest { kind: action.kind().number().into(), content: action.content() };
+        let told = self.shared.at_leader(ShardId::META, |mut client| async move {
+            let told = match client.change_push(request.clone()).await {
+                Err(status) if status.code() == tonic::Code::Unimplemented => return Ok(Ok(false)),
+                told => told?.into_inner(),
+            };
+            Ok(if told.done { Ok(!told.too_early) } else { Err(told.leader) })
+        });
+        told.await
+    }
+
+    /// Whom a part of a shard's record notifies, as a replica nearby knows it.
+    ///
+    /// # Errors
+    /// As [`Record::shards`].
+    pub async fn notified(
+        &self,
+        shard: ShardId,
+        request: wire::ListNotifiedRequest,
+    ) -> Result<wire::ListNotifiedResponse, RecordError> {
+        let request = &wire::ListNotifiedRequest { shard: bytes(shard), ..request };
+        let told =
+            self.shared.at_reader(shard, |mut client| async move { client.list_notified(request.clone()).await });
+        Ok(told.await?.into_inner())
+    }
+
+    /// Those of these people who have subscriptions, likewise.
+    ///
+    /// # Errors
+    /// As [`Record::shards`].
+    pub async fn subscribers(&self, people: &[PersonId]) -> Result<Vec<wire::Subscriber>, RecordError> {
+        let request = &wire::ReadSubscribersRequest { people: people.iter().copied().map(bytes).collect() };
+        let told = self
+            .shared
+            .at_reader(ShardId::META, |mut client| async move { client.read_subscribers(request.clone()).await });
+        Ok(told.await?.into_inner().subscribers)
+    }
+}
