@@ -1,9 +1,10 @@
 // Writes sw.js: the service worker with the names of the built files, and a version that changes with any of them.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import type { Plugin } from 'vite';
+import { minifySync, type Plugin } from 'vite';
 
 const SOURCE = 'src/shell/service-worker.js';
+const PUSH = 'src/shell/push.js';
 /** What it takes to read and write without a network, with all that it imports. The rest is read when somebody wants it. */
 const FIRST = /^assets\/(index|opening|worker|words|files)-/;
 
@@ -31,7 +32,9 @@ export function serviceWorker(): Plugin {
         .replace("'VERSION'", JSON.stringify(hash.digest('hex').slice(0, 12)))
         .replace("['FILES']", JSON.stringify(files))
         .replace("['WORDS']", JSON.stringify(words));
-      this.emitFile({ type: 'asset', fileName: 'sw.js', source });
+      // In a function of its own, so that its names can be shortened.
+      const push = minifySync(PUSH, `(() => {${readFileSync(PUSH, 'utf8')}})()`).code;
+      this.emitFile({ type: 'asset', fileName: 'sw.js', source: source + push });
     },
   };
 }

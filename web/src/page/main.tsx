@@ -1,8 +1,8 @@
 import { render } from 'preact';
 import '../styles/index.css';
-import { App } from './app.tsx';
-import './notify.ts';
 import { followClock } from '../model/time.ts';
+import { App } from './app.tsx';
+import { followPush } from './notify.ts';
 import { preferences } from './preferences.ts';
 import { followLinks } from './route.ts';
 import { begin } from './session.ts';
@@ -20,6 +20,7 @@ begin(sessionStorage.getItem('hansard.token') ?? undefined);
 addEventListener('click', followLinks);
 followClock();
 followLongPresses();
+followPush();
 render(<App />, document.body);
 // Browsers allow it on https and on this machine; without it the page needs a network to open.
 if (import.meta.env.PROD) navigator.serviceWorker?.register(serviceWorker(language())).catch(() => undefined);

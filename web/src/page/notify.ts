@@ -1,5 +1,6 @@
 // Notifications by the browser's own means, one a room, by one of the open tabs.
 
+import { effect } from '@preact/signals';
 import type { ListThreadResponseJson, ListUnreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
 import { isQuiet } from '../model/quiet.ts';
@@ -18,14 +19,33 @@ import { t } from './words.ts';
 const LONGEST = 160;
 
 export const canNotify = 'Notification' in window;
+/** An iPhone notifies only of pages on its home screen. */
+export const needsHomeScreen = !canNotify && 'standalone' in navigator && !navigator.standalone;
+
+/** Where `localStorage` has this browser's subscription to Web Push. */
+export const PUSH_KEY = 'hansard.push';
+let push: Promise<typeof import('./push/subscription.ts') | undefined> | undefined;
+
+/** Once the page has its words. Only browsers that notify, or did, load what keeps them subscribed. */
+export function followPush(): void {
+  effect(() => {
+    if (preferences.value.notify || localStorage.getItem(PUSH_KEY))
+      push ??= import('./push/subscription.ts').catch(() => undefined);
+  });
+}
+
+/** Of a page and a push, the first one notifies. */
+const isFirst = async (key: string, mark: number): Promise<boolean> =>
+  (await push)?.claim(key, mark).catch(() => true) ?? true;
 
 notifyBy(notify, takeBack);
 
 const mayNotify = (): boolean => canNotify && preferences.peek().notify && Notification.permission === 'granted';
 
 /** The reader has chosen its time, so neither quiet hours nor being busy hold it back. By its tag, those of several tabs are one. */
-export function notifyOfReminder(body: string, tag: string): void {
-  if (mayNotify()) void raise(t('reminder'), { body, tag, icon: '/icon.svg', data: '/saved' });
+export async function notifyOfReminder(body: string, tag: string, remindAt: number): Promise<void> {
+  if (mayNotify() && (await isFirst('reminder', remindAt)))
+    await raise(t('reminder'), { body, tag, icon: '/icon-192.png', data: '/saved' });
 }
 
 function notify(events: EventJson[]): void {
@@ -78,14 +98,16 @@ async function show(event: EventJson): Promise<void> {
   const who = nameOf(personOf(sender).peek());
   const title = room && !room.peer ? `${who} · ${titleOf(room)}` : who;
   const options = {
-    body: (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(0, LONGEST),
+    body: event.call
+      ? t('notify-call')
+      : (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(0, LONGEST),
     // One of a room takes the place of the last one, and makes a sign as that did.
     tag: id,
     renotify: true,
-    icon: '/icon.svg',
+    icon: '/icon-192.png',
     data: event.threadSeq ? `/rooms/${id}/${event.seq}` : `/rooms/${id}`,
   };
-  await raise(title, options);
+  if (await isFirst(id, Number(event.seq))) await raise(title, options);
 }
 
 /** `data`: where a click on it leads. */

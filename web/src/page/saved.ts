@@ -106,7 +106,7 @@ function lookAtClock(isNews = true): void {
   if (!fresh || !isNews) return;
   const text = t('reminders-due', { due: come.length });
   say(text);
-  notifyOfReminder(text, fresh);
+  void notifyOfReminder(text, fresh, come.at(-1)?.remindAt ?? 0);
 }
 
 effect(() => {

@@ -13,7 +13,7 @@ addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cac
 addEventListener('activate', event => {
   const drop = async () => {
     const names = await caches.keys();
-    await Promise.all(names.filter(name => name !== CACHE).map(name => caches.delete(name)));
+    await Promise.all(names.filter(name => name !== CACHE && name !== 'push').map(name => caches.delete(name)));
   };
   event.waitUntil(drop());
 });

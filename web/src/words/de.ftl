@@ -33,6 +33,7 @@ more-unread = { $own ->
 ask-notify = Soll Ihr Browser melden, wenn Ihnen jemand antwortet oder schreibt?
 ask-notify-yes = Ja, melden
 ask-notify-no = Nein, danke
+notify-call = 📞 Hat einen Anruf gestartet
 new-message = Neue Nachricht
 group-talks = Gruppengespräche
 notes-to-self = Eigene Notizen

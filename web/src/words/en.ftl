@@ -33,6 +33,7 @@ more-unread = { $own ->
 ask-notify = Shall your browser tell you when somebody answers you or writes to you?
 ask-notify-yes = Notify me
 ask-notify-no = No, thanks
+notify-call = 📞 Started a call
 new-message = New message
 group-talks = Group conversations
 notes-to-self = Notes to self

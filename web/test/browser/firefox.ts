@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync } from 'node:fs';
+import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,14 +25,20 @@ const { ws } = createRequire(`${process.cwd()}/package.json`)('playwright-core/l
 };
 
 interface Firefox {
+  go(address: string): Promise<unknown>;
+  evaluate(expression: string): Promise<string>;
   shows(selector: string, text?: string): Promise<{ x: number; y: number }>;
   click(selector: string, text?: string): Promise<void>;
   type(text: string): Promise<void>;
   close(): void;
 }
 
-async function open(address: string): Promise<Firefox> {
+export const noFirefox = !existsSync(FIREFOX) && `there is no ${FIREFOX}`;
+
+export async function openFirefox(address: string, preferences: object = {}): Promise<Firefox> {
   const profile = mkdtempSync(join(tmpdir(), 'hansard-firefox-'));
+  const lines = Object.entries(preferences).map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`);
+  writeFileSync(join(profile, 'user.js'), lines.join(''));
   const options = ['--headless', '--no-remote', '--profile', profile, '--remote-debugging-port', '0'];
   const child = spawn(FIREFOX, options, {
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -61,15 +67,20 @@ async function open(address: string): Promise<Firefox> {
     });
   await send('session.new', { capabilities: {} });
   const { context } = await send<{ context: string }>('browsingContext.create', { type: 'tab' });
-  await send('browsingContext.navigate', { context, url: address, wait: 'complete' });
-  const shows: Firefox['shows'] = async (selector, text = '') => {
+  const go: Firefox['go'] = url => send('browsingContext.navigate', { context, url, wait: 'complete' });
+  await go(address);
+  const evaluate: Firefox['evaluate'] = async expression => {
     type Answer = { result?: { value: string }; exceptionDetails?: { text: string } };
-    const wanted = { expression: middleOf(selector, text), target: { context }, awaitPromise: true };
+    const wanted = { expression, target: { context }, awaitPromise: true };
     const { result, exceptionDetails } = await send<Answer>('script.evaluate', wanted);
     if (!result) throw new Error(exceptionDetails?.text);
-    return JSON.parse(result.value) as { x: number; y: number };
+    return result.value;
   };
+  const shows: Firefox['shows'] = async (selector, text = '') =>
+    JSON.parse(await evaluate(middleOf(selector, text))) as { x: number; y: number };
   return {
+    go,
+    evaluate,
     shows,
     async click(selector, text) {
       const actions = [
@@ -105,12 +116,11 @@ const middleOf = (selector: string, text: string): string => `new Promise((resol
 })`;
 
 export function firefox(world: () => { cluster: Cluster }): void {
-  const skip = !existsSync(FIREFOX) && `there is no ${FIREFOX}`;
-  test('in Firefox people sign in, write, edit, react, reply and search', { skip }, async () => {
+  test('in Firefox people sign in, write, edit, react, reply and search', { skip: noFirefox }, async () => {
     const { cluster } = world();
     const room = await cluster.room('firefox', ['dave', 'bob']);
     await cluster.say('bob', room, 'do you hear the cuckoo?');
-    const dave = await open(`${cluster.address(0)}/rooms/${room}`);
+    const dave = await openFirefox(`${cluster.address(0)}/rooms/${room}`);
     try {
       await dave.click('.demo button', 'dave');
       await dave.shows(MESSAGE, 'the cuckoo?');

@@ -1,5 +1,7 @@
 import type { VNode } from 'preact';
+import { canNotify } from '../notify.ts';
 import { prefer, preferences, type Theme } from '../preferences.ts';
+import { PushSettings } from '../push/lazy.ts';
 import { languages, t } from '../words.ts';
 
 const THEMES: Theme[] = ['auto', 'light', 'dark'];
@@ -44,7 +46,7 @@ export function Look(): VNode {
 
 export function Notifications(): VNode {
   const { notify, quietFrom, quietTo } = preferences.value;
-  const isRefused = Notification.permission === 'denied';
+  const isRefused = canNotify && Notification.permission === 'denied';
   const change = async (wanted: boolean): Promise<void> => {
     prefer({ notify: wanted && (await Notification.requestPermission()) === 'granted' });
   };
@@ -55,13 +57,15 @@ export function Notifications(): VNode {
         <input
           type="checkbox"
           checked={notify && !isRefused}
-          disabled={isRefused}
+          name="notify"
+          disabled={isRefused || !canNotify}
           onChange={event => void change(event.currentTarget.checked)}
         />
         <span>
           {t('notify')} <small>{t(isRefused ? 'notify-refused' : 'notify-text')}</small>
         </span>
       </label>
+      <PushSettings />
       <fieldset class="between" disabled={!notify}>
         <legend>{t('quiet-hours')}</legend>
         <label>

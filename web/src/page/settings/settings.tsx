@@ -1,5 +1,4 @@
 import type { VNode } from 'preact';
-import { canNotify } from '../notify.ts';
 import { account, hasAccounts } from '../server.ts';
 import { Page } from '../ui/page.tsx';
 import { t } from '../words.ts';
@@ -15,7 +14,7 @@ export function Settings(): VNode {
       <div class="fields">
         {hasAccounts.value && <Profile />}
         <Look />
-        {canNotify && <Notifications />}
+        <Notifications />
         {account.value.person?.email && <Emails />}
         {hasAccounts.value && (
           <>

@@ -17,10 +17,11 @@ import { useEffect } from 'preact/hooks';
 import { isForReader } from '../../model/sidebar.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import { acts, contactAsks, waiting } from '../acts.ts';
-import { canNotify } from '../notify.ts';
+import { canNotify, needsHomeScreen } from '../notify.ts';
 import { organise } from '../organise/open.ts';
 import { reachOf } from '../people.tsx';
 import { prefer, preferences } from '../preferences.ts';
+import { HomeScreenHint } from '../push/lazy.ts';
 import { go, route } from '../route.ts';
 import { hasContacts, hasRecord, isOfficer, isOperator, readRoles } from '../server.ts';
 import { me, personOf, rooms, signOut, unsent } from '../session.ts';
@@ -65,6 +66,7 @@ effect(() => {
 
 export function AskToNotify(): VNode | null {
   const { notify, askedToNotify } = preferences.value;
+  if (awaitsAnswers.value && needsHomeScreen && !askedToNotify) return <HomeScreenHint />;
   if (!awaitsAnswers.value || !canNotify || notify || askedToNotify || Notification.permission !== 'default')
     return null;
   const answer = async (wanted: boolean): Promise<void> => {

@@ -1,0 +1,7 @@
+// The pieces of Web Push in other pages.
+import { lazy } from '../ui/lazy.tsx';
+
+const load = () => import('./push.tsx');
+
+export const PushSettings = lazy(async () => (await load()).PushSettings, true);
+export const HomeScreenHint = lazy(async () => (await load()).HomeScreenHint, true);

@@ -1,0 +1,135 @@
+// Keeps this browser subscribed to Web Push for as long as whoever is signed in wants notifications, and no longer.
+import { computed, effect, signal } from '@preact/signals';
+import type { ListCredentialsResponseJson } from '../../gen/hansard/v1/account_pb.ts';
+import type { ListPushSubscriptionsResponseJson, PushSubscriptionJson } from '../../gen/hansard/v1/push_pb.ts';
+import { Refused } from '../../session/fault.ts';
+import { canNotify, PUSH_KEY } from '../notify.ts';
+import { prefer, preferences } from '../preferences.ts';
+import { call, link, me, request } from '../session.ts';
+import { learnWords, t } from '../words.ts';
+
+await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+
+/** Shared with shell/push.js. */
+const CACHE = 'push';
+/** A browser that can't reach its push service may never answer. */
+const PATIENCE_MS = 20_000;
+const UNIMPLEMENTED = 12;
+
+type State = 'off' | 'pending' | 'on' | 'no-worker' | 'unsupported' | 'token' | 'refused' | 'failed';
+const REFUSALS: Record<string, State> = { BROWSERS_ONLY: 'token', PUSH_SERVICE_REFUSED: 'refused' };
+
+export const state = signal<State>('off');
+/** All of the person's browsers that get pushes. */
+export const devices = signal<PushSubscriptionJson[]>([]);
+
+/** What this browser has told the cluster. */
+type Registered = Partial<Record<'person' | 'credential' | 'serverKey' | 'endpoint' | 'timeZone', string>>;
+export const registered = (): Registered => JSON.parse(localStorage.getItem(PUSH_KEY) ?? '{}') as Registered;
+
+const isWanted = computed(() => preferences.value.notify && preferences.value.person === me.value);
+
+effect(() => {
+  [isWanted.value, me.value, link.value];
+  void reconcile();
+});
+
+/** Brings the browser and the cluster in line with what is wanted, in one tab at a time. */
+export async function reconcile(): Promise<void> {
+  if (link.peek() === 'connecting' || link.peek() === 'offline') return;
+  try {
+    state.value = isSecureContext ? await navigator.locks.request(PUSH_KEY, settle) : 'unsupported';
+  } catch (error) {
+    const { reason = '', code = 0 } = error instanceof Refused ? error.fault : {};
+    state.value = code === UNIMPLEMENTED ? 'no-worker' : (REFUSALS[reason] ?? 'failed');
+  }
+}
+
+async function settle(): Promise<State> {
+  const person = link.peek() === 'signed-out' ? '' : me.peek();
+  if (registered().person !== person) await forget();
+  if (!person) return 'off';
+  const serverKey = await readDevices();
+  const { credential, serverKey: keyBefore } = registered();
+  if (credential && (keyBefore !== serverKey || !ownDevice())) {
+    // If key and sign-in are as they were, the person has removed this browser from another one.
+    const { credentials = [] } = await call<ListCredentialsResponseJson>('AccountService/ListCredentials', {});
+    const isRemoved = keyBefore === serverKey && credentials.some(({ id }) => id === credential);
+    if (isRemoved && (await browserSubscription())?.endpoint === registered().endpoint) prefer({ notify: false });
+    await forget();
+  }
+  if (!serverKey) return 'no-worker';
+  if (!canNotify || !('PushManager' in window)) return 'unsupported';
+  if (sessionStorage.getItem('hansard.token')) return 'token';
+  if (isWanted.peek() && Notification.permission === 'granted') return subscribe(person, serverKey);
+  const own = ownDevice();
+  await forget();
+  if (own) await remove(own);
+  return 'off';
+}
+
+async function subscribe(person: string, serverKey: string): Promise<State> {
+  if (state.peek() !== 'on') state.value = 'pending';
+  const applicationServerKey = Uint8Array.from(atob(serverKey), letter => letter.charCodeAt(0));
+  const subscription = await Promise.race([
+    navigator.serviceWorker.ready.then(({ pushManager }) =>
+      pushManager.subscribe({ userVisibleOnly: true, applicationServerKey }),
+    ),
+    new Promise<undefined>(resolve => setTimeout(resolve, PATIENCE_MS)),
+  ]);
+  if (!subscription) return 'failed';
+  const { endpoint, keys } = subscription.toJSON();
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
+  if (endpoint !== registered().endpoint || timeZone !== registered().timeZone) {
+    const wanted = { endpoint, p256dh: keys?.p256dh, auth: keys?.auth, timeZone };
+    const { credential } = await request<{ credential: string }>('AccountService/SubscribePush', wanted);
+    localStorage.setItem(PUSH_KEY, JSON.stringify({ person, credential, serverKey, endpoint, timeZone }));
+    await readDevices();
+  }
+  const words = {
+    messages: t('push-messages'),
+    reminder: t('reminder'),
+    test: t('push-test-body'),
+    call: t('notify-call'),
+  };
+  await (await caches.open(CACHE)).put(
+    '/setup',
+    Response.json({ words, since: Date.parse(ownDevice()?.created ?? '') }),
+  );
+  return 'on';
+}
+
+const ownDevice = () => devices.peek().find(({ credential }) => credential === registered().credential);
+const browserSubscription = async () =>
+  (await navigator.serviceWorker?.getRegistration())?.pushManager?.getSubscription();
+
+/** Returns the key to subscribe with, in base64. */
+async function readDevices(): Promise<string> {
+  const found = await call<ListPushSubscriptionsResponseJson>('AccountService/ListPushSubscriptions', {});
+  devices.value = found.subscriptions ?? [];
+  return found.serverKey ?? '';
+}
+
+export async function remove({ credential }: PushSubscriptionJson): Promise<void> {
+  await request('AccountService/UnsubscribePush', { credential });
+  await readDevices();
+}
+
+/** Gives the endpoint up, and takes away what pushes have shown. It needs no router. */
+async function forget(): Promise<void> {
+  await (await browserSubscription())?.unsubscribe();
+  if (!registered().person) return;
+  for (const shown of (await (await navigator.serviceWorker.getRegistration())?.getNotifications()) ?? [])
+    shown.close();
+  await caches.delete(CACHE);
+  localStorage.removeItem(PUSH_KEY);
+}
+
+/** Notes that the page notifies of a room's seq or a reminder's time; false if a push has done so already. */
+export async function claim(key: string, mark: number): Promise<boolean> {
+  if (!registered().person) return true;
+  const cache = await caches.open(CACHE);
+  if (mark <= Number(await (await cache.match(`/${key}`))?.json())) return false;
+  await cache.put(`/${key}`, Response.json(mark));
+  return true;
+}

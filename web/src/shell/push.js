@@ -1,0 +1,109 @@
+// The service worker's part in Web Push. A push only says `messages`, `reminder` or `test`: who and what is asked of the company's router.
+// The cache `push` is shared with page/push/subscription.ts, and has the page's words and what was shown already.
+
+/** Browsers give a push little time; after this the notification says less instead. */
+const ROUTER_PATIENCE_MS = 8000;
+const MOST_ROOMS = 5;
+const LONGEST_BODY = 160;
+
+// One after the other, or two would show the same.
+addEventListener('push', event => event.waitUntil(navigator.locks.request('notify', () => onPush(event.data?.text()))));
+
+const raise = ({ title = 'Hansard', ...options }) =>
+  registration.showNotification(title, {
+    tag: 'push',
+    data: '/',
+    renotify: true,
+    icon: '/icon-192.png',
+    badge: '/badge.png',
+    ...options,
+  });
+
+async function onPush(kind) {
+  const cache = await caches.open('push');
+  const read = async key => (await cache.match(`/${key}`))?.json();
+  const { words = {}, since = 0 } = (await read('setup')) ?? {};
+  if (kind === 'test') return raise({ body: words.test, data: '/settings' });
+  let found;
+  try {
+    const router = await connect();
+    const isNew = async (key, mark, time) => time > since && mark > ((await read(key)) ?? 0);
+    // A push for messages may have replaced one for a reminder. One for a reminder comes in quiet hours too, and tells of no messages.
+    const lists = [reminders(router, isNew, words), kind === 'reminder' ? [] : messages(router, isNew, words)];
+    found = (await Promise.all(lists)).flat().filter(Boolean);
+  } catch {
+    return raise({ body: words[kind], data: kind === 'reminder' ? '/saved' : '/' });
+  }
+  for (const { key, mark, ...notification } of found) {
+    await cache.put(`/${key}`, Response.json(mark));
+    await raise(notification);
+  }
+  // Safari ends a subscription whose pushes show nothing.
+  if (!found.length && (await registration.pushManager.getSubscription())?.endpoint.includes('.push.apple.com/')) {
+    await raise({ body: words[kind], silent: true, renotify: false });
+    for (const shown of await registration.getNotifications({ tag: 'push' })) shown.close();
+  }
+}
+
+/** Signs in by the browser's cookie. */
+async function connect() {
+  const signal = AbortSignal.timeout(ROUTER_PATIENCE_MS);
+  const post = async (path, more) => {
+    const answer = await fetch(`/v1/${path}`, { method: 'POST', signal, ...more });
+    if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
+    return answer;
+  };
+  const answer = await post('session/token');
+  const headers = { authorization: `Bearer ${(await answer.json()).token}` };
+  return {
+    // The header is rounded down, and may be a second old.
+    now: (Date.parse(answer.headers.get('date')) || Date.now()) + 2000,
+    call: async (method, body) => (await post(`call/${method}`, { headers, body: JSON.stringify(body) })).json(),
+  };
+}
+
+async function messages({ call }, isNew, words) {
+  const { notifications = [] } = await call('AccountService/ListNotifications', { pageSize: MOST_ROOMS });
+  const describe = async ({ room: id, event, time }) => {
+    const mark = Number(event.seq);
+    if (!(await isNew(id, mark, Date.parse(time)))) return undefined;
+    const [{ room }, { people: [who = {}] = [] }] = await Promise.all([
+      call('RoomService/GetRoom', { room: id }),
+      call('PersonService/GetPeople', { ids: [event.sender] }),
+    ]);
+    const names = [who.name || who.userName || who.subject, room.name];
+    const text = event.call ? words.call : plain(event.text) || (event.files ?? []).map(({ name }) => name).join(', ');
+    return {
+      key: id,
+      mark,
+      // With a mark that turns the direction of writing a name reads as another one.
+      title: names
+        .filter(Boolean)
+        .join(' · ')
+        .replace(/[\u202a-\u202e\u2066-\u2069]/g, ''),
+      body: text.slice(0, LONGEST_BODY),
+      tag: id,
+      data: `/rooms/${id}/${event.seq}`,
+      requireInteraction: event.call,
+    };
+  };
+  return Promise.all(notifications.reverse().map(describe));
+}
+
+/** The reminder that came due last, if it is new. */
+async function reminders({ call, now }, isNew, words) {
+  const { messages = [] } = await call('MessageService/ListSaved', { pageSize: 1000 });
+  const due = messages.map(saved => ({ ...saved, mark: Date.parse(saved.remindAt) })).filter(({ mark }) => mark <= now);
+  const [{ room, seq, event, mark } = {}] = due.sort((a, b) => b.mark - a.mark);
+  if (!(await isNew('reminder', mark, mark))) return [];
+  const body = plain(event?.text).slice(0, LONGEST_BODY);
+  return [{ key: 'reminder', mark, title: words.reminder, body, tag: `${room}/${seq} ${mark}`, data: '/saved' }];
+}
+
+/** Without the commonest Markdown. The page's own parser would weigh on everybody's first visit. */
+const plain = (text = '') =>
+  text
+    .slice(0, 10 * LONGEST_BODY)
+    .replace(/\[([^\]]+)\]\(\S+\)/g, '$1')
+    .replace(/^```.*|^> |\*\*|~~|`/gm, '')
+    .trim();

@@ -1,0 +1,147 @@
+// Web Push as people meet it, with the worker of `hansard dev`: Chromium for what they see, and Firefox for a real subscription and push.
+import assert from 'node:assert/strict';
+import { type EventEmitter, once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import type { Page } from 'playwright-core';
+import { Cluster } from '../browser/cluster.ts';
+import { noFirefox, openFirefox } from '../browser/firefox.ts';
+import { People, PHONE } from '../browser/people.ts';
+import { attach, type Device } from './device.ts';
+import { PushService } from './service.ts';
+import { until } from './until.ts';
+
+const IS_ON = 'This device is notified';
+let cluster: Cluster;
+let people: People;
+let service: PushService;
+let origin: string;
+
+async function switchOn(name: string): Promise<{ page: Page; device: Device }> {
+  const page = await people.sit('', { path: '/licences.txt', permissions: ['notifications'] });
+  const device = await attach(page.context(), origin, service);
+  await page.goto('/settings');
+  await page.locator('.demo button', { hasText: name }).click();
+  await page.getByLabel('Tell me of new messages').click();
+  await page.getByText(IS_ON).waitFor();
+  return { page, device };
+}
+
+const shows = (device: Device, text: string) =>
+  until(async () => (await device.shown()).find(({ body }) => body.includes(text)));
+
+async function loudRoom(name: string, reader: string): Promise<string> {
+  const room = await cluster.room(name, ['alice', reader]);
+  await cluster.call(reader, 'RoomService/SetRoomNotify', { room, notify: 'ROOM_NOTIFY_ALL' });
+  return room;
+}
+
+describe('pushes', { concurrency: 2 }, () => {
+  before(async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hansard-push-'));
+    service = await PushService.start(folder);
+    const trust = [`--push-setting=push_hosts = ["${service.host}"]`, `--push-setting=push_ca = "${service.ca}"`];
+    const calls = '--router-setting=call_url = "https://meet.example.com/{meeting}"';
+    cluster = await Cluster.start(undefined, ['--nodes=1', '--shards=2', '--no-search', calls, ...trust]);
+    people = await People.start(cluster);
+    origin = new URL(cluster.address(0)).origin;
+    await until(
+      async () =>
+        (await cluster.call<{ serverKey?: string }>('alice', 'AccountService/ListPushSubscriptions')).serverKey,
+    );
+  });
+  after(async () => {
+    await people?.browser.close();
+    await cluster?.stop();
+    service?.close();
+  });
+
+  test('with no page open a push says who wrote what, and nothing that a page has said', async () => {
+    const [room, other] = [await loudRoom('ops', 'bob'), await loudRoom('lunch', 'bob')];
+    const { page, device } = await switchOn('bob');
+    await cluster.say('alice', other, 'soup');
+    await shows(device, 'soup');
+    await page.close();
+    await device.clear();
+    const seq = await cluster.say('alice', room, 'the **disk** is full');
+    await shows(device, 'disk');
+    assert.deepEqual(await device.shown(), [
+      { title: 'alice · ops', body: 'the disk is full', data: `/rooms/${room}/${seq}` },
+    ]);
+
+    await cluster.call('bob', 'MessageService/SaveMessage', { room, seq, remindAt: new Date(Date.now() + 2000) });
+    await until(async () => (await device.shown()).some(({ title }) => title === 'Reminder'));
+
+    await cluster.call('alice', 'MessageService/StartCall', { room });
+    await shows(device, 'Started a call');
+
+    // The router tells the service worker nothing now.
+    await page.context().clearCookies();
+    await cluster.say('alice', room, 'still full');
+    await shows(device, 'New messages');
+  });
+
+  test('devices are tested and removed in the settings, and none stays subscribed for the person before', async () => {
+    const [phone, desk] = [await switchOn('carol'), await switchOn('carol')];
+    await desk.page.getByRole('button', { name: 'Send a test notification' }).click();
+    for (const { device } of [phone, desk]) await shows(device, 'Notifications work');
+    const rows = desk.page.getByRole('list', { name: 'Devices that are notified' }).getByRole('listitem');
+    await rows.filter({ hasNotText: 'This device' }).getByRole('button', { name: 'Remove' }).click();
+    await rows.nth(1).waitFor({ state: 'detached' });
+    await phone.page.reload();
+    await until(() => !phone.device.channel());
+    await phone.page.getByRole('checkbox', { name: 'Tell me of new messages', checked: false }).waitFor();
+
+    await desk.page.goto('/licences.txt');
+    await desk.page.context().clearCookies();
+    await desk.page.request.post('/v1/sign-in/demo', { headers: { origin }, data: { name: 'alice' } });
+    await desk.page.goto('/');
+    await until(async () => !desk.device.channel() && !(await desk.device.shown()).length);
+    assert.deepEqual(people.faults, []);
+  });
+
+  test('Firefox subscribes, and takes a push with no page open', { skip: noFirefox }, async context => {
+    const { wsServer } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
+      wsServer: new (options: object) => EventEmitter;
+    };
+    const server = createServer().listen(0, '127.0.0.1');
+    context.after(() => void server.close());
+    await once(server, 'listening');
+    new wsServer({ server }).on('connection', (socket: EventEmitter & { send(text: string): void }) =>
+      socket.on('message', frame => service.hear(String(frame), answer => socket.send(JSON.stringify(answer)))),
+    );
+    const room = await loudRoom('foxes', 'dave');
+    const dave = await openFirefox(`${origin}/settings`, {
+      'dom.push.connection.enabled': true,
+      'dom.push.serverURL': `ws://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+      'dom.push.testing.allowInsecureServerURL': true,
+      'permissions.default.desktop-notification': 1,
+      'alerts.useSystemBackend': false,
+    });
+    context.after(dave.close);
+    await dave.click('.demo button', 'dave');
+    await dave.shows('.choice-line', 'Tell me of');
+    await dave.evaluate(`document.querySelector('[name=notify]').click()`);
+    await dave.shows('p', IS_ON);
+    await dave.go(`${origin}/licences.txt`);
+    await cluster.say('alice', room, 'over the wire');
+    const shown =
+      'navigator.serviceWorker.ready.then(it => it.getNotifications()).then(all => all.map(it => [it.title, it.body]).join())';
+    assert.equal(await until(() => dave.evaluate(shown)), 'alice · foxes,over the wire');
+  });
+
+  test('an iPhone is told to put the page on its home screen', async () => {
+    const asSafari = 'delete window.Notification; navigator.standalone = false';
+    const page = await people.sit('erin', {
+      ...PHONE,
+      path: '/settings',
+      prepare: page => page.addInitScript(asSafari),
+    });
+    await page.getByText('Add to Home Screen').waitFor();
+  });
+});

@@ -1,0 +1,152 @@
+// A push service on loopback. It demands what RFC 8030 (sections 5.2 to 5.4), RFC 8291 and RFC 8292 demand, and what Apple's service is known
+// to refuse besides: a subject at localhost, and a topic of more than letters and digits. To Firefox it speaks the WebSocket protocol of
+// Mozilla's autopush. Its cryptography is Node's, and shares nothing with the worker's.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createDecipheriv, createECDH, createPublicKey, hkdfSync, randomBytes, randomUUID, verify } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type Server } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+
+const PATIENCE_MS = 60_000;
+const bytes = (text = ''): Buffer => Buffer.from(text, 'base64url');
+
+/** One subscription. It emits `push` with each body that it takes. */
+export class Channel extends EventEmitter {
+  readonly bodies: Buffer[] = [];
+  /** The statuses of the next answers, before 201; 0 is no answer at all. */
+  readonly answers: number[] = [];
+  /** When each request came. */
+  readonly tries: number[] = [];
+  private readonly ecdh = createECDH('prime256v1');
+  readonly keys = { p256dh: this.ecdh.generateKeys('base64url'), auth: randomBytes(16).toString('base64url') };
+
+  constructor(
+    readonly endpoint: string,
+    readonly serverKey: Buffer,
+  ) {
+    super();
+  }
+
+  /** All that was pushed, once it is at least so much. */
+  async texts(count = 0): Promise<string[]> {
+    while (this.bodies.length < count) await once(this, 'push', { signal: AbortSignal.timeout(PATIENCE_MS) });
+    return this.bodies.map(body => this.decrypt(body));
+  }
+
+  decrypt(body: Buffer): string {
+    const [salt, sender] = [body.subarray(0, 16), body.subarray(21, 86)];
+    const info = Buffer.concat([Buffer.from('WebPush: info\0'), bytes(this.keys.p256dh), sender]);
+    const secret = Buffer.from(hkdfSync('sha256', this.ecdh.computeSecret(sender), bytes(this.keys.auth), info, 32));
+    const derive = (what: string, length: number) =>
+      Buffer.from(hkdfSync('sha256', secret, salt, `Content-Encoding: ${what}\0`, length));
+    const cipher = createDecipheriv('aes-128-gcm', derive('aes128gcm', 16), derive('nonce', 12)).setAuthTag(
+      body.subarray(-16),
+    );
+    const padded = Buffer.concat([cipher.update(body.subarray(86, -16)), cipher.final()]);
+    return padded.subarray(0, padded.lastIndexOf(2)).toString();
+  }
+}
+
+export class PushService {
+  /** What senders did wrong. */
+  readonly faults: unknown[] = [];
+  readonly channels = new Map<string, Channel>();
+  readonly host: string;
+
+  private constructor(
+    private readonly server: Server,
+    /** The file with its certificate. */
+    readonly ca: string,
+  ) {
+    this.host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    server.on('request', (request, response) =>
+      this.take(request, response).catch((fault: unknown) => {
+        this.faults.push(fault);
+        response.writeHead(400).end();
+      }),
+    );
+  }
+
+  static async start(folder: string, port = 0): Promise<PushService> {
+    const [key, ca] = [join(folder, 'service.key'), join(folder, 'service.crt')];
+    const options = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=push';
+    const extensions = ['-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:FALSE'];
+    if (!existsSync(ca))
+      execFileSync('openssl', [...options.split(' '), ...extensions, '-keyout', key, '-out', ca], { stdio: 'ignore' });
+    const server = createServer({ key: readFileSync(key), cert: readFileSync(ca) }).listen(port, '127.0.0.1');
+    await once(server, 'listening');
+    return new PushService(server, ca);
+  }
+
+  /** `serverKey`: in base64. */
+  subscribe(serverKey: string): Channel {
+    const channel = new Channel(`https://${this.host}/push/${randomUUID()}`, bytes(serverKey));
+    this.channels.set(channel.endpoint, channel);
+    return channel;
+  }
+
+  /** Answers a frame of Firefox's. */
+  hear(frame: string, send: (frame: object) => void): void {
+    const { messageType, channelID, key = '' } = JSON.parse(frame) as Record<string, string>;
+    if (messageType === 'hello') send({ messageType, status: 200, uaid: randomUUID(), use_webpush: true });
+    if (messageType !== 'register') return;
+    const channel = this.subscribe(key).on('push', (body: Buffer) => {
+      const headers = { encoding: 'aes128gcm' };
+      send({
+        messageType: 'notification',
+        channelID,
+        version: randomUUID(),
+        data: body.toString('base64url'),
+        headers,
+      });
+    });
+    send({ messageType, status: 200, channelID, pushEndpoint: channel.endpoint });
+  }
+
+  close(): void {
+    this.server.close().closeAllConnections();
+  }
+
+  private async take(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+    const [{ method, url, headers }, body] = [request, await buffer(request)];
+    assert.notEqual(url, '/moved', 'a redirect was followed');
+    const channel = this.channels.get(`https://${headers.host}${url}`);
+    if (!channel) return response.writeHead(410).end();
+    assert.deepEqual([method, headers['content-encoding']], ['POST', 'aes128gcm']);
+    assert.match(
+      `${headers.ttl} ${headers.urgency} ${headers.topic ?? ''}`,
+      /^\d+ (very-low|low|normal|high) [a-zA-Z\d]{0,32}$/,
+    );
+    assert.ok(body.length <= 4096);
+    this.checkVapid(headers.authorization ?? '', channel.serverKey);
+    channel.tries.push(performance.now());
+    const status = channel.answers.shift() ?? 201;
+    if (status === 201) {
+      channel.bodies.push(body);
+      channel.emit('push', body);
+    }
+    return (
+      status &&
+      response
+        .writeHead(status, { location: `https://${this.host}/moved`, 'retry-after': status === 429 ? '2' : '0' })
+        .end()
+    );
+  }
+
+  private checkVapid(header: string, serverKey: Buffer): void {
+    const [, head, claims, signature, named] = /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(header) ?? [];
+    assert.deepEqual([JSON.parse(String(bytes(head))).alg, bytes(named)], ['ES256', serverKey]);
+    const [x, y] = [serverKey.toString('base64url', 1, 33), serverKey.toString('base64url', 33)];
+    const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x, y } });
+    assert.ok(verify('sha256', Buffer.from(`${head}.${claims}`), { key, dsaEncoding: 'ieee-p1363' }, bytes(signature)));
+    const { aud, exp, sub } = JSON.parse(String(bytes(claims))) as { aud: string; exp: number; sub: string };
+    assert.equal(aud, `https://${this.host}`);
+    assert.ok(exp > Date.now() / 1000 && exp <= Date.now() / 1000 + 24 * 3600);
+    assert.match(sub, /^(mailto|https):(?!.*localhost)/);
+  }
+}
