@@ -30,6 +30,7 @@ PARTS = {
     "digest": ["digest/settings.yaml", "digest/digest.yaml"],
     "gateway": ["gateway/gateway.yaml"],
     "ingress": ["ingress/ingress.yaml"],
+    "push": ["push/settings.yaml", "push/push.yaml"],
     "router-hpa": ["router-hpa/autoscaler.yaml"],
     "search": ["search/search.yaml"],
     "sign-in": ["sign-in/network-policy.yaml"],
@@ -39,7 +40,7 @@ FILES = ["files", "antivirus", "icap"]
 MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dashboards/hansard-nodes.json", "dashboards/hansard-offices.json"]
 # Values that Kubernetes knows more of than we do.
 FREE = {"resources", "nodeSelector", "affinity", "annotations"}
-SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest"}
+SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push"}
 
 Json = dict[str, typing.Any]
 

@@ -8,7 +8,7 @@ import sys
 import yaml
 
 SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
-PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}}
+PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}}
 # What others have made, and these workers, speak no gRPC.
 OTHERS = {"clamd", "freshclam", "files", "search"}
 # Where pods find names: a namespace with a pod's labels, or an address, and the port there.

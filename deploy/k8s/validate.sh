@@ -39,7 +39,7 @@ YAML
     # An office is a copy of its overlay, with components listed in it.
     mkdir -p "$scratch/copy"
     cp -r "$here/base" "$here/components" "$here/overlays" "$scratch/copy"
-    echo 'components: [../../components/backup, ../../components/antivirus, ../../components/search, ../../components/digest]' \
+    echo 'components: [../../components/backup, ../../components/antivirus, ../../components/search, ../../components/digest, ../../components/push]' \
         >>"$scratch/copy/overlays/office/kustomization.yaml"
     echo "office-workers $scratch/copy/overlays/office"
 }
@@ -76,7 +76,7 @@ chart() { # values
 }
 own=routers.settings.HANSARD
 for values in "" \
-    "backup.store=s3://chat,antivirus.files=s3://files,search.enabled=true,digest.settings.HANSARD_SMTP_URL=smtp://mail" \
+    "backup.store=s3://chat,antivirus.files=s3://files,search.enabled=true,digest.settings.HANSARD_SMTP_URL=smtp://mail,push.settings.HANSARD_CONTACT=mailto:it@example.com" \
     "monitoring=true,nodes.storageClass=fast-ssd,priorityClasses=false,nodes.settings.HANSARD_SITE=boston,nodes.settings.HANSARD_TLS_CA=/etc/hansard/tls/all.crt,${own}_TLS_CA=/etc/hansard/tls/all.crt" \
     "gateway.host=chat.example.com,gateway.className=any,${own}_OIDC_CLIENT_ID=chat,${own}_ISSUER=https://id.example.com" \
     "ingress.host=chat.example.com,ingress.className=any,${own}_LDAP_URLS=ldaps://dc.example.com" \

@@ -106,6 +106,11 @@ search:
 digest:
   settings: {}
 
+# Notifications while no page is open: the settings of `hansard worker push`, at least HANSARD_CONTACT. The Secret hansard-push-keys has vapid.key, and
+# HANSARD_PROXY if there is a proxy. None: no pushes.
+push:
+  settings: {}
+
 # Certificates among nodes, routers and workers are made and renewed by cert-manager, in the place of make-secrets.sh.
 certManager: false
 

@@ -90,9 +90,9 @@
 {{- else if eq $name "hansard-backup" }}{{ $_ := set $object.data "STORE" $values.backup.store }}{{ $_ := set $object.data "KEEP" $values.backup.keep }}
 {{- else if eq $name "hansard-scan" }}{{ $_ := set $object.data "HANSARD_FILES" $values.antivirus.files }}
   {{- if $object.data.HANSARD_SCANNER }}{{ $_ := set $object.data "HANSARD_SCANNER" $values.antivirus.scanner }}{{ end }}
-{{- else if eq $name "hansard-digest" }}
+{{- else if has $name (list "hansard-digest" "hansard-push") }}
   {{- $said := dict "HANSARD_NODES" $object.data.HANSARD_NODES }}
-  {{- range $key, $value := $values.digest.settings }}{{ $_ := set $said $key (include "hansard.text" $value) }}{{ end }}
+  {{- range $key, $value := (index $values (trimPrefix "hansard-" $name)).settings }}{{ $_ := set $said $key (include "hansard.text" $value) }}{{ end }}
   {{- $_ := set $object "data" $said }}
 {{- end }}
 {{- end }}

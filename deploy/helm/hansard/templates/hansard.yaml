@@ -14,7 +14,7 @@
 {{- end }}
 {{- $settings := fromYaml (include "hansard.settings" (list . "routers")) }}
 {{- $outside := or $settings.HANSARD_OIDC_CLIENT_ID $settings.HANSARD_LDAP_URLS (hasPrefix "http" (get $settings "HANSARD_JWKS")) (and (not .Values.antivirus.files) (hasPrefix "s3:" (get $settings "HANSARD_FILES"))) }}
-{{- $parts := dict "backup" .Values.backup.store "search" .Values.search.enabled "digest" .Values.digest.settings }}
+{{- $parts := dict "backup" .Values.backup.store "search" .Values.search.enabled "digest" .Values.digest.settings "push" .Values.push.settings }}
 {{- $parts = merge $parts (dict "sign-in" $outside "gateway" .Values.gateway.host "ingress" .Values.ingress.host) }}
 {{- $parts = merge $parts (dict "cert-manager" .Values.certManager "router-hpa" .Values.routers.maxReplicas) }}
 {{- $scanner := .Values.antivirus.scanner }}

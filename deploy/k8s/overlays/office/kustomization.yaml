@@ -32,7 +32,7 @@ configMapGenerator:
       - HANSARD_ADVERTISE_WS=wss://boston.chat.example.com/v1/connect
 patches:
   # The workers of whatever components are listed in this file stand in this office, too.
-  - target: {kind: Deployment, name: hansard-(digest|files|scan|search)}
+  - target: {kind: Deployment, name: hansard-(digest|files|push|scan|search)}
     patch: |
       - op: add
         path: /spec/template/spec/containers/0/env/-

@@ -1,0 +1,163 @@
+# `hansard worker push`. One is enough.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: hansard-push
+  namespace: hansard
+  labels:
+    app.kubernetes.io/name: hansard
+    app.kubernetes.io/component: worker
+spec:
+  replicas: 1
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: hansard
+      app.kubernetes.io/component: worker
+      app.kubernetes.io/part-of: push
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: hansard
+        app.kubernetes.io/component: worker
+        app.kubernetes.io/part-of: push
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "7402"
+    spec:
+      serviceAccountName: hansard-push
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 120
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: push
+          image: hansard
+          imagePullPolicy: IfNotPresent
+          args: [worker, push]
+          envFrom:
+            - configMapRef:
+                name: hansard-push
+          env:
+            - name: HANSARD_PROXY
+              valueFrom:
+                secretKeyRef: {name: hansard-push-keys, key: HANSARD_PROXY, optional: true}
+            - name: HANSARD_VAPID_KEY
+              value: /etc/hansard/push/vapid.key
+            - name: HANSARD_METRICS_LISTEN
+              value: 0.0.0.0:7402
+            - name: HANSARD_TLS_CERT
+              value: /etc/hansard/tls/tls.crt
+            - name: HANSARD_TLS_KEY
+              value: /etc/hansard/tls/tls.key
+            - name: HANSARD_TLS_CA
+              value: /etc/hansard/tls/ca.crt
+          ports:
+            - {name: health, containerPort: 7402, protocol: TCP}
+          startupProbe:
+            grpc: {port: 7402, service: startup}
+            periodSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            grpc: {port: 7402, service: liveness}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            grpc: {port: 7402, service: readiness}
+            periodSeconds: 10
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {memory: 512Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: tls, mountPath: /etc/hansard/tls, readOnly: true}
+            - {name: keys, mountPath: /etc/hansard/push, readOnly: true}
+      volumes:
+        - name: tls
+          secret:
+            secretName: hansard-worker-tls
+            defaultMode: 0440
+        - name: keys
+          secret:
+            secretName: hansard-push-keys
+            defaultMode: 0440
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: hansard-push
+  namespace: hansard
+  labels:
+    app.kubernetes.io/name: hansard
+    app.kubernetes.io/component: worker
+automountServiceAccountToken: false
+---
+# It speaks to nodes, and to push services or a proxy, wherever they are.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hansard-push
+  namespace: hansard
+  labels:
+    app.kubernetes.io/name: hansard
+    app.kubernetes.io/component: worker
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: hansard
+      app.kubernetes.io/part-of: push
+  policyTypes: [Egress]
+  egress:
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: hansard
+              app.kubernetes.io/component: node
+      ports:
+        - {protocol: TCP, port: 7400}
+    - to:
+        - namespaceSelector: {}
+        - ipBlock:
+            cidr: 0.0.0.0/0
+            except: [169.254.0.0/16]
+      ports:
+        - {protocol: TCP, port: 443}
+        - {protocol: TCP, port: 3128}
+        - {protocol: TCP, port: 8080}
+---
+# Nodes hear it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: hansard-node-from-push
+  namespace: hansard
+  labels:
+    app.kubernetes.io/name: hansard
+    app.kubernetes.io/component: node
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: hansard
+      app.kubernetes.io/component: node
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: hansard
+              app.kubernetes.io/part-of: push
+      ports:
+        - {protocol: TCP, port: rpc}
