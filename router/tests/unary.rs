@@ -93,3 +93,17 @@ async fn bodies_that_never_end_keep_out_nobody_but_their_sender() {
     }
     assert!(slow_ones.try_join_next().is_none(), "none of them heard anything else");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn links_that_a_node_could_not_serve_yet_are_closed() {
+    let stage = Stage::new().await;
+    stage.node.unjoined.store(3, Ordering::SeqCst);
+    stage.node.break_links();
+    let one_is_left = async {
+        while stage.node.unjoined.load(Ordering::SeqCst) > 0 || stage.node.links() != 1 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    let waited = tokio::time::timeout(Duration::from_secs(30), one_is_left).await;
+    assert!(waited.is_ok(), "{} links are open", stage.node.links());
+}

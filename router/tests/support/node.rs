@@ -37,6 +37,8 @@ pub(crate) struct FakeNode {
     next: AtomicU64,
     /// Whether it says that it is fresh.
     pub(crate) silent: AtomicBool,
+    /// How many links are welcomed first as by a node that does not know its cluster yet.
+    pub(crate) unjoined: AtomicU64,
     /// How many proposals are answered with NOT_LEADER first.
     pub(crate) not_leader: AtomicU64,
     /// How many proposals are carried out, but their link breaks instead of an answer.
@@ -76,6 +78,11 @@ impl FakeNode {
             }
         });
         (node, address)
+    }
+
+    /// How many links are open.
+    pub(crate) fn links(&self) -> usize {
+        self.links.lock().unwrap().len()
     }
 
     /// Tells all routers.
@@ -246,8 +253,10 @@ impl EdgeService for Served {
         tokio::spawn(async move {
             let Ok(Some(LinkRequest { hello: Some(_), .. })) = requests.message().await else { return };
             let info = NodeInfo { id: node.id, name: "n".into(), site: "s".into(), address: address.clone() };
-            let welcome =
-                LinkWelcome { node: Some(info), cluster: vec![9; 16].into(), protocol: 1, ..LinkWelcome::default() };
+            let is_unjoined =
+                node.unjoined.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok();
+            let cluster = if is_unjoined { vec![] } else { vec![9; 16] }.into();
+            let welcome = LinkWelcome { node: Some(info), cluster, protocol: 1, ..LinkWelcome::default() };
             let welcome = LinkResponse { welcome: Some(welcome), ..LinkResponse::default() };
             let directory = LinkResponse { directory: Some(everything(&address)), ..LinkResponse::default() };
             sender.try_send(Ok(welcome)).unwrap();

@@ -196,12 +196,7 @@ impl Conn {
 
     /// Marks the link as closed, and fails all waiting calls with an unknown outcome.
     pub fn close(&self) {
-        let writer = {
-            let mut state = self.outgoing.lock();
-            state.closed = true;
-            std::mem::take(&mut state.batches).writer
-        };
-        wake(writer);
+        self.outgoing.close();
         self.lose(Lost::Unknown, |_| true);
     }
 
@@ -282,6 +277,16 @@ impl Drop for Conn {
 }
 
 impl Outgoing {
+    /// Ends the stream of its [`Writer`], and drops what waits to be written.
+    pub(super) fn close(&self) {
+        let writer = {
+            let mut state = self.lock();
+            state.closed = true;
+            std::mem::take(&mut state.batches).writer
+        };
+        wake(writer);
+    }
+
     fn lock(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -62,9 +62,14 @@ pub struct OpenLink {
 impl Upstream {
     /// Opens a link to the node at `address`, and checks that the node is of this router's cluster.
     pub async fn connect(&self, address: &str) -> Result<OpenLink, LinkError> {
+        let outgoing = Arc::<Outgoing>::default();
+        // The connection lives as long as the stream of requests, and the node would count it among its links for ever.
+        self.handshake(address, outgoing.clone()).await.inspect_err(|_| outgoing.close())
+    }
+
+    async fn handshake(&self, address: &str, outgoing: Arc<Outgoing>) -> Result<OpenLink, LinkError> {
         let seams = &self.seams;
         let channel = net::channel(seams.transport.clone(), address, self.tls.clone(), Role::Node)?;
-        let outgoing = Arc::<Outgoing>::default();
         let hello = LinkHello { protocol: PROTOCOL, ..self.hello.clone() };
         let opened = open(channel, Writer::new(hello, outgoing.clone()));
         let (welcome, stream) =
