@@ -106,6 +106,8 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await alice.getByRole('option', { name: 'bob' }).waitFor();
     await field(alice).press('Escape');
     await field(alice).press('Enter');
+    await alice.getByLabel('Nobody: leave it as text').check();
+    await alice.keyboard.press('Enter');
 
     await bob.getByText('Ask @Field service and @bo').waitFor();
     await bob.locator('.mention.own', { hasText: '@Field service' }).waitFor();

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { copyOfReply } from '../../src/model/reply-copy.ts';
 import { Timeline } from '../../src/model/timeline.ts';
 import type { EventJson } from '../../src/shared/news.ts';
 
@@ -217,4 +218,13 @@ test('joins and invitations share a row until something else happens or the day 
     [2, 1, 1, 1],
   );
   assert.equal(timeline.newest(10).events?.length, 5);
+});
+
+test('whoever is mentioned in a reply that is also sent to the room sees it there once', () => {
+  const timeline = new Timeline(ANN, 0);
+  const seqs = () => timeline.visibleRows().map(({ seq }) => seq);
+  timeline.addPage(page([say(1, 'Who?'), event(2, 'message', { text: '@Ann', threadSeq: '1', mentions: [ANN] })]));
+  assert.deepEqual(seqs(), [1, 2]);
+  timeline.addEvent(say(3, copyOfReply('r/1', '@Ann')));
+  assert.deepEqual(seqs(), [1, 3]);
 });

@@ -5,6 +5,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 import { momentOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { coversRoom } from '../panel/open.ts';
+import { hasLevel3 } from '../server.ts';
 import { me, roomOf, unsent } from '../session.ts';
 import { type AnchoredList, type Hold, useAnchoredList } from '../ui/anchored.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -56,6 +57,11 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
       if (open.readings.peek() === reading) open.place = list.hold;
     };
   }, [open, list]);
+
+  // A thread's buttons may come after its messages, and must not push out of sight what somebody came for.
+  useEffect(() => {
+    if (open.root && open.sought && !list.wasMoved) list.show(placeIn(open));
+  }, [extras, hasLevel3.value]);
 
   useEffect(() => {
     if (list.first < AHEAD) void open.older();

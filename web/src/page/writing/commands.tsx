@@ -3,7 +3,7 @@
 import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { reminderIn } from '../../model/commands.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { isTalk, mayInvite, type Room } from '../../shared/news.ts';
+import { isNotes, isTalk, mayInvite, type Room } from '../../shared/news.ts';
 import { mayCall, startingCall } from '../calls/lazy.ts';
 import { addToDraft, draftOf, dropDraft, type Writing } from '../drafts.ts';
 import { notifyOf } from '../notify.ts';
@@ -46,7 +46,7 @@ const COMMANDS: Command[] = [
   { name: 'away', run: beAway },
   { name: 'back', run: comeBack },
   { name: 'mute', run: toggleMute },
-  { name: 'leave', fits: room => !room.peer, run: leave },
+  { name: 'leave', fits: room => !room.peer && !isNotes(room), run: leave },
   // This one is sent as a message.
   { name: 'shrug' },
 ];

@@ -1,6 +1,5 @@
 // Who has confirmed a message, and who has not.
 
-import { BellRing, Download } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AcknowledgementJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
@@ -9,7 +8,6 @@ import { matches } from '../../model/find.ts';
 import { isWritable } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
 import { meet, personOf, request } from '../session.ts';
-import { Icon } from '../ui/icon.tsx';
 import { byName, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { ListState, PeopleList } from './dialogs.tsx';
@@ -48,11 +46,11 @@ export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn:
       <div class="beside">
         {isOwn && missing.length > 0 && isWritable(room) && (
           <button type="button" class="button" disabled={outcome.isBusy} onClick={remind}>
-            <Icon of={BellRing} size={16} /> {t('ack-remind')}
+            {t('ack-remind')}
           </button>
         )}
         <button type="button" class="button" onClick={() => void saveRoster(room, seq, all).catch(fail)}>
-          <Icon of={Download} size={16} /> {t('ack-save')}
+          {t('ack-save')}
         </button>
       </div>
       <ListState of={{ ...listed, ...outcome }} />

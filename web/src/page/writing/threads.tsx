@@ -25,12 +25,12 @@ interface ThreadProps {
 }
 
 /** The message that began a thread, which may stand far above. */
-function FirstWords({ room, threadSeq }: ThreadProps): VNode {
+function FirstWords({ room, threadSeq, prefix }: ThreadProps & { prefix?: string }): VNode {
   const first = useMessage(room, threadSeq);
   if (!first) return <span>{t('in-thread')}</span>;
   return (
     <span>
-      <PersonName id={first.sender ?? ''} />: {plainText(first.text ?? '').slice(0, LONGEST)}
+      {prefix} <PersonName id={first.sender ?? ''} />: {plainText(first.text ?? '').slice(0, LONGEST)}
     </span>
   );
 }
@@ -54,7 +54,7 @@ export function Answers(thread: ThreadProps): VNode {
 export function InReplyTo(thread: ThreadProps): VNode {
   return (
     <p class="in-reply-to">
-      {t('in-reply-to')} <FirstWords {...thread} />
+      <FirstWords {...thread} prefix={t('in-reply-to')} />
     </p>
   );
 }

@@ -1,5 +1,6 @@
 // Formatting, forwarding, sending later and confirming, by mouse, finger and keyboard.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { faultsOf } from '../access.ts';
@@ -20,6 +21,23 @@ async function openMenu(row: Locator): Promise<void> {
 export function writing(world: () => { cluster: Cluster; people: People }): void {
   const said = async (room: string): Promise<string[]> =>
     (await world().cluster.history('wim', room)).flatMap(({ text }) => text ?? []);
+
+  /** Archives a room before a message's time has come. Where the machine was too slow for that, it is given twice as long. */
+  const scheduleAndArchive = async (room: string, words: string): Promise<void> => {
+    const { cluster } = world();
+    for (let aheadMs = 1000; ; aheadMs *= 2) {
+      const [text, due] = [`${words} ${aheadMs}`, new Date(Date.now() + aheadMs)];
+      try {
+        await cluster.call('wanda', 'MessageService/ScheduleMessage', { room, text, sendAt: due.toISOString() });
+      } catch (error) {
+        if (Date.now() < due.getTime()) throw error;
+        continue;
+      }
+      await cluster.call('wanda', 'RoomService/ArchiveRoom', { room });
+      if (!(await said(room)).includes(text)) return;
+      await cluster.call('wanda', 'RoomService/ArchiveRoom', { room, unarchive: true });
+    }
+  };
 
   test('writing by buttons on a phone: bold words, a list, a link and a pasted table show before they are sent', async () => {
     const { cluster, people } = world();
@@ -229,10 +247,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     assert.deepEqual(await said(room), ['Good day @wim']);
     assert.equal(await field(wanda).inputValue(), 'Second thoughts\n\nhalf a sentence');
 
-    // The room is archived before this one's time has come.
-    const sendAt = new Date(Date.now() + 3000).toISOString();
-    await cluster.call('wanda', 'MessageService/ScheduleMessage', { room, text: 'Too late', sendAt });
-    await cluster.call('wanda', 'RoomService/ArchiveRoom', { room });
+    await scheduleAndArchive(room, 'Too late');
     await wanda.goto('/drafts');
     await listed('Scheduled', 'Too late')
       .getByText(/Not sent.*archived/)
@@ -266,6 +281,18 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wim.getByText('You have read and confirmed this').waitFor();
     await wanda.getByRole('region', { name: 'Confirmed' }).getByText('wim').waitFor();
     await wanda.getByRole('region', { name: 'Not yet' }).getByText('wes').waitFor();
+    await wanda.getByRole('radio', { name: 'Not yet' }).press('Space');
+    await wanda.getByRole('region', { name: 'Confirmed' }).waitFor({ state: 'detached' });
+    const [saved] = await Promise.all([wanda.waitForEvent('download'), button(wanda, 'Save as CSV').click()]);
+    assert.match(await readFile(await saved.path(), 'utf8'), /\n"wes.*"No",""\r\n"wim".*"Yes","[\d-]+ [\d:]+"\r\n$/i);
+    await button(wanda, 'Remind now').click();
+    await wanda.getByText('The others are being reminded').waitFor();
+    await button(wanda, 'Remind now').click();
+    await wanda
+      .getByRole('dialog')
+      .getByRole('alert')
+      .getByText(/hour|minutes/)
+      .waitFor();
     await wanda.keyboard.press('Escape');
     await wanda.getByText('One person has confirmed').waitFor();
     await openMenu(message(wanda, 'Helmets'));

@@ -1,0 +1,103 @@
+// Following threads, rooms where only owners post, long texts and pictures.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { faultsOf } from '../access.ts';
+import type { Cluster } from '../cluster.ts';
+import { canMention, field, hears, type People, PHONE } from '../people.ts';
+import { button } from '../sidebar.ts';
+import { choose } from '../touch.ts';
+
+export function reading(world: () => { cluster: Cluster; people: People }): void {
+  test('reading along: a followed thread reaches the inbox, a reply the room, and where only owners post one still replies', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('notices', ['rolf', 'runa']);
+    const threadSeq = String(await cluster.say('rolf', room, 'The lift is out'));
+    const runa = await people.sit('runa', { path: `/rooms/${room}`, ...PHONE });
+    const reply = async (text: string): Promise<void> => {
+      await runa.getByRole('textbox', { name: 'Reply' }).fill(text);
+      await button(runa, 'Send').tap();
+      await runa.locator('.thread [data-seq]', { hasText: text }).waitFor();
+    };
+    await choose(runa, runa.locator('.message'), 'Follow thread');
+    await runa.getByText('New replies come to your inbox').waitFor();
+    await cluster.call('rolf', 'MessageService/SendMessage', { room, threadSeq, text: 'Until Friday' });
+    await runa.goto('/mentions');
+    await runa.getByText('In reply to rolf: The lift is out').tap();
+    await button(runa, 'Unfollow').tap();
+    await button(runa, 'Follow').waitFor();
+
+    const also = runa.getByLabel('Also send to the room');
+    await also.check();
+    await reply('@rolf, I take the stairs');
+    await button(runa, 'Unfollow').waitFor();
+    assert.equal(await also.isChecked(), false);
+    assert.deepEqual(await faultsOf(runa), []);
+    await button(runa, 'Close').tap();
+    await hears(runa, 'I take the stairs');
+    const [inThread, inRoom] = (await cluster.history('rolf', room)).slice(-2);
+    assert.deepEqual([inThread?.threadSeq, inThread?.mentions?.length], [threadSeq, 1]);
+    assert.deepEqual([inRoom?.threadSeq, inRoom?.mentions], [undefined, undefined]);
+
+    await cluster.call('rolf', 'RoomService/RestrictPosting', { room });
+    await runa.getByText('rolf let only owners post here').waitFor();
+    await runa.getByText('You can reply in threads and react').waitFor();
+    assert.equal(await field(runa).count(), 0);
+    await button(runa, 'rolf: The lift is out').tap();
+    await reply('Still allowed');
+    assert.equal(await also.count(), 0);
+    await cluster.call('rolf', 'RoomService/RestrictPosting', { room, stop: true });
+    await also.waitFor();
+    await runa.context().close();
+  });
+
+  test('reading on a phone: a log unfolds in its place, pictures are leafed through, and Back closes one thing at a time', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('site diary', ['rolf', 'runa']);
+    const seq = await cluster.say('rolf', room, `\`\`\`\n${'disk is full\n'.repeat(80)}\`\`\``);
+    const runa = await people.sit('runa', { path: `/rooms/${room}`, ...PHONE });
+    const log = runa.locator(`.room-main [data-seq="${seq}"]`);
+    await button(runa, 'Show all').waitFor();
+    const folded = await log.boundingBox();
+    await button(runa, 'Show all').tap();
+    await button(runa, 'To the newest').waitFor();
+    const whole = await log.boundingBox();
+    assert.ok(folded && whole && whole.height > 3 * folded.height && whole.y > 0, 'its beginning stays in sight');
+    await button(runa, 'Show less').tap();
+
+    const buffer = await readFile('test/pictures/rooms-phone.png');
+    for (const name of ['north.png', 'south.png']) {
+      await runa.locator('input[type=file]').first().setInputFiles({ name, mimeType: 'image/png', buffer });
+      await button(runa, 'Send').tap();
+      await button(runa, `Show ${name}`).waitFor();
+    }
+    const shown = (name: string) => runa.getByRole('dialog').getByRole('img', { name }).waitFor();
+    await button(runa, 'Show south.png').tap();
+    await button(runa, 'Previous picture').tap();
+    await shown('north.png');
+    await runa.keyboard.press('ArrowRight');
+    await shown('south.png');
+    const devtools = await runa.context().newCDPSession(runa);
+    await devtools.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: 100, y: 380 }] });
+    await devtools.send('Input.dispatchTouchEvent', { type: 'touchMove', touchPoints: [{ x: 280, y: 380 }] });
+    await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
+    await shown('north.png');
+    await runa.goBack();
+    await runa.getByRole('dialog').waitFor({ state: 'detached' });
+
+    await canMention(runa);
+    await runa
+      .locator('.message .said')
+      .last()
+      .tap({ position: { x: 280, y: 40 } });
+    await button(runa, 'Reply in a thread').tap();
+    await button(runa.locator('.thread'), 'Emoji').tap();
+    for (const cover of ['.emoji-picker', '.thread']) {
+      await runa.locator(cover).waitFor();
+      await runa.goBack();
+      await runa.locator(cover).waitFor({ state: 'detached' });
+    }
+    await field(runa).waitFor();
+    await runa.context().close();
+  });
+}

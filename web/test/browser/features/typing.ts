@@ -1,0 +1,92 @@
+// What people type from habit: first names, rooms after # and slash commands.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { faultsOf } from '../access.ts';
+import type { Cluster } from '../cluster.ts';
+import { canMention, field, hears, type People, write } from '../people.ts';
+import { button } from '../sidebar.ts';
+
+export function typing(world: () => { cluster: Cluster; people: People }): void {
+  test('typed names: a first name mentions its one bearer, a doubtful one asks, and a room becomes a link', async () => {
+    const { cluster, people } = world();
+    const names = { ty1: 'Yara Holt', ty2: 'Yves Amann', ty3: 'Yves Brandt', ty4: 'Yara Zeller' };
+    for (const [person, name] of Object.entries(names))
+      await cluster.call(person, 'PersonService/SetProfile', { name });
+    const room = await cluster.room('first names', ['tyra', 'ty1', 'ty2', 'ty3']);
+    const yard = await cluster.room('yard works', ['ty1']);
+    const tyra = await people.sit('tyra', { path: `/rooms/${room}` });
+    const question = tyra.getByRole('dialog');
+    await canMention(tyra);
+    await tyra.getByText('tyra added Yara Holt, Yves Amann, and Yves Brandt').waitFor();
+    await write(tyra, '@yara, lunch?');
+    await hears(tyra, '@Yara Holt, lunch?');
+    await write(tyra, '@yves and @ylvi too');
+    await question.getByText('Nobody will be notified for @ylvi').waitFor();
+    await button(question, 'Send').click();
+    await question.getByText('Choose who is meant').waitFor();
+    assert.deepEqual(await faultsOf(tyra), []);
+    await question.getByLabel('Yves Brandt').check();
+    await button(question, 'Send').click();
+    await hears(tyra, '@Yves Brandt and @ylvi too');
+    await write(tyra, '@Yara Zeller knows.');
+    await question.getByLabel('Yara Zeller').check();
+    await button(question, 'Send').click();
+    await question.getByLabel('Invite Yara Zeller first').check();
+    await button(question, 'Send').click();
+    await hears(tyra, '@Yara Zeller knows.');
+    const mentioned = (await cluster.history('tyra', room)).flatMap(({ mentions = [] }) => mentions);
+    assert.deepEqual(mentioned, await Promise.all(['ty1', 'ty3', 'ty4'].map(name => cluster.person(name))));
+
+    await field(tyra).fill('See #yard');
+    await tyra.getByRole('option', { name: 'yard works' }).waitFor();
+    await field(tyra).pressSequentially('\n\n');
+    await tyra.locator('[data-seq]').getByRole('link', { name: '#yard works' }).click();
+    await tyra.waitForURL(`/rooms/${yard}`);
+    await tyra.context().close();
+  });
+
+  test('typed commands do their work, keep their text if they fail, and are never sent unasked', async context => {
+    const { cluster, people } = world();
+    await cluster.call('ty5', 'PersonService/SetProfile', { name: 'Yusuf Kaya' });
+    const room = await cluster.room('slashes', ['tyra']);
+    const router = await cluster.routerWith({ 'call-link-hosts': '127.0.0.1' });
+    context.after(() => router.stop());
+    const tyra = await people.sit('tyra', { baseURL: router.address, path: `/rooms/${room}` });
+    await button(tyra, 'Schedule, or ask for confirmation').waitFor();
+    await field(tyra).pressSequentially('/to\nPaint\n');
+    await tyra.getByText('set the topic: Paint').waitFor();
+    for (const [typed, answer] of Object.entries({
+      '/invite @yusuf, please': 'tyra added Yusuf Kaya',
+      '/mute': 'This room is muted',
+      '/away at lunch': 'You are away',
+      '/back': 'You are available',
+      '/remind me to paint': 'Say when and of what',
+    })) {
+      await write(tyra, typed);
+      await tyra.getByText(answer).waitFor();
+    }
+    assert.equal(await field(tyra).inputValue(), '/remind me to paint');
+    await write(tyra, '/call');
+    await tyra.getByRole('dialog', { name: /call/i }).press('Escape');
+    await write(tyra, '/etc/hosts');
+    await write(tyra, '/shrug well');
+    await hears(tyra, 'well ¯\\_(ツ)_/¯');
+    await write(tyra, '/giphy cat');
+    await button(tyra, 'Send as text').click();
+    await hears(tyra, '/giphy cat');
+
+    await write(tyra, '/remind me in 2h to paint');
+    await tyra.getByText('Reminder set for').waitFor();
+    type Saved = { messages: [{ event: { text: string }; remindAt: string }] };
+    const [{ event, remindAt }] = (await cluster.call<Saved>('tyra', 'MessageService/ListSaved')).messages;
+    assert.deepEqual([event.text, Math.round((Date.parse(remindAt) - Date.now()) / 3_600_000)], ['paint', 2]);
+    const said = (await cluster.history('tyra', room)).flatMap(({ text }) => text ?? []);
+    assert.deepEqual(said, ['/etc/hosts', 'well ¯\\_(ツ)_/¯', '/giphy cat']);
+
+    const other = tyra.locator(`.room-link[href="/rooms/${await cluster.room('passing', ['ty5', 'tyra'])}"]`);
+    await other.click();
+    await write(tyra, '/leave');
+    await other.waitFor({ state: 'detached' });
+    await tyra.context().close();
+  });
+}
