@@ -10,9 +10,11 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
+use crate::model::acknowledgement::Acknowledgement;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::room::{Notify, Room, Visibility};
+use crate::model::row::Row;
 use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -90,6 +92,12 @@ pub fn reminders_between<R: Rows>(rows: &R, from_us: i64, until_us: i64) -> Resu
         })?;
     }
     Ok(found)
+}
+
+/// Whether somebody else has chosen a reminder's time, by asking for a confirmation.
+pub fn is_imposed<R: Rows>(rows: &R, reminder: &Reminder) -> Result<bool, R::Error> {
+    let row = rows.get(Table::Acknowledgement, &keys::acknowledgement(reminder.room, reminder.seq, reminder.person))?;
+    Ok(Acknowledgement::stored(Table::Acknowledgement, row).is_some_and(|it| it.time_us == reminder.remind_us))
 }
 
 fn wish(room: &Room, member: &Member) -> Notify {

@@ -80,14 +80,16 @@ pub(super) async fn notified(
             let subscribed_us = |person| Ok(push::stored(&meta, person)?.first().map(|oldest| oldest.created_us));
             notifications::notified(rows, &entries, subscribed_us)?
         };
-        let reminders = notifications::reminders_between(rows, wanted.reminders_from_us, wanted.reminders_until_us)?;
-        let reminders =
-            reminders.iter().map(|it| wire::PushReminder { person: bytes(it.person), remind_us: it.remind_us });
+        let mut reminders = Vec::new();
+        for due in notifications::reminders_between(rows, wanted.reminders_from_us, wanted.reminders_until_us)? {
+            let imposed = notifications::is_imposed(rows, &due)?;
+            reminders.push(wire::PushReminder { person: bytes(due.person), remind_us: due.remind_us, imposed });
+        }
         Ok(wire::ListNotifiedResponse {
             entries: read::record_size(rows)?,
             next,
             people: people.into_iter().map(bytes).collect(),
-            reminders: reminders.collect(),
+            reminders,
             in_use: push::in_use(&meta)?,
         })
     };

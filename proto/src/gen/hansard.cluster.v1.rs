@@ -7940,6 +7940,9 @@ pub struct PushReminder {
     /// When it is due, microseconds UTC.
     #[prost(int64, tag = "2")]
     pub remind_us: i64,
+    /// Somebody else has chosen that time, by asking for a confirmation.
+    #[prost(bool, tag = "3")]
+    pub imposed: bool,
 }
 impl ::prost::Name for PushReminder {
     const NAME: &'static str = "PushReminder";

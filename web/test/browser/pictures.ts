@@ -68,6 +68,7 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
       // The profile and the rooms come from the server, after the rest of the page.
       await page.getByLabel('Time zone').waitFor();
       await page.getByRole('button', { name: 'Choose a picture' }).waitFor();
+      await page.getByText('came in with a token').waitFor();
       await page.getByText('site visits').waitFor({ state: 'attached' });
     },
   },

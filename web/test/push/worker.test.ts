@@ -17,7 +17,19 @@ import { until } from './until.ts';
 const NOTIFIED = ['direct', 'group', 'mentioned', 'replied', 'all'];
 const SPARED = ['bystander', 'reader', 'muted', 'busy', 'asleep', 'gone', 'locked'];
 const SLOW = ['slow1', 'slow2', 'slow3', 'slow4'];
-const PEOPLE = ['alice', 'last', 'flaky', 'fast', 'saver', 'patient', ...NOTIFIED, ...SPARED, ...SLOW];
+const PEOPLE = [
+  'alice',
+  'last',
+  'flaky',
+  'fast',
+  'saver',
+  'asked',
+  'resting',
+  'patient',
+  ...NOTIFIED,
+  ...SPARED,
+  ...SLOW,
+];
 
 const folder = mkdtempSync(join(tmpdir(), 'hansard-push-'));
 let cluster: Cluster;
@@ -177,6 +189,18 @@ describe('the push worker', () => {
       await cluster.call('saver', 'MessageService/SaveMessage', { room, seq, remindAt });
       assert.deepEqual(await channel.texts(1), ['reminder']);
       assert.ok(new Date() >= remindAt);
+    });
+
+    test('a reminder to confirm is pushed, but not to who is busy', async () => {
+      const [asked, resting] = [await subscribe('asked'), await subscribe('resting')];
+      const room = await cluster.room('rules', ['alice', 'asked', 'resting']);
+      await cluster.call('resting', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
+      const [seq, due] = [await cluster.say('alice', room, 'new rules'), new Date(Date.now() + 86_400_000)];
+      await cluster.call('alice', 'MessageService/AskAcknowledgement', { room, seq, due });
+      await cluster.call('alice', 'MessageService/RemindUnacknowledged', { room, seq });
+      await asked.texts(1);
+      await cluster.call('resting', 'AccountService/TestPush');
+      assert.deepEqual(await resting.texts(1), ['test']);
     });
 
     test('plaintext, services that are not listed, wrong keys and tokens can’t subscribe', async () => {

@@ -24,8 +24,10 @@ const SHARDS_POLL: Duration = Duration::from_secs(30);
 /// How far a worker that starts looks back, so that a restart loses nothing: entries of each shard, and microseconds.
 const CATCH_UP_ENTRIES: u64 = 10_000;
 const CATCH_UP_US: i64 = 5 * 60 * 1_000_000;
-/// How long before and after its time a reminder is listed, microseconds. Once it is due, its e-mail may take it away.
-const REMINDER_MARGIN_US: i64 = 3 * 1_000_000;
+/// How long before its time a reminder is listed, microseconds. Once it is due, its e-mail may take it away.
+const REMINDER_EARLY_US: i64 = 3 * 1_000_000;
+/// And how long after: reminders to confirm are written when their time has passed.
+const REMINDER_LATE_US: i64 = 60 * 1_000_000;
 
 impl Push {
     /// Publishes the key, and waits for the first subscriber: until then the worker costs the shards nothing.
@@ -62,17 +64,18 @@ impl Push {
         let (mut sizes, mut reminders) = (VecDeque::new(), BTreeMap::new());
         loop {
             let now_us = self.clock.now_us();
-            request.reminders_until_us = now_us + REMINDER_MARGIN_US;
+            request.reminders_until_us = now_us + REMINDER_EARLY_US;
             let answer = self.ask(shard, &request).await?;
             answer.people.iter().for_each(|person| self.wake(person, kind));
 
             for reminder in answer.reminders {
-                reminders.entry((reminder.remind_us, reminder.person)).or_insert(false);
+                reminders.entry((reminder.remind_us, reminder.person, reminder.imposed)).or_insert(false);
             }
-            request.reminders_from_us = now_us - REMINDER_MARGIN_US;
-            reminders.retain(|(remind_us, person), is_pushed| {
+            request.reminders_from_us = now_us - REMINDER_LATE_US;
+            reminders.retain(|(remind_us, person, imposed), is_pushed| {
                 if *remind_us <= now_us && !std::mem::replace(is_pushed, true) {
-                    self.wake(person, PushKind::Reminder);
+                    // What others have timed keeps quiet hours, as their messages do.
+                    self.wake(person, if *imposed { PushKind::Messages } else { PushKind::Reminder });
                 }
                 *remind_us >= request.reminders_from_us
             });

@@ -10,7 +10,7 @@ import { learnWords, t } from '../words.ts';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-/** Shared with shell/push.js. */
+/** Shared with shell/push.ts. */
 const CACHE = 'push';
 /** A browser that can't reach its push service may never answer. */
 const PATIENCE_MS = 20_000;

@@ -1,5 +1,27 @@
 // The service worker's part in Web Push. A push only says `messages`, `reminder` or `test`: who and what is asked of the company's router.
 // The cache `push` is shared with page/push/subscription.ts, and has the page's words and what was shown already.
+// The build appends it to sw.js as it is, so it imports only types.
+import type { ListSavedResponseJson } from '../gen/hansard/v1/message_pb.ts';
+import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
+import type { ListNotificationsResponseJson, NotificationJson } from '../gen/hansard/v1/push_pb.ts';
+import type { GetRoomResponseJson } from '../gen/hansard/v1/room_pb.ts';
+
+// The types of workers and those of pages can't be in one program.
+declare const registration: ServiceWorkerRegistration;
+declare function addEventListener(
+  type: 'push',
+  hear: (event: { data: { text(): string } | null; waitUntil(work: Promise<unknown>): void }) => void,
+): void;
+
+type Words = Record<string, string>;
+type Options = NotificationOptions & { title?: string; renotify?: boolean };
+/** `key` and `mark`: a room and a seq, or `reminder` and a time. */
+type Found = Options & { key: string; mark: number };
+type IsNew = (key: string, mark: number, time: number) => Promise<boolean>;
+interface Router {
+  now: number;
+  call<Answer>(method: string, body: object): Promise<Answer>;
+}
 
 /** Browsers give a push little time; after this the notification says less instead. */
 const ROUTER_PATIENCE_MS = 8000;
@@ -9,7 +31,7 @@ const LONGEST_BODY = 160;
 // One after the other, or two would show the same.
 addEventListener('push', event => event.waitUntil(navigator.locks.request('notify', () => onPush(event.data?.text()))));
 
-const raise = ({ title = 'Hansard', ...options }) =>
+const raise = ({ title = 'Hansard', ...options }: Options): Promise<void> =>
   registration.showNotification(title, {
     tag: 'push',
     data: '/',
@@ -19,18 +41,18 @@ const raise = ({ title = 'Hansard', ...options }) =>
     ...options,
   });
 
-async function onPush(kind) {
+async function onPush(kind = 'messages'): Promise<void> {
   const cache = await caches.open('push');
-  const read = async key => (await cache.match(`/${key}`))?.json();
-  const { words = {}, since = 0 } = (await read('setup')) ?? {};
+  const read = async <Value>(key: string): Promise<Value | undefined> => (await cache.match(`/${key}`))?.json();
+  const { words = {}, since = 0 } = (await read<{ words: Words; since: number }>('setup')) ?? {};
   if (kind === 'test') return raise({ body: words.test, data: '/settings' });
-  let found;
+  let found: Found[];
   try {
     const router = await connect();
-    const isNew = async (key, mark, time) => time > since && mark > ((await read(key)) ?? 0);
-    // A push for messages may have replaced one for a reminder. One for a reminder comes in quiet hours too, and tells of no messages.
+    const isNew: IsNew = async (key, mark, time) => time > since && mark > ((await read<number>(key)) ?? 0);
+    // A push for messages may be about a reminder as well. One for a reminder comes in quiet hours too, and tells of no messages.
     const lists = [reminders(router, isNew, words), kind === 'reminder' ? [] : messages(router, isNew, words)];
-    found = (await Promise.all(lists)).flat().filter(Boolean);
+    found = (await Promise.all(lists)).flat().filter(one => one !== undefined);
   } catch {
     return raise({ body: words[kind], data: kind === 'reminder' ? '/saved' : '/' });
   }
@@ -46,33 +68,37 @@ async function onPush(kind) {
 }
 
 /** Signs in by the browser's cookie. */
-async function connect() {
+async function connect(): Promise<Router> {
   const signal = AbortSignal.timeout(ROUTER_PATIENCE_MS);
-  const post = async (path, more) => {
+  const post = async (path: string, more?: RequestInit): Promise<Response> => {
     const answer = await fetch(`/v1/${path}`, { method: 'POST', signal, ...more });
     if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
     return answer;
   };
   const answer = await post('session/token');
-  const headers = { authorization: `Bearer ${(await answer.json()).token}` };
+  const headers = { authorization: `Bearer ${((await answer.json()) as { token: string }).token}` };
   return {
     // The header is rounded down, and may be a second old.
-    now: (Date.parse(answer.headers.get('date')) || Date.now()) + 2000,
+    now: (Date.parse(answer.headers.get('date') ?? '') || Date.now()) + 2000,
     call: async (method, body) => (await post(`call/${method}`, { headers, body: JSON.stringify(body) })).json(),
   };
 }
 
-async function messages({ call }, isNew, words) {
-  const { notifications = [] } = await call('AccountService/ListNotifications', { pageSize: MOST_ROOMS });
-  const describe = async ({ room: id, event, time }) => {
+async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(Found | undefined)[]> {
+  const { notifications = [] } = await call<ListNotificationsResponseJson>('AccountService/ListNotifications', {
+    pageSize: MOST_ROOMS,
+  });
+  const describe = async ({ room: id = '', event = {}, time = '' }: NotificationJson): Promise<Found | undefined> => {
     const mark = Number(event.seq);
     if (!(await isNew(id, mark, Date.parse(time)))) return undefined;
     const [{ room }, { people: [who = {}] = [] }] = await Promise.all([
-      call('RoomService/GetRoom', { room: id }),
-      call('PersonService/GetPeople', { ids: [event.sender] }),
+      call<GetRoomResponseJson>('RoomService/GetRoom', { room: id }),
+      call<GetPeopleResponseJson>('PersonService/GetPeople', { ids: [event.sender] }),
     ]);
-    const names = [who.name || who.userName || who.subject, room.name];
-    const text = event.call ? words.call : plain(event.text) || (event.files ?? []).map(({ name }) => name).join(', ');
+    const names = [who.name || who.userName || who.subject, room?.name];
+    const text = event.call
+      ? (words.call ?? '')
+      : plain(event.text) || (event.files ?? []).map(({ name }) => name).join(', ');
     return {
       key: id,
       mark,
@@ -91,17 +117,19 @@ async function messages({ call }, isNew, words) {
 }
 
 /** The reminder that came due last, if it is new. */
-async function reminders({ call, now }, isNew, words) {
-  const { messages = [] } = await call('MessageService/ListSaved', { pageSize: 1000 });
-  const due = messages.map(saved => ({ ...saved, mark: Date.parse(saved.remindAt) })).filter(({ mark }) => mark <= now);
-  const [{ room, seq, event, mark } = {}] = due.sort((a, b) => b.mark - a.mark);
+async function reminders({ call, now }: Router, isNew: IsNew, words: Words): Promise<Found[]> {
+  const { messages = [] } = await call<ListSavedResponseJson>('MessageService/ListSaved', { pageSize: 1000 });
+  const due = messages
+    .map(saved => ({ ...saved, mark: Date.parse(saved.remindAt ?? '') }))
+    .filter(({ mark }) => mark <= now);
+  const [{ room, seq, event, mark = 0 } = {}] = due.sort((a, b) => b.mark - a.mark);
   if (!(await isNew('reminder', mark, mark))) return [];
   const body = plain(event?.text).slice(0, LONGEST_BODY);
   return [{ key: 'reminder', mark, title: words.reminder, body, tag: `${room}/${seq} ${mark}`, data: '/saved' }];
 }
 
 /** Without the commonest Markdown. The page's own parser would weigh on everybody's first visit. */
-const plain = (text = '') =>
+const plain = (text = ''): string =>
   text
     .slice(0, 10 * LONGEST_BODY)
     .replace(/\[([^\]]+)\]\(\S+\)/g, '$1')
