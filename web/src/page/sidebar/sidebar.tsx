@@ -8,7 +8,7 @@ import { palette } from '../palette.tsx';
 import { preferences } from '../preferences.ts';
 import { roomsByTitle } from '../room/title.tsx';
 import { route } from '../route.ts';
-import { canSearch } from '../server.ts';
+import { canSearch, canTalk, hasLevel3 } from '../server.ts';
 import { roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { commandKey, focusNext } from '../ui/keys.ts';
@@ -29,10 +29,10 @@ export function Sidebar(): VNode {
   const wasUnread = useMemo(() => open !== undefined && standsFirst(open), [here]);
   const sections = arrange(all, layout, { here, wasUnread, allTalks });
   const firstStop = here ?? sections.flatMap(({ rooms }) => rooms)[0]?.id;
-  // Whoever jumps to a room sees it in the list, too.
+  // Whoever jumps to a room sees it in the list, too, also after the links to pages have come and taken their space.
   useEffect(() => {
     nav.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
-  }, [here]);
+  }, [here, canTalk.value, hasLevel3.value]);
   return (
     <div class="sidebar">
       <div class="sidebar-head">
