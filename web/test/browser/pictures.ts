@@ -94,6 +94,7 @@ export function pictures(world: () => { cluster: Cluster; people: People }): voi
         const page = await people.sit(person, { path: path(set), ...LOOKS[look] });
         await act(page, set);
         if (person) await canMention(page);
+        if (person) await page.locator('.room-link[href="/threads"]').waitFor({ state: 'attached' });
         // Names of people come a moment after their ids.
         await page.waitForFunction(() => [...document.querySelectorAll('.avatar')].every(one => one.textContent));
         // What is on the screen is read by then.
