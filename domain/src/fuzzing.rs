@@ -101,6 +101,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Pins => pins::encode(&pins::decode(bytes)?),
         Table::Saved => saved::encode(&saved::decode(bytes)?),
         Table::UnreadMark => SeqRow::decode(bytes)?.encode(),
+        Table::MentionsRead => Vec::<SeqRow>::decode(bytes)?.encode(),
         Table::Scheduled => Vec::<Schedule>::decode(bytes)?.encode(),
         Table::AckRequest => AckRequest::decode(bytes)?.encode(),
         Table::Acknowledgement => Acknowledgement::decode(bytes)?.encode(),

@@ -55,6 +55,7 @@ macro_rules! with_methods {
             MarkUnreadRequest: Chat, Small, Router;
             ListInboxRequest: Chat, Page, NewestFirst(mentions by time), texts;
             MarkRepliesReadRequest: Chat, Small, Router;
+            MarkMentionReadRequest: Chat, Small, Router;
             ListFilesRequest: Chat, Page, Room, texts;
             ScheduleMessageRequest: Chat, Small, Router;
             CancelScheduledRequest: Chat, Small, Router;

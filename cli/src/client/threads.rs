@@ -22,6 +22,10 @@ const PAGE: u32 = 1_000;
 impl MentionArgs {
     /// A draft with whom it mentions, people by name or id, and with the writer's yes.
     pub(crate) async fn draft(&self, client: &Client, text: &str) -> anyhow::Result<Draft> {
+        let mentions_nobody = self.mention.is_empty() && self.mention_group.is_empty() && !self.mention_all;
+        if mentions_nobody && text.split_whitespace().any(|word| word.len() > 1 && word.starts_with('@')) {
+            eprintln!("note: an @ in the text notifies nobody: add --mention NAME, --mention-group or --mention-all");
+        }
         let mut draft = Draft::new(text);
         for person in &self.mention {
             draft = draft.mentioning(person_id(client, person).await?);

@@ -102,6 +102,7 @@ const CALLS: &[(&str, &str)] = &[
     ("MessageService/ReadAsOf", r#"{"listHistory":{"room":"ROOM"}}"#),
     ("MessageService/ListReactions", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("MessageService/MarkRepliesRead", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/MarkMentionRead", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("MessageService/MarkUnread", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("MessageService/ListInbox", r#"{}"#),
     ("MessageService/ListFiles", r#"{"room":"ROOM"}"#),

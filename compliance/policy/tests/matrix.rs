@@ -124,6 +124,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5, end: false }, none(), nothing),
         ("mark replies read", Action::MarkRepliesRead { room: ROOM, root: 0, seq: 3 }, none(), nothing),
         ("mark unread", Action::MarkUnread { room: ROOM, seq: 3 }, none(), nothing),
+        ("mark a mention read", Action::MarkMentionRead { room: ROOM, seq: 3 }, none(), nothing),
         ("rename", Action::Rename { room: ROOM }, Content { name: Some("x".into()), ..none() }, nothing),
         ("archive", Action::Archive { room: ROOM }, none(), nothing),
         ("unarchive", Action::Unarchive { room: ROOM }, none(), nothing),

@@ -1,11 +1,12 @@
 //! Maintains the index of mentions. Each mentioned person has a row for the room, and the message has a row that lists
 //! them, so that an edit or a redaction can take mentions back.
 
-use super::Allowed;
+use super::{Allowed, Done};
 use crate::base::ids::PersonId;
 use crate::limits::MAX_MENTIONS_KEPT;
 use crate::model::member::Member;
 use crate::model::mentions::{self, Mention, decode_people, encode_people};
+use crate::model::row::{Row, SeqRow};
 use crate::proposal::command::Command;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -34,6 +35,25 @@ pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, m
 pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
     let before = of(stage, room, message)?;
     if before.is_empty() { Ok(()) } else { change(stage, room, message, &before, &[], PersonId::SYSTEM) }
+}
+
+/// Marks one mention as read. That is never undone, so a request that comes again needs no memory of the first time.
+pub(super) fn mark_read(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    seq: u64,
+) -> Result<Done, ReadFailed> {
+    let key = keys::person_room(allowed.command.actor, room.id());
+    let mut all: Vec<SeqRow> =
+        Row::stored(Table::MentionsRead, stage.get(Table::MentionsRead, &key)?).unwrap_or_default();
+    if stage.room(room).is_some_and(|room| seq <= room.head) && !all.contains(&SeqRow { seq }) {
+        all.push(SeqRow { seq });
+        // A person has their own mentions, and those of everybody.
+        all.drain(..all.len().saturating_sub(2 * MAX_MENTIONS_KEPT));
+        stage.put(Table::MentionsRead, &key, Some(all.encode()));
+    }
+    Ok(Done::Already(allowed.committed(seq, false)))
 }
 
 fn of(stage: &Stage<'_>, room: RoomAt, message: u64) -> Result<Vec<PersonId>, ReadFailed> {

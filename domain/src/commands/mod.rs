@@ -159,6 +159,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
             schedule::settle(stage, allowed, (person, room), seq, refusal)
         }
         (Action::MarkRepliesRead { root, seq, .. }, _) => inbox::mark_read(stage, allowed, room, root, seq),
+        (Action::MarkMentionRead { seq, .. }, _) => mention::mark_read(stage, allowed, room, seq),
         (Action::FollowThread { target, stop, .. }, _) => inbox::follow(stage, allowed, room, target, stop),
         (Action::MarkUnread { seq, .. }, _) => Ok(mark_read::unread(stage, allowed, room, seq)),
         (Action::Erase { holds, changed, .. } | Action::Expire { holds, changed, .. }, _) => {

@@ -27,6 +27,7 @@ fn story() -> Vec<Command> {
         (BOB, Action::Reply { room, target: 3 }, Content::text("hi")),
         (ANN, Action::MarkRepliesRead { room, root: 3, seq: 9 }, none()),
         (BOB, Action::MarkUnread { room, seq: 3 }, none()),
+        (BOB, Action::MarkMentionRead { room, seq: 3 }, none()),
         (ANN, Action::Rename { room }, named("room")),
         (ANN, Action::ShareHistory { room }, none()),
         (ANN, invite(CID), none()),

@@ -4,7 +4,8 @@ mod numbers;
 mod takes;
 
 use self::numbers::{
-    CLAIM_REMINDER, FOLLOW_THREAD, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW, SAVE, UNSAVE,
+    CLAIM_REMINDER, FOLLOW_THREAD, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW,
+    SAVE, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
@@ -197,6 +198,12 @@ actions! {
         /// Up to here.
         seq: u64,
     } makes nothing as MARK_REPLIES_READ, takes NOTHING, since 3;
+
+    /// Marks a mention of the actor as read, ahead of the read mark. Replicated, but no record entry.
+    MarkMentionRead(room) {
+        /// The message's seq.
+        seq: u64,
+    } makes nothing as MARK_MENTION_READ, takes NOTHING, since 3;
 
     /// Brings a thread's replies into the actor's inbox. Replicated, but no record entry.
     FollowThread(room) {

@@ -8,6 +8,7 @@ use crate::limits::MAX_PAGE;
 use crate::lookup::listing::Listing;
 use crate::meta::accounts::audit::{Reach, in_scope};
 use crate::model::entry::Entry;
+use crate::model::member::Member;
 use crate::model::room::{Role, Room};
 use crate::model::row::Row;
 use crate::model::sight::Sight;
@@ -197,6 +198,21 @@ fn newest<R: Rows>(
 
 fn request<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<AckRequest>, R::Error> {
     Ok(AckRequest::stored(Table::AckRequest, rows.get(Table::AckRequest, &keys::event(room, seq))?))
+}
+
+/// The newest message that an entry from `first` to `last` asks a member to confirm, who has not.
+pub(super) fn asked_by<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    (person, member): (PersonId, &Member),
+    (first, last): (u64, u64),
+) -> Result<Option<u64>, R::Error> {
+    for (seq, request) in newest(rows, room, &Sight::from(member), u64::MAX, LOOKED_AT)? {
+        if (first..=last).contains(&request.asked_seq) && answer(rows, room, seq, person)?.is_none() {
+            return Ok(Some(seq));
+        }
+    }
+    Ok(None)
 }
 
 fn answer<R: Rows>(rows: &R, room: RoomId, seq: u64, person: PersonId) -> Result<Option<Acknowledgement>, R::Error> {

@@ -64,7 +64,9 @@ fn unread<R: Rows>(rows: &R, person: PersonId, room: RoomId, member: &Member, ro
     replies.retain(|reply| reply.root == root && !reply.is_read && member.sees(reply.seq));
     if !replies.is_empty() {
         let (read, mentions) = (mark::of(rows, person, room)?, mentions::in_room(rows, person, room, member)?);
-        replies.retain(|reply| reply.seq > read || mentions.iter().all(|mention| mention.message != reply.seq));
+        let unread = mentions::unread_among(rows, (person, room), &mentions, read)?;
+        replies
+            .retain(|reply| unread.contains(&reply.seq) || mentions.iter().all(|mention| mention.message != reply.seq));
     }
     Ok(replies.len() as u64)
 }

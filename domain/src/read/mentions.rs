@@ -10,7 +10,7 @@ use crate::lookup::mark;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::mentions::{InboxReply, Mention, decode};
-use crate::model::row::Row;
+use crate::model::row::{Row, SeqRow};
 use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -54,7 +54,9 @@ pub fn inbox<R: Rows>(
         let mentions = in_room(rows, person, room, &member)?;
         let replies = if with_replies { replies_in_room(rows, person, room, &member, false)? } else { Vec::new() };
         let read = if mentions.is_empty() { 0 } else { mark::of(rows, person, room)? };
-        let mentions = mentions.iter().map(|it| (it.time_us, (it.message, it.time_us, it.by > read, false)));
+        let unread = unread_among(rows, (person, room), &mentions, read)?;
+        let mentions =
+            mentions.iter().map(|it| (it.time_us, (it.message, it.time_us, unread.contains(&it.message), false)));
         Ok(mentions.chain(replies.iter().map(|it| (it.time_us, (it.seq, it.time_us, !it.is_read, true)))).collect())
     };
     let load = |room, (seq, told_us, unread, is_reply)| {
@@ -65,6 +67,22 @@ pub fn inbox<R: Rows>(
         }))
     };
     newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, load)
+}
+
+/// The messages of those mentions that came after the read mark, and that the person has not read one by one.
+pub(super) fn unread_among<R: Rows>(
+    rows: &R,
+    (person, room): (PersonId, RoomId),
+    mentions: &[Mention],
+    mark: u64,
+) -> Result<Vec<u64>, R::Error> {
+    let mut unread: Vec<u64> = mentions.iter().filter(|it| it.by > mark).map(|it| it.message).collect();
+    if !unread.is_empty() {
+        let row = rows.get(Table::MentionsRead, &keys::person_room(person, room))?;
+        let read: Vec<SeqRow> = Row::stored(Table::MentionsRead, row).unwrap_or_default();
+        unread.retain(|&seq| !read.contains(&SeqRow { seq }));
+    }
+    Ok(unread)
 }
 
 /// The replies in a member's threads of a room, but for those that mention the member; ascending.

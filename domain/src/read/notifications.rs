@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::saved::{Reminder, reminder};
-use super::{RecordEntry, current, mentions, newest_first};
+use super::{RecordEntry, acknowledgements, current, mentions, newest_first};
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
@@ -45,20 +45,27 @@ pub fn notifications<R: Rows>(
     })
 }
 
-/// Whom the messages among these entries notify. `subscribed_us` says since when somebody gets pushes, if they do.
+/// Whom these entries notify, or whose notification they take back.
+/// `subscribed_us` says since when somebody gets pushes, if they do.
 pub fn notified<R: Rows>(
     rows: &R,
     entries: &[RecordEntry],
     subscribed_us: impl Fn(PersonId) -> Result<Option<i64>, R::Error>,
 ) -> Result<BTreeSet<PersonId>, R::Error> {
     let mut rooms = BTreeMap::new();
-    for header in entries.iter().map(|entry| &entry.header).filter(|header| header.kind.is_message()) {
+    let mut people = BTreeSet::new();
+    for header in entries.iter().map(|entry| &entry.header) {
         let (Some(room), Some(seq)) = (header.room, header.seq) else { continue };
+        if let (Kind::Redaction, Some(target)) = (header.kind, header.target) {
+            people.extend(yet_to_read(rows, room, target)?.into_iter().filter(|person| *person != header.actor));
+        }
+        if !header.kind.is_message() && header.kind != Kind::AcknowledgementAsked {
+            continue;
+        }
         let (_, last, is_addressed) = rooms.entry(room).or_insert((seq, seq, false));
         *last = seq;
-        *is_addressed |= header.kind == Kind::Reply || rows.get(Table::Mentions, &keys::event(room, seq))?.is_some();
+        *is_addressed |= header.kind != Kind::Message || rows.get(Table::Mentions, &keys::event(room, seq))?.is_some();
     }
-    let mut people = BTreeSet::new();
     for (id, (first, last, is_addressed)) in rooms {
         let Some(room) = super::room(rows, id)? else { continue };
         let mut candidates = Vec::new();
@@ -100,9 +107,23 @@ pub fn is_imposed<R: Rows>(rows: &R, reminder: &Reminder) -> Result<bool, R::Err
     Ok(Acknowledgement::stored(Table::Acknowledgement, row).is_some_and(|it| it.time_us == reminder.remind_us))
 }
 
+/// Who in a direct or group talk has not read a message, and so may have it in a notification.
+fn yet_to_read<R: Rows>(rows: &R, id: RoomId, seq: u64) -> Result<Vec<PersonId>, R::Error> {
+    let mut people = Vec::new();
+    if super::room(rows, id)?.is_some_and(|room| is_talk(&room)) {
+        for member in super::present(rows, id)? {
+            people.extend((mark::of(rows, member.person, id)? < seq).then_some(member.person));
+        }
+    }
+    Ok(people)
+}
+
+fn is_talk(room: &Room) -> bool {
+    matches!(room.visibility, Visibility::Direct | Visibility::Group)
+}
+
 fn wish(room: &Room, member: &Member) -> Notify {
-    let is_talk = matches!(room.visibility, Visibility::Direct | Visibility::Group);
-    member.notify.unwrap_or(if is_talk { Notify::All } else { Notify::Mentions })
+    member.notify.unwrap_or(if is_talk(room) { Notify::All } else { Notify::Mentions })
 }
 
 /// Seq and time of the newest unread message from `first` to `last` that notifies a member.
@@ -130,9 +151,13 @@ fn newest<R: Rows>(
         })?;
     } else if unread_from <= last {
         let mentions = mentions::in_room(rows, person, id, member)?;
-        seqs.extend(mentions.iter().map(|mention| mention.message).filter(|seq| *seq >= unread_from));
+        seqs.extend(mentions::unread_among(rows, (person, id), &mentions, unread_from - 1)?);
     }
-    for seq in seqs.into_iter().rev().filter(|seq| (first..=last).contains(seq)) {
+    seqs.retain(|seq| (first..=last).contains(seq));
+    if unread_from <= last {
+        seqs.extend(acknowledgements::asked_by(rows, id, (person, member), (unread_from, last))?);
+    }
+    for seq in seqs.into_iter().rev() {
         if let Some(row) = super::event(rows, id, seq)?.filter(is_news) {
             return Ok(Some((seq, row.time_us)));
         }

@@ -106,7 +106,7 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
     }
     if after < room.head {
         let mentions = mentions::in_room(rows, person, id, &member)?;
-        counts.mentions.extend(mentions.iter().filter(|mention| mention.by > after).map(|mention| mention.message));
+        counts.mentions = mentions::unread_among(rows, (person, id), &mentions, after)?;
     }
     Ok(Some(counts))
 }

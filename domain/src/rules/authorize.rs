@@ -130,6 +130,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::MarkRead { .. }
         | Action::MarkUnread { .. }
         | Action::MarkRepliesRead { .. }
+        | Action::MarkMentionRead { .. }
         | Action::FollowThread { stop: true, .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::FollowThread { target, .. } => {
             read(facts)?;

@@ -226,6 +226,8 @@ tables! {
     AckQuota = 108,
     /// person, room -> the threads that the person follows.
     Followed = 109,
+    /// person, room -> the mentions that the person has read one by one.
+    MentionsRead = 116,
     /// meta: person -> their picture.
     Face = 110,
     /// meta: custom group -> name, creator, members.

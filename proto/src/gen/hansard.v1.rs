@@ -5944,7 +5944,7 @@ pub struct Mention {
     /// The message as it reads now.
     #[prost(message, optional, tag = "2")]
     pub event: ::core::option::Option<Event>,
-    /// It is above the caller's read mark. Of a `reply`: see MarkRepliesRead.
+    /// It is above the caller's read mark, and not marked by MarkMentionRead. Of a `reply`: see MarkRepliesRead.
     #[prost(bool, tag = "3")]
     pub unread: bool,
     /// When it came to mention the caller, which may have been by an edit.
@@ -6179,7 +6179,7 @@ pub struct Unread {
     /// Messages above the mark, but for the caller's own and redacted ones; of those beyond the first 1,000 entries, all count.
     #[prost(uint64, tag = "4")]
     pub messages: u64,
-    /// Those above the mark that mention the caller, at most 200.
+    /// Those above the mark that mention the caller, but for those of MarkMentionRead; at most 200.
     #[prost(uint64, tag = "20")]
     pub mentions: u64,
     /// Those of `messages` that are replies in threads.
@@ -6498,6 +6498,42 @@ impl ::prost::Name for MarkRepliesReadResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.MarkRepliesReadResponse".into()
+    }
+}
+/// See MarkMentionRead.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkMentionReadRequest {
+    /// The identity of this intent; its scope is the room.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+impl ::prost::Name for MarkMentionReadRequest {
+    const NAME: &'static str = "MarkMentionReadRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MarkMentionReadRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MarkMentionReadRequest".into()
+    }
+}
+/// See MarkMentionRead.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkMentionReadResponse {}
+impl ::prost::Name for MarkMentionReadResponse {
+    const NAME: &'static str = "MarkMentionReadResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MarkMentionReadResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MarkMentionReadResponse".into()
     }
 }
 /// See ListFiles.
@@ -7183,6 +7219,31 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "MarkRepliesRead"));
             self.inner.unary(req, path, codec).await
         }
+        /// Marks one mention of the caller as read, ahead of the room's read mark.
+        pub async fn mark_mention_read(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MarkMentionReadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MarkMentionReadResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/MarkMentionRead",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "MarkMentionRead"));
+            self.inner.unary(req, path, codec).await
+        }
         /// The messages of a room that have files, newest first.
         pub async fn list_files(
             &mut self,
@@ -7728,6 +7789,14 @@ pub mod message_service_server {
             request: tonic::Request<super::MarkRepliesReadRequest>,
         ) -> std::result::Result<
             tonic::Response<super::MarkRepliesReadResponse>,
+            tonic::Status,
+        >;
+        /// Marks one mention of the caller as read, ahead of the room's read mark.
+        async fn mark_mention_read(
+            &self,
+            request: tonic::Request<super::MarkMentionReadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MarkMentionReadResponse>,
             tonic::Status,
         >;
         /// The messages of a room that have files, newest first.
@@ -8723,6 +8792,52 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = MarkRepliesReadSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/MarkMentionRead" => {
+                    #[allow(non_camel_case_types)]
+                    struct MarkMentionReadSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::MarkMentionReadRequest>
+                    for MarkMentionReadSvc<T> {
+                        type Response = super::MarkMentionReadResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MarkMentionReadRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::mark_mention_read(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MarkMentionReadSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

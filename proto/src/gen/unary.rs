@@ -155,6 +155,10 @@ impl Unary for v1::MarkRepliesReadRequest {
     type Response = v1::MarkRepliesReadResponse;
     const PATH: &'static str = "hansard.v1.MessageService/MarkRepliesRead";
 }
+impl Unary for v1::MarkMentionReadRequest {
+    type Response = v1::MarkMentionReadResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/MarkMentionRead";
+}
 impl Unary for v1::ListFilesRequest {
     type Response = v1::ListFilesResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListFiles";

@@ -114,6 +114,7 @@ handlers! {
     SaveMessageRequest => messages::save,
     MarkUnreadRequest => messages::mark_unread,
     MarkRepliesReadRequest => messages::mark_replies_read,
+    MarkMentionReadRequest => messages::mark_mention_read,
     ScheduleMessageRequest => timed::schedule,
     CancelScheduledRequest => timed::cancel,
     AskAcknowledgementRequest => timed::ask_acknowledgement,

@@ -101,10 +101,8 @@ pub(super) async fn mark_read(cx: &Cx<'_>, asked: v1::MarkReadRequest) -> Result
 }
 
 pub(super) async fn mark_unread(cx: &Cx<'_>, asked: v1::MarkUnreadRequest) -> Result<v1::MarkUnreadResponse, Fault> {
-    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    cx.commit(Proposal { request, room, action: Action::MarkUnread { room, seq: asked.seq }, content: Bytes::new() })
-        .await?;
-    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    let action = |room| Action::MarkUnread { room, seq: asked.seq };
+    change_unread(cx, &asked.request_id, &asked.room, action).await?;
     Ok(v1::MarkUnreadResponse {})
 }
 
@@ -112,21 +110,40 @@ pub(super) async fn mark_replies_read(
     cx: &Cx<'_>,
     asked: v1::MarkRepliesReadRequest,
 ) -> Result<v1::MarkRepliesReadResponse, Fault> {
-    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    let action = Action::MarkRepliesRead { room, root: asked.root_seq, seq: asked.seq };
-    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
-    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    let action = |room| Action::MarkRepliesRead { room, root: asked.root_seq, seq: asked.seq };
+    change_unread(cx, &asked.request_id, &asked.room, action).await?;
     Ok(v1::MarkRepliesReadResponse {})
+}
+
+pub(super) async fn mark_mention_read(
+    cx: &Cx<'_>,
+    asked: v1::MarkMentionReadRequest,
+) -> Result<v1::MarkMentionReadResponse, Fault> {
+    let seq = fields::seq("seq", asked.seq)?;
+    change_unread(cx, &asked.request_id, &asked.room, |room| Action::MarkMentionRead { room, seq }).await?;
+    Ok(v1::MarkMentionReadResponse {})
+}
+
+/// Changes what is unread for the caller, and tells their other devices.
+async fn change_unread(
+    cx: &Cx<'_>,
+    request_id: &str,
+    room: &str,
+    action: impl FnOnce(RoomId) -> Action,
+) -> Result<(), Fault> {
+    let (request, room) = (fields::request(request_id)?, fields::room(room)?);
+    cx.commit(Proposal { request, room, action: action(room), content: Bytes::new() }).await?;
+    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    Ok(())
 }
 
 pub(super) async fn follow_thread(
     cx: &Cx<'_>,
     asked: v1::FollowThreadRequest,
 ) -> Result<v1::FollowThreadResponse, Fault> {
-    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    let action = Action::FollowThread { room, target: fields::seq("root_seq", asked.root_seq)?, stop: asked.stop };
-    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
-    cx.changed(v1::OwnState::UnreadMark, Some(room));
+    let target = fields::seq("root_seq", asked.root_seq)?;
+    let action = |room| Action::FollowThread { room, target, stop: asked.stop };
+    change_unread(cx, &asked.request_id, &asked.room, action).await?;
     Ok(v1::FollowThreadResponse {})
 }
 

@@ -1,17 +1,20 @@
 //! Quiet hours, as the web client keeps them in the account's settings.
 
-use chrono::{DateTime, NaiveTime};
+use chrono::{DateTime, Datelike, NaiveTime, Weekday};
 use chrono_tz::Tz;
 use serde_json::Value;
 
 /// Whether a browser in this time zone is within its person's quiet hours.
 pub(crate) fn is_quiet(settings: &str, time_zone: &str, now_us: i64) -> bool {
     let settings: Value = serde_json::from_str(settings).unwrap_or_default();
+    let now = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
+    let now = now.with_timezone(&time_zone.parse().unwrap_or(Tz::UTC));
+    if settings["web"]["quietWeekends"] == true && matches!(now.weekday(), Weekday::Sat | Weekday::Sun) {
+        return true;
+    }
     let time = |name| NaiveTime::parse_from_str(settings["web"][name].as_str()?, "%H:%M").ok();
     let (Some(from), Some(to)) = (time("quietFrom"), time("quietTo")) else { return false };
-    let now = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
-    let now = now.with_timezone(&time_zone.parse().unwrap_or(Tz::UTC)).time();
-    if from <= to { (from..to).contains(&now) } else { !(to..from).contains(&now) }
+    if from <= to { (from..to).contains(&now.time()) } else { !(to..from).contains(&now.time()) }
 }
 
 #[cfg(test)]
@@ -24,6 +27,10 @@ mod tests {
         let at_18_us = 18 * 3_600 * 1_000_000;
         assert!(is_quiet(&hours("19:00", "08:00"), "Europe/Berlin", at_18_us));
         assert!(is_quiet(&hours("12:00", "14:00"), "America/New_York", at_18_us));
+        let (weekends, friday_20_us) = (r#"{"web":{"quietWeekends":true}}"#, 44 * 3_600 * 1_000_000);
+        assert!(
+            is_quiet(weekends, "Asia/Kolkata", friday_20_us) && !is_quiet(weekends, "America/Denver", friday_20_us)
+        );
         for settings in
             [hours("19:00", "08:00"), hours("12:00", "18:00"), hours("18:00", "18:00"), hours("", "19:00"), "[".into()]
         {
