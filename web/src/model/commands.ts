@@ -31,6 +31,13 @@ const CLOCK = '(?:at |um |(?=\\d+(?::| ?[ap]m| uhr)))(\\d\\d?)(?:[:.](\\d\\d))?(
 const WHEN = `(?<when>in(?: ?${SPAN}){1,3}|${DAY}(?: ${CLOCK})?|${CLOCK}(?: ${DAY})?)`;
 const WHAT = '(?:to |about |an |daran,? )?(?<what>\\S.*?)';
 const ORDERS = [`${WHEN}[,:]?\\s+${WHAT}`, `${WHAT},?\\s${WHEN}\\.?`];
+/** A date or a repetition beside the time is a part of it that is not understood, and none of the text. */
+const UNREAD_TIME = [
+  '(?:every|each|jede[nrs]?|alle)(?: \\S+){0,2}|daily|weekly|monthly|täglich|wöchentlich|monatlich',
+  '(?:next|nächste[nrs]?) (?:week|month|year|woche|monat|jahr)|day after|übermorgen',
+  '(?:on |am )?(?:jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])[a-z]*\\.? \\d\\S*(?: \\d{4})?',
+  '(?:on|am) (?:the )?\\d\\S*(?: \\S+){0,2}|\\d+[-./]\\d+[-./\\d]*',
+].join('|');
 
 const isOneOf = (names: string, word = ''): boolean => new RegExp(`^(?:${names})$`).test(word);
 
@@ -42,7 +49,9 @@ export function reminderIn(text: string, now: number): { what: string; time: num
   for (const order of ORDERS) {
     const { when, what } = new RegExp(`^${order}$`, 'is').exec(rest)?.groups ?? {};
     const time = when && timeMeantBy(when.toLowerCase(), now);
-    if (time && what) return { what, time };
+    if (!time || !what) continue;
+    const edge = order.startsWith(WHEN) ? `^(?:${UNREAD_TIME})(?:\\s|$)` : `(?:^|\\s)(?:${UNREAD_TIME})$`;
+    return new RegExp(edge, 'i').test(what) ? undefined : { what, time };
   }
   return undefined;
 }

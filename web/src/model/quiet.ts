@@ -6,3 +6,5 @@ export function isQuiet(from: string, to: string, now = new Date(clusterNow())):
   const time = `${String(now.getHours()).padStart(2, '0')}:${String(now.getMinutes()).padStart(2, '0')}`;
   return from < to ? time >= from && time < to : time >= from || time < to;
 }
+
+export const isWeekend = (now = new Date(clusterNow())): boolean => now.getDay() % 6 === 0;

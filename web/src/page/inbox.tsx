@@ -1,19 +1,29 @@
 // What was said to the reader, over all rooms: mentions, and replies in their threads.
 import { useSignalEffect } from '@preact/signals';
+import { Check } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ListInboxResponseJson, MentionJson } from '../gen/hansard/v1/message_pb.ts';
 import { Excerpt } from './panel/pins.tsx';
 import { tell } from './room/actions.ts';
 import { RoomTitle } from './room/title.tsx';
+import { asked, go } from './route.ts';
 import { hasLevel3 } from './server.ts';
-import { call, erased, isErased, roomOf, unreadInInbox } from './session.ts';
+import { call, erased, isErased, request, roomOf, unreadInInbox } from './session.ts';
+import { Icon } from './ui/icon.tsx';
 import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
+import { markMentionRead } from './unread.ts';
 import { t } from './words.ts';
 import { Unacknowledged, writingExtras } from './writing/lazy.ts';
 
 const PAGE = 50;
+
+function markRead({ room = '', event: { seq, threadSeq } = {}, reply }: MentionJson): Promise<unknown> {
+  return reply
+    ? request('MessageService/MarkRepliesRead', { room, rootSeq: threadSeq, seq })
+    : markMentionRead(room, Number(seq));
+}
 
 export function Inbox(): VNode {
   const [found, setFound] = useState<MentionJson[]>();
@@ -23,10 +33,10 @@ export function Inbox(): VNode {
   // Answers may overtake each other, and only the one to the last question counts.
   const lastAsked = useRef(0);
   const read = (pageToken: string): void => {
-    const asked = ++lastAsked.current;
+    const turn = ++lastAsked.current;
     call<ListInboxResponseJson>(method, { pageSize: PAGE, pageToken }).then(
       ({ mentions = [], nextPageToken = '', incomplete = false }) => {
-        if (asked !== lastAsked.current) return;
+        if (turn !== lastAsked.current) return;
         setIncomplete(incomplete);
         setFound(before => (pageToken ? [...(before ?? []), ...mentions] : mentions));
         setNext(nextPageToken);
@@ -40,6 +50,11 @@ export function Inbox(): VNode {
   useSignalEffect(() => {
     if (erased.value.length) setFound(now => now?.filter(({ room, event }) => !isErased(room, event?.seq)));
   });
+  const onlyUnread = asked().has('unread');
+  const news = found?.filter(({ unread }) => unread) ?? [];
+  const markAllRead = async (): Promise<void> => {
+    for (const one of news) await markRead(one);
+  };
   return (
     <Page title={t('inbox')}>
       {isIncomplete && <p class="quiet">{t('inbox-incomplete')}</p>}
@@ -49,8 +64,25 @@ export function Inbox(): VNode {
       ) : found.length ? (
         <section>
           <h2>{t('inbox-messages')}</h2>
+          <div class="chips">
+            <button
+              type="button"
+              class="chip"
+              aria-pressed={onlyUnread}
+              onClick={() => go(onlyUnread ? '/mentions' : '/mentions?unread', true)}
+            >
+              {t('inbox-only-unread')}
+            </button>
+            {hasLevel3.value && news.length > 0 && (
+              <button type="button" class="chip" onClick={() => void markAllRead().catch(tell)}>
+                {t('inbox-mark-read')}
+              </button>
+            )}
+          </div>
+          {onlyUnread && !news.length && <p class="quiet">{t('inbox-all-read')}</p>}
           <ul class="excerpts">
-            {found.map(({ room = '', event, unread, reply }) => {
+            {(onlyUnread ? news : found).map(one => {
+              const { room = '', event, unread, reply } = one;
               const known = roomOf(room).value;
               return (
                 event && (
@@ -63,6 +95,11 @@ export function Inbox(): VNode {
                     isNew={unread}
                   >
                     {event.threadSeq && extras && <extras.InReplyTo room={room} threadSeq={event.threadSeq} />}
+                    {unread && hasLevel3.value && (
+                      <button type="button" class="link" onClick={() => void markRead(one).catch(tell)}>
+                        <Icon of={Check} size={14} /> {t('mark-room-read')}
+                      </button>
+                    )}
                   </Excerpt>
                 )
               );

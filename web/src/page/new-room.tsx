@@ -4,9 +4,11 @@ import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { drawId } from '../shared/id.ts';
 import { creating } from './creating.ts';
 import { HomeChoice } from './offices/lazy.ts';
+import { tell } from './room/actions.ts';
 import { messageOf } from './room/open-room.ts';
 import { refuseTakenName } from './room-name.ts';
 import { go } from './route.ts';
+import { hasLevel3 } from './server.ts';
 import { office, refresh, request } from './session.ts';
 import { Dialog } from './ui/dialog.tsx';
 import { t } from './words.ts';
@@ -15,6 +17,7 @@ export function NewRoom(): VNode {
   // The same wish keeps its id, however often somebody clicks.
   const [requestId] = useState(() => drawId());
   const [fault, setFault] = useState('');
+  const [isPrivate, setPrivate] = useState(false);
   const close = (): void => {
     creating.value = false;
   };
@@ -26,6 +29,7 @@ export function NewRoom(): VNode {
       await refuseTakenName(name);
       const body = { requestId, name, topic, visibility, ...(form.has('home') ? { home: form.get('home') } : {}) };
       const { room } = await request<{ room: RoomJson }>('RoomService/CreateRoom', body);
+      if (form.has('shared')) await request('RoomService/ShareRoomHistory', { room: room.id }).catch(tell);
       refresh();
       close();
       go(`/rooms/${room.id}`);
@@ -47,18 +51,30 @@ export function NewRoom(): VNode {
         <fieldset>
           <legend>{t('who-may-join')}</legend>
           <label class="choice-line">
-            <input type="radio" name="visibility" value="VISIBILITY_PUBLIC" defaultChecked />
+            <input
+              type="radio"
+              name="visibility"
+              value="VISIBILITY_PUBLIC"
+              defaultChecked
+              onChange={() => setPrivate(false)}
+            />
             <span>
               {t('public')} <small>{t('public-text')}</small>
             </span>
           </label>
           <label class="choice-line">
-            <input type="radio" name="visibility" value="VISIBILITY_PRIVATE" />
+            <input type="radio" name="visibility" value="VISIBILITY_PRIVATE" onChange={() => setPrivate(true)} />
             <span>
               {t('private')} <small>{t('private-text')}</small>
             </span>
           </label>
         </fieldset>
+        {isPrivate && hasLevel3.value && (
+          <label class="choice-line">
+            <input type="checkbox" name="shared" defaultChecked />
+            <span>{t('history-is-shared')}</span>
+          </label>
+        )}
         {office.value && <HomeChoice />}
         {fault && (
           <p class="fault" role="alert">

@@ -3,7 +3,7 @@
 import { effect } from '@preact/signals';
 import type { ListThreadResponseJson, ListUnreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
-import { isQuiet } from '../model/quiet.ts';
+import { isQuiet, isWeekend } from '../model/quiet.ts';
 import { plainText } from '../model/text.ts';
 import { type EventJson, isTalk, type Room } from '../shared/news.ts';
 import { isToReader } from './groups.ts';
@@ -48,10 +48,15 @@ export async function notifyOfReminder(body: string, tag: string, remindAt: numb
     await raise(t('reminder'), { body, tag, icon: '/icon-192.png', data: '/saved' });
 }
 
-function notify(events: EventJson[]): void {
-  const { quietFrom, quietTo } = preferences.peek();
+/** Whether the reader is busy, or within their quiet times. */
+export function wantsQuiet(): boolean {
+  const { quietFrom, quietTo, quietWeekends } = preferences.peek();
   const isBusy = reachOf(personOf(me.peek()).peek(), undefined).word === 'busy';
-  if (!mayNotify() || isBusy || isQuiet(quietFrom, quietTo)) return;
+  return isBusy || isQuiet(quietFrom, quietTo) || (quietWeekends && isWeekend());
+}
+
+function notify(events: EventJson[]): void {
+  if (!mayNotify() || wantsQuiet()) return;
   for (const event of events) void consider(event);
 }
 

@@ -14,6 +14,8 @@ interface Preferences extends Layout {
   /** No notifications between these times of day, such as `19:00` and `08:00`; empty: always. */
   quietFrom: string;
   quietTo: string;
+  /** Nor on Saturdays and Sundays. */
+  quietWeekends: boolean;
   /** Where people from outside sign in, as the last invitation said it. */
   guestsAt: string;
   /** The link by which one last started a call. */
@@ -34,6 +36,7 @@ const DEFAULTS: Preferences = {
   unreadFirst: false,
   quietFrom: '',
   quietTo: '',
+  quietWeekends: false,
   guestsAt: '',
   meetingLink: '',
   person: '',

@@ -30,6 +30,7 @@ import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
 import { say } from './ui/toast.tsx';
 import { t } from './words.ts';
+import { Unacknowledged } from './writing/lazy.ts';
 
 const HOUR_MS = 3_600_000;
 const MORNING = 9;
@@ -42,6 +43,8 @@ export function SavedPage(): VNode {
   const all = saved.value && [...due.value, ...saved.value.filter(one => !first.has(keyOf(one)))];
   return (
     <Page title={t('saved-messages')}>
+      {/* Reminders to confirm lead here. */}
+      {due.value.length > 0 && <Unacknowledged />}
       {savedFault.value && (
         <Empty title={t('saved-unread')} text={savedFault.value}>
           <button type="button" class="button" onClick={() => void readSaved()}>

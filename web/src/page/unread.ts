@@ -18,6 +18,10 @@ export function markRepliesRead(room: string, seq: number, root = 0): void {
   request('MessageService/MarkRepliesRead', { room, rootSeq: String(root), seq: String(seq) }).catch(() => undefined);
 }
 
+/** The reader has seen a message that may mention them, though not all before it. */
+export const markMentionRead = (room: string, seq: number): Promise<unknown> =>
+  request('MessageService/MarkMentionRead', { room, seq: String(seq) });
+
 export async function markRoomRead({ id, head, marked }: Room): Promise<void> {
   markRepliesRead(id, head);
   if (marked) markUnread(id, 0);

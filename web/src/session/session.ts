@@ -218,7 +218,7 @@ export class Session {
       const { room, seq } = body as { room: string; seq: string };
       if (method === 'MessageService/MarkRead') this.rooms.readUpTo(room, Number(seq));
       if (method === 'MessageService/MarkUnread') this.rooms.markUnread(room, Number(seq));
-      if (/\/(MarkRepliesRead|FollowThread)$/.test(method)) {
+      if (/\/(MarkRepliesRead|MarkMentionRead|FollowThread)$/.test(method)) {
         this.rooms.recount(room);
         this.tell({ threadsChanged: true });
       }
@@ -344,11 +344,11 @@ export class Session {
     return event.kind === 'message' && event.sender !== this.me && Number(event.seq) > head;
   }
 
-  /** One page notifies, best one that can be seen, unless somebody has the room before their eyes in any. */
+  /** One page notifies, best one that can be seen, unless somebody has the room before their eyes in any. A call rings even then. */
   private async notify(event: EventJson): Promise<void> {
     const pages = [...this.pages.values()];
     const isSeen = (page: Page): boolean => page.visible && performance.now() - page.heard < SEEN_MS;
-    if (pages.some(page => isSeen(page) && page.sees === event.room)) return;
+    if (!event.call && pages.some(page => isSeen(page) && page.sees === event.room)) return;
     pages.sort((a, b) => Number(isSeen(b)) - Number(isSeen(a)) || b.heard - a.heard);
     for (const page of pages) {
       const asked = performance.now();

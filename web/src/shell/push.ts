@@ -1,7 +1,7 @@
 // The service worker's part in Web Push. A push only says `messages`, `reminder` or `test`: who and what is asked of the company's router.
 // The cache `push` is shared with page/push/subscription.ts, and has the page's words and what was shown already.
 // The build appends it to sw.js as it is, so it imports only types.
-import type { ListSavedResponseJson } from '../gen/hansard/v1/message_pb.ts';
+import type { ListSavedResponseJson, ListThreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListNotificationsResponseJson, NotificationJson } from '../gen/hansard/v1/push_pb.ts';
 import type { GetRoomResponseJson } from '../gen/hansard/v1/room_pb.ts';
@@ -49,6 +49,7 @@ async function onPush(kind = 'messages'): Promise<void> {
   let found: Found[];
   try {
     const router = await connect();
+    await takeBackDeleted(router, words);
     const isNew: IsNew = async (key, mark, time) => time > since && mark > ((await read<number>(key)) ?? 0);
     // A push for messages may be about a reminder as well. One for a reminder comes in quiet hours too, and tells of no messages.
     const lists = [reminders(router, isNew, words), kind === 'reminder' ? [] : messages(router, isNew, words)];
@@ -65,6 +66,17 @@ async function onPush(kind = 'messages'): Promise<void> {
     await raise({ body: words[kind], silent: true, renotify: false });
     for (const shown of await registration.getNotifications({ tag: 'push' })) shown.close();
   }
+}
+
+/** Takes the text out of notifications whose messages were deleted since. */
+async function takeBackDeleted({ call }: Router, words: Words): Promise<void> {
+  const check = async ({ data, tag, title, body }: Notification): Promise<void> => {
+    const [, room, rootSeq] = /^\/rooms\/(\w+)\/(\d+)$/.exec(data) ?? [];
+    if (!room || body === words.deleted) return;
+    const { events } = await call<ListThreadResponseJson>('MessageService/ListThread', { room, rootSeq, pageSize: 1 });
+    if (!events?.[0]?.text) await raise({ title, tag, data, body: words.deleted, silent: true, renotify: false });
+  };
+  await Promise.allSettled((await registration.getNotifications()).map(check));
 }
 
 /** Signs in by the browser's cookie. */

@@ -80,6 +80,22 @@ describe('pushes', { concurrency: 2 }, () => {
     await cluster.call('alice', 'MessageService/StartCall', { room });
     await shows(device, 'Started a call');
 
+    const rules = await cluster.room('rules', ['alice', 'bob']);
+    const asked = {
+      room: rules,
+      seq: await cluster.say('alice', rules, 'wear a badge'),
+      due: new Date(Date.now() + 86_400_000),
+    };
+    await cluster.call('alice', 'MessageService/AskAcknowledgement', asked);
+    const talk = await cluster.call<{ room: { id: string } }>('alice', 'RoomService/OpenDirectRoom', {
+      person: await cluster.person('bob'),
+    });
+    const slip = { room: talk.room.id, targetSeq: await cluster.say('alice', talk.room.id, 'her salary') };
+    for (const text of ['wear a badge', 'her salary']) await shows(device, text);
+    await cluster.call('alice', 'MessageService/RedactMessage', slip);
+    await shows(device, 'was deleted');
+    assert.ok(!JSON.stringify(await device.shown()).includes('salary'));
+
     // The router tells the service worker nothing now.
     await page.context().clearCookies();
     await cluster.say('alice', room, 'still full');

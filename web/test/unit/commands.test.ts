@@ -38,6 +38,12 @@ test('no reminder is made up from what lacks a time or a text, or is for somebod
     'me at 25:00 to pay',
     'me in 2 months to pay',
     '@bob to pay in 2h',
+    'me to pay on Jan 5 at 3pm',
+    'me to pay on the 5th of May at 3pm',
+    'me at 3pm on 2027-01-05 to pay',
+    'me to stand up every Monday',
+    'me to stand up every day at 9am',
+    'mich an die Post am 5.1. um 9',
   ])
     assert.equal(reminderIn(text, WEDNESDAY), undefined, text);
 });

@@ -2,15 +2,13 @@
 import { X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { isQuiet } from '../../model/quiet.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { isTalk } from '../../shared/news.ts';
-import { reachOf } from '../people.tsx';
-import { preferences } from '../preferences.ts';
+import { wantsQuiet } from '../notify.ts';
 import { tell } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
 import { route } from '../route.ts';
-import { incomingCall, me, personOf, request, roomOf } from '../session.ts';
+import { incomingCall, personOf, request, roomOf } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -24,19 +22,13 @@ function stop(): void {
   incomingCall.value = undefined;
 }
 
-function isUndisturbed(): boolean {
-  const { quietFrom, quietTo } = preferences.value;
-  return isQuiet(quietFrom, quietTo) || reachOf(personOf(me.value).value, undefined).word === 'busy';
-}
-
 export function Ringing(): VNode | null {
   const event = incomingCall.value;
   const room = roomOf(event?.room ?? '').value;
   const leftMs = Date.parse(event?.time ?? '') + RING_SECONDS * 1000 - clusterNow();
   // The open room is read at once. Another one was read on a device where the reader has seen the call.
   const isSeen = room && room.read >= Number(event?.seq) && (route()[1] !== room.id || document.hidden);
-  const rings =
-    room && isTalk(room) && room.notify !== 'ROOM_NOTIFY_NOTHING' && leftMs > 0 && !isSeen && !isUndisturbed();
+  const rings = room && isTalk(room) && room.notify !== 'ROOM_NOTIFY_NOTHING' && leftMs > 0 && !isSeen && !wantsQuiet();
   useEffect(() => (rings ? ring(leftMs) : undefined), [event, rings]);
   if (!event || !rings) return null;
   const putOff = (): void => {

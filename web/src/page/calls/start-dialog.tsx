@@ -1,17 +1,22 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { StartCallResponseJson } from '../../gen/hansard/v1/call_pb.ts';
+import { timeOf } from '../../model/time.ts';
 import { Refused } from '../../session/fault.ts';
+import { clusterNow } from '../../shared/clock.ts';
 import { isTalk } from '../../shared/news.ts';
 import { PersonSummary } from '../people.tsx';
 import { prefer, preferences } from '../preferences.ts';
-import { messageOf } from '../room/open-room.ts';
+import { messageOf, openedRoom } from '../room/open-room.ts';
 import { titleOf } from '../room/title.tsx';
 import { request, roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { t } from '../words.ts';
 import { join } from './join.tsx';
 import { callSettings, startingCall } from './lazy.ts';
+
+/** Nobody tells when a call ends. For so long somebody may still wait in it. */
+const RECENT_MS = 15 * 60_000;
 
 function close(): void {
   startingCall.value = '';
@@ -24,6 +29,9 @@ export function StartDialog({ room: id }: { room: string }): VNode | null {
   const [fault, setFault] = useState('');
   const room = roomOf(id).value;
   if (!room) return null;
+  const recent = openedRoom(id)?.rows.value.findLast(
+    ({ event, redacted, time }) => event.call && !redacted && clusterNow() - time < RECENT_MS,
+  );
   const hosts = linkHosts.join(', ');
   const start = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -45,6 +53,18 @@ export function StartDialog({ room: id }: { room: string }): VNode | null {
       <form class="fields call-form" onSubmit={event => void start(event)}>
         {room.peer && <PersonSummary id={room.peer} />}
         <p>{t(isTalk(room) ? 'call-rings' : 'call-invites')}</p>
+        {recent && (
+          <button
+            type="button"
+            class="button"
+            onClick={() => {
+              close();
+              void join(recent.event);
+            }}
+          >
+            {t('call-join-recent', { time: timeOf(recent.time) })}
+          </button>
+        )}
         {bringsLink && (
           <label>
             {t('call-link', { hosts })}

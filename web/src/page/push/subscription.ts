@@ -90,6 +90,7 @@ async function subscribe(person: string, serverKey: string): Promise<State> {
     messages: t('push-messages'),
     reminder: t('reminder'),
     test: t('push-test-body'),
+    deleted: t('deleted'),
     call: t('notify-call'),
   };
   await (await caches.open(CACHE)).put(

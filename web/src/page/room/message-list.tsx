@@ -9,7 +9,7 @@ import { hasLevel3 } from '../server.ts';
 import { me, roomOf, unsent } from '../session.ts';
 import { type AnchoredList, type Hold, useAnchoredList } from '../ui/anchored.ts';
 import { Icon } from '../ui/icon.tsx';
-import { focusNext } from '../ui/keys.ts';
+import { focusNext, isTouch } from '../ui/keys.ts';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { Row } from './message.tsx';
@@ -112,7 +112,8 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     const isFromOutside = !scroller.current?.contains(event.relatedTarget as Node | null);
     // Whoever comes by keyboard comes to the message, and not to a link that happens to be its last word.
     if (isFromOutside && target.closest('.text') && target.matches(':focus-visible')) return row.focus();
-    comeNear(event);
+    // On a phone the buttons of a message that a link led to would cover the one above.
+    if (!isTouch() || Number(row.dataset.seq) !== open.sought) comeNear(event);
     setActive(Number(row.dataset.seq));
   };
 

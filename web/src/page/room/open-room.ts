@@ -16,7 +16,7 @@ import { asked } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { call, erased, me, request, roomOf, unwatch, type Watcher, watch } from '../session.ts';
 import type { Hold } from '../ui/anchored.ts';
-import { markRepliesRead, markUnread } from '../unread.ts';
+import { markMentionRead, markRepliesRead, markUnread } from '../unread.ts';
 import { ownWords, t } from '../words.ts';
 
 const PAGE = 100;
@@ -139,6 +139,9 @@ export class OpenRoom implements Watcher {
     this.sought = seq;
     this.isAside = true;
     await this.open(seq);
+    // If it fails the mention stays new, which loses nothing.
+    if (hasLevel3.peek() && roomOf(this.id).peek()?.mentions && this.find(seq))
+      markMentionRead(this.id, seq).catch(() => undefined);
     const root = asked().has('thread') ? seq : Number(this.find(seq)?.event.threadSeq);
     if (this.root || !root || this.sought !== seq) return;
     panel.value = { kind: 'thread', seq: root };

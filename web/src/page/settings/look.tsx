@@ -45,7 +45,7 @@ export function Look(): VNode {
 }
 
 export function Notifications(): VNode {
-  const { notify, quietFrom, quietTo } = preferences.value;
+  const { notify, quietFrom, quietTo, quietWeekends } = preferences.value;
   const isRefused = canNotify && Notification.permission === 'denied';
   const change = async (wanted: boolean): Promise<void> => {
     prefer({ notify: wanted && (await Notification.requestPermission()) === 'granted' });
@@ -77,6 +77,15 @@ export function Notifications(): VNode {
           <input type="time" value={quietTo} onChange={event => prefer({ quietTo: event.currentTarget.value })} />
         </label>
       </fieldset>
+      <label class="choice-line">
+        <input
+          type="checkbox"
+          checked={quietWeekends}
+          disabled={!notify}
+          onChange={() => prefer({ quietWeekends: !quietWeekends })}
+        />
+        <span>{t('quiet-weekends')}</span>
+      </label>
     </section>
   );
 }

@@ -128,7 +128,8 @@ async function invite({ room, rest, writing }: Given): Promise<string> {
   const people = await inviteesIn(writing);
   if (!people.length) throw refused('command-invite-usage');
   for (const person of people) await request('RoomService/InviteMember', { room: room.id, person });
-  return t('command-invited', { names: namesOf(people) });
+  const readsBack = room.historyShared || room.visibility === 'VISIBILITY_PUBLIC';
+  return t(readsBack ? 'command-invited' : 'command-invited-from-now', { names: namesOf(people) });
 }
 
 async function setTopic({ room, rest }: Given): Promise<string> {

@@ -48,11 +48,15 @@ export function calls(world: () => { cluster: Cluster; people: People }): void {
     await hears(cleo, 'Joined: cleo, cato');
     await ringing.waitFor({ state: 'detached' });
 
+    // It also rings for who has the talk before their eyes.
+    await linkTo(cato, room.id).tap();
+    await hears(cato, 'Beigetreten');
     // Safari opens no tab a second after the click.
     await cleo.evaluate(() => {
       window.open = () => null;
     });
     await button(cleo, 'Start a call').click();
+    await dialog.getByRole('button', { name: 'Join the call of' }).waitFor();
     await button(dialog, 'Use my own meeting link').click();
     await dialog.getByRole('textbox').fill('https://other.example/1');
     await button(dialog, 'Start a call').click();

@@ -46,6 +46,28 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await ines.context().close();
   });
 
+  test('mentions are worked off one by one, and their room stays unread', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('help desk', ['ivo', 'isa']);
+    await cluster.fill('ivo', room, 'chatter', 60);
+    for (const text of ['keys?', 'van?', 'toner?'])
+      await cluster.call('ivo', 'MessageService/SendMessage', { room, text, mentionAll: true });
+    const isa = await people.sit('isa', { path: '/mentions' });
+    const counts = (count: number) => isa.getByRole('link', { name: `Inbox ${count} unread` }).waitFor();
+    await counts(3);
+    await button(isa, 'Only unread').click();
+    await button(isa.getByRole('listitem').filter({ hasText: 'toner?' }), 'Mark as read').click();
+    await counts(2);
+    await isa.getByText('toner?').waitFor({ state: 'detached' });
+    await isa.getByText('van?').click();
+    await counts(1);
+    await isa.goBack();
+    await button(isa, 'Mark these as read').click();
+    await isa.getByText('You have read these').waitFor();
+    assert.equal(await cluster.unread('isa', room), 63);
+    await isa.context().close();
+  });
+
   test('a room that another device marks as unread is so in the sidebar until it is opened, and another is read, muted and left from there', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('for later', ['ulla', 'ivo']);

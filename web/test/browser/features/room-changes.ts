@@ -59,6 +59,24 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await Promise.all([gesa, gwen].map(page => page.context().close()));
   });
 
+  test('a team that is invited into a new private room reads what was written before', async () => {
+    const { cluster, people } = world();
+    const person = await cluster.person('otto');
+    const olga = await people.sit('olga', { path: '/browse' });
+    await button(olga, 'New room').first().click();
+    const dialog = olga.getByRole('dialog');
+    await dialog.getByLabel('Name', { exact: true }).fill('orion');
+    await dialog.getByLabel('By invitation').check();
+    await dialog.getByRole('checkbox', { name: 'can read earlier messages', checked: true }).waitFor();
+    await button(dialog, 'Create').click();
+    await olga.waitForURL(/rooms/);
+    const room = olga.url().split('/').at(-1) ?? '';
+    await cluster.say('olga', room, 'the brief');
+    await cluster.call('olga', 'RoomService/InviteMember', { room, person });
+    assert.ok((await cluster.history('otto', room)).some(({ text }) => text === 'the brief'));
+    await olga.context().close();
+  });
+
   test('members see a room renamed, made private, shared, archived out of the sidebar and brought back', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('fair', ['rosa', 'rudi']);

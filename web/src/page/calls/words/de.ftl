@@ -14,6 +14,7 @@ call-joined = { $more ->
         [0] Beigetreten: { $names }
        *[other] Beigetreten: { $names } und { $more } weitere
     }
+call-join-recent = Stattdessen zum Anruf von { $time }
 call-join = Teilnehmen
 call-ready = Der Anruf ist bereit
 call-open = Meeting öffnen

@@ -14,6 +14,7 @@ call-joined = { $more ->
         [0] Joined: { $names }
        *[other] Joined: { $names } and { $more } more
     }
+call-join-recent = Join the call of { $time } instead
 call-join = Join
 call-ready = The call is ready
 call-open = Open the meeting

@@ -51,7 +51,7 @@ unarchive-room-text = Der Raum steht wieder in der Seitenleiste aller Mitglieder
 make-private = Privat machen
 make-private-text = Nur seine Mitglieder finden und lesen diesen Raum dann noch; andere brauchen eine Einladung. Wer darin ist, bleibt. Das lässt sich nicht rückgängig machen.
 share-history = Verlauf freigeben
-share-history-text = Wer von jetzt an hinzukommt, kann lesen, was hier vorher gesagt wurde, samt Dateien und so weit zurück wie Sie. Das bleibt so, auch wenn Sie die Freigabe später beenden. Für bisherige Mitglieder ändert sich nichts.
+share-history-text = Wer von jetzt an hinzukommt, kann lesen, was hier vorher gesagt wurde, samt Dateien und so weit zurück wie Sie. Das bleibt so, auch wenn Sie die Freigabe später beenden. Wer schon Mitglied ist, liest es erst, wenn Sie die Person danach entfernen und wieder hinzufügen.
 unshare-history = Freigabe des Verlaufs beenden
 unshare-history-text = Wer von jetzt an hinzukommt, liest nur, was danach gesagt wird. Niemand verliert, was heute lesbar ist.
 history-is-shared = Wer hinzukommt, liest auch frühere Nachrichten.
@@ -67,7 +67,7 @@ who-may-join = Wer beitreten darf
 public = Alle
 public-text = Alle in der Firma finden den Raum und lesen alles darin.
 private = Auf Einladung
-private-text = Nur Mitglieder kennen ihn. Sie sehen, was ab dann gesagt wird.
+private-text = Nur Mitglieder kennen ihn.
 
 ## In einem Raum
 change-role = Ändern, was { $name } darf
@@ -93,6 +93,9 @@ go-on = Weiter
 inbox-reply = hat geantwortet · { $room }
 inbox-mention = hat Sie erwähnt · { $room }
 inbox-incomplete = Manche Räume sind gerade nicht erreichbar. Was dort gesagt wurde, fehlt hier.
+inbox-only-unread = Nur ungelesene
+inbox-mark-read = Diese als gelesen markieren
+inbox-all-read = Diese haben Sie gelesen.
 inbox-messages = Erwähnungen und Antworten
 no-mentions = Noch keine Erwähnungen oder Antworten
 no-mentions-text = Hier steht, wo jemand Sie mit @ erwähnt, und was dort geantwortet wird, wo Sie gefragt oder mitgeschrieben haben.
@@ -121,7 +124,7 @@ so-many-found = { $hits ->
         [one] Eine Nachricht gefunden.
        *[other] { $hits } Nachrichten gefunden.
     }
-nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
+nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter. Ein öffentlicher Raum wird durchsucht, sobald Sie ihm beigetreten sind.
 searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
 search-silent = Die Suche antwortet nicht
 search-silent-text = Sie wird so lange neu versucht, bis sie es tut. Ihre Räume gehen inzwischen weiter.
@@ -224,4 +227,5 @@ language-auto = Wie der Browser
 notify-text = Unterhaltungen, Anrufe, Erwähnungen, Antworten und Erinnerungen, auf diesem Gerät.
 emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
 notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
+quiet-weekends = Nicht samstags und sonntags
 quiet-hours = Nicht zu diesen Zeiten

@@ -51,7 +51,7 @@ unarchive-room-text = The room returns to the sidebar of all its members, who ca
 make-private = Make private
 make-private-text = Only its members will find and read this room; others need an invitation. Everybody who is in it stays. This can't be undone.
 share-history = Share the history
-share-history-text = Whoever is added from now on can read what was said here before, files included, as far back as you can. They keep that even if you stop sharing later. Nothing changes for those who are members already.
+share-history-text = Whoever is added from now on can read what was said here before, files included, as far back as you can. They keep that even if you stop sharing later. For somebody who is a member already to read it, remove them afterwards and add them again.
 unshare-history = Stop sharing the history
 unshare-history-text = Whoever is added from now on reads only what is said after that. Nobody loses what they can read today.
 history-is-shared = Whoever is added can read earlier messages, too.
@@ -67,7 +67,7 @@ who-may-join = Who may join
 public = Everybody
 public-text = Anybody in the company can find it and read all of it.
 private = By invitation
-private-text = Only members know of it. They see what is said from then on.
+private-text = Only members know of it.
 
 ## In a room
 change-role = Change what { $name } may do
@@ -93,6 +93,9 @@ go-on = Go on
 inbox-reply = replied · { $room }
 inbox-mention = mentioned you · { $room }
 inbox-incomplete = Some rooms can't be reached now. What was said there is missing here.
+inbox-only-unread = Only unread
+inbox-mark-read = Mark these as read
+inbox-all-read = You have read these.
 inbox-messages = Mentions and replies
 no-mentions = No mentions or replies yet
 no-mentions-text = What somebody says to @you is listed here, and so are replies in threads that you have begun or written in.
@@ -121,7 +124,7 @@ so-many-found = { $hits ->
         [one] One message found.
        *[other] { $hits } messages found.
     }
-nothing-found-text = Try fewer words, or remove a filter.
+nothing-found-text = Try fewer words, or remove a filter. A public room is searched once you have joined it.
 searched-behind = Searched until { $time }. What is newer may be missing for a while.
 search-silent = Search does not answer
 search-silent-text = It is tried again until it does. Your rooms work all the while.
@@ -224,4 +227,5 @@ language-auto = Like the browser
 notify-text = Of talks, calls, mentions, replies and reminders, on this device.
 emails-on = E-mails: reminders, and what waits while I am away
 notify-refused = Your browser refuses notifications from here. Allow them in its settings first.
+quiet-weekends = Not on Saturdays and Sundays
 quiet-hours = Not at these times
