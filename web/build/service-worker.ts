@@ -1,10 +1,10 @@
 // Writes sw.js: the service worker with the names of the built files, and a version that changes with any of them.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { minifySync, type Plugin, transformWithOxc } from 'vite';
+import { build, type Plugin } from 'vite';
 
 const SOURCE = 'src/shell/service-worker.js';
-const PUSH = 'src/shell/push.ts';
+const BACKGROUND = 'src/shell/background.ts';
 /** What it takes to read and write without a network, with all that it imports. The rest is read when somebody wants it. */
 const FIRST = /^assets\/(index|opening|worker|words|files)-/;
 
@@ -32,10 +32,22 @@ export function serviceWorker(): Plugin {
         .replace("'VERSION'", JSON.stringify(hash.digest('hex').slice(0, 12)))
         .replace("['FILES']", JSON.stringify(files))
         .replace("['WORDS']", JSON.stringify(words));
-      const { code } = await transformWithOxc(readFileSync(PUSH, 'utf8'), PUSH);
-      // The service worker is no module, and within a function names can be shortened.
-      const push = minifySync('push.js', `(() => {${code.replace('export {};', '')}})()`).code;
-      this.emitFile({ type: 'asset', fileName: 'sw.js', source: source + push });
+      // Comments and indents would weigh on every first visit.
+      const code = source.replace(/^ *(\/\/.*\n|\/\*\*.*\*\/\n)?/gm, '') + (await bundled(BACKGROUND));
+      this.emitFile({ type: 'asset', fileName: 'sw.js', source: code });
     },
   };
+}
+
+/** As one function, since the service worker is no module. */
+async function bundled(entry: string): Promise<string> {
+  const built = await build({
+    configFile: false,
+    logLevel: 'error',
+    build: { write: false, lib: { entry, name: 'background', formats: ['iife'] } },
+  });
+  return [built]
+    .flat()
+    .map(one => ('output' in one ? one.output[0].code : ''))
+    .join('');
 }

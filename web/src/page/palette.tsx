@@ -112,6 +112,8 @@ function Open(): VNode {
       .map(room => itemOf(room, 'your-rooms')),
     ...people
       .filter(({ id }) => canWriteTo(id) && !named.some(room => room.peer === id))
+      // Who types "Directory" means the page, and not the bot "Company directory".
+      .filter(({ bot }) => !bot || !pages().some(({ title }) => matches(title, words)))
       .sort(readerLast)
       .slice(0, MOST_PEOPLE)
       .map(person => ({

@@ -1,56 +1,31 @@
 // The service worker's part in Web Push. A push only says `messages`, `reminder` or `test`: who and what is asked of the company's router.
 // The cache `push` is shared with page/push/subscription.ts, and has the page's words and what was shown already.
-// The build appends it to sw.js as it is, so it imports only types.
-import type { ListSavedResponseJson, ListThreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
+import type {
+  ListSavedResponseJson,
+  ListThreadResponseJson,
+  ListUnreadResponseJson,
+} from '../gen/hansard/v1/message_pb.ts';
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListNotificationsResponseJson, NotificationJson } from '../gen/hansard/v1/push_pb.ts';
 import type { GetRoomResponseJson } from '../gen/hansard/v1/room_pb.ts';
+import { type Options, raise, readCached, readSetup, registration, type Words } from './notifications.ts';
+import { connect, type Router } from './router.ts';
 
-// The types of workers and those of pages can't be in one program.
-declare const registration: ServiceWorkerRegistration;
-declare function addEventListener(
-  type: 'push',
-  hear: (event: { data: { text(): string } | null; waitUntil(work: Promise<unknown>): void }) => void,
-): void;
-
-type Words = Record<string, string>;
-type Options = NotificationOptions & { title?: string; renotify?: boolean };
 /** `key` and `mark`: a room and a seq, or `reminder` and a time. */
 type Found = Options & { key: string; mark: number };
 type IsNew = (key: string, mark: number, time: number) => Promise<boolean>;
-interface Router {
-  now: number;
-  call<Answer>(method: string, body: object): Promise<Answer>;
-}
-
-/** Browsers give a push little time; after this the notification says less instead. */
-const ROUTER_PATIENCE_MS = 8000;
 const MOST_ROOMS = 5;
 const LONGEST_BODY = 160;
 
-// One after the other, or two would show the same.
-addEventListener('push', event => event.waitUntil(navigator.locks.request('notify', () => onPush(event.data?.text()))));
-
-const raise = ({ title = 'Hansard', ...options }: Options): Promise<void> =>
-  registration.showNotification(title, {
-    tag: 'push',
-    data: '/',
-    renotify: true,
-    icon: '/icon-192.png',
-    badge: '/badge.png',
-    ...options,
-  });
-
-async function onPush(kind = 'messages'): Promise<void> {
+export async function onPush(kind = 'messages'): Promise<void> {
   const cache = await caches.open('push');
-  const read = async <Value>(key: string): Promise<Value | undefined> => (await cache.match(`/${key}`))?.json();
-  const { words = {}, since = 0 } = (await read<{ words: Words; since: number }>('setup')) ?? {};
+  const { words = {}, since = 0 } = await readSetup();
   if (kind === 'test') return raise({ body: words.test, data: '/settings' });
   let found: Found[];
   try {
     const router = await connect();
     await takeBackDeleted(router, words);
-    const isNew: IsNew = async (key, mark, time) => time > since && mark > ((await read<number>(key)) ?? 0);
+    const isNew: IsNew = async (key, mark, time) => time > since && mark > ((await readCached<number>(key)) ?? 0);
     // A push for messages may be about a reminder as well. One for a reminder comes in quiet hours too, and tells of no messages.
     const lists = [reminders(router, isNew, words), kind === 'reminder' ? [] : messages(router, isNew, words)];
     found = (await Promise.all(lists)).flat().filter(one => one !== undefined);
@@ -79,23 +54,6 @@ async function takeBackDeleted({ call }: Router, words: Words): Promise<void> {
   await Promise.allSettled((await registration.getNotifications()).map(check));
 }
 
-/** Signs in by the browser's cookie. */
-async function connect(): Promise<Router> {
-  const signal = AbortSignal.timeout(ROUTER_PATIENCE_MS);
-  const post = async (path: string, more?: RequestInit): Promise<Response> => {
-    const answer = await fetch(`/v1/${path}`, { method: 'POST', signal, ...more });
-    if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
-    return answer;
-  };
-  const answer = await post('session/token');
-  const headers = { authorization: `Bearer ${((await answer.json()) as { token: string }).token}` };
-  return {
-    // The header is rounded down, and may be a second old.
-    now: (Date.parse(answer.headers.get('date') ?? '') || Date.now()) + 2000,
-    call: async (method, body) => (await post(`call/${method}`, { headers, body: JSON.stringify(body) })).json(),
-  };
-}
-
 async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(Found | undefined)[]> {
   const { notifications = [] } = await call<ListNotificationsResponseJson>('AccountService/ListNotifications', {
     pageSize: MOST_ROOMS,
@@ -103,11 +61,14 @@ async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(
   const describe = async ({ room: id = '', event = {}, time = '' }: NotificationJson): Promise<Found | undefined> => {
     const mark = Number(event.seq);
     if (!(await isNew(id, mark, Date.parse(time)))) return undefined;
-    const [{ room }, { people: [who = {}] = [] }] = await Promise.all([
+    const [{ room }, { people: [who = {}] = [] }, { unread }] = await Promise.all([
       call<GetRoomResponseJson>('RoomService/GetRoom', { room: id }),
       call<GetPeopleResponseJson>('PersonService/GetPeople', { ids: [event.sender] }),
+      call<ListUnreadResponseJson>('MessageService/ListUnread', { rooms: [id] }),
     ]);
-    const names = [who.name || who.userName || who.subject, room?.name];
+    // Only the newest message is shown, which in a talk may be the least of several.
+    const count = room?.peer || room?.groupTalk ? Number(unread?.[0]?.messages) : 0;
+    const names = [who.name || who.userName || who.subject, room?.name, count > 1 && `${count} ${words.unread}`];
     const text = event.call
       ? (words.call ?? '')
       : plain(event.text) || (event.files ?? []).map(({ name }) => name).join(', ');

@@ -11,7 +11,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { Cluster } from '../browser/cluster.ts';
 import { noFirefox, openFirefox } from '../browser/firefox.ts';
-import { People, PHONE } from '../browser/people.ts';
+import { hears, People, PHONE, untilKept, write } from '../browser/people.ts';
 import { attach, type Device } from './device.ts';
 import { PushService } from './service.ts';
 import { until } from './until.ts';
@@ -41,7 +41,7 @@ async function loudRoom(name: string, reader: string): Promise<string> {
   return room;
 }
 
-describe('pushes', { concurrency: 2 }, () => {
+describe('pushes', () => {
   before(async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hansard-push-'));
     service = await PushService.start(folder);
@@ -61,103 +61,129 @@ describe('pushes', { concurrency: 2 }, () => {
     service?.close();
   });
 
-  test('with no page open a push says who wrote what, and nothing that a page has said', async () => {
-    const [room, other] = [await loudRoom('ops', 'bob'), await loudRoom('lunch', 'bob')];
-    const { page, device } = await switchOn('bob');
-    await cluster.say('alice', other, 'soup');
-    await shows(device, 'soup');
-    await page.close();
-    await device.clear();
-    const seq = await cluster.say('alice', room, 'the **disk** is full');
-    await shows(device, 'disk');
-    assert.deepEqual(await device.shown(), [
-      { title: 'alice · ops', body: 'the disk is full', data: `/rooms/${room}/${seq}` },
-    ]);
+  describe('while all runs', { concurrency: 2 }, () => {
+    test('with no page open a push says who wrote what, and nothing that a page has said', async () => {
+      const [room, other] = [await loudRoom('ops', 'bob'), await loudRoom('lunch', 'bob')];
+      const { page, device } = await switchOn('bob');
+      await cluster.say('alice', other, 'soup');
+      await shows(device, 'soup');
+      await page.close();
+      await device.clear();
+      const seq = await cluster.say('alice', room, 'the **disk** is full');
+      await shows(device, 'disk');
+      assert.deepEqual(await device.shown(), [
+        { title: 'alice · ops', body: 'the disk is full', data: `/rooms/${room}/${seq}` },
+      ]);
 
-    await cluster.call('bob', 'MessageService/SaveMessage', { room, seq, remindAt: new Date(Date.now() + 2000) });
-    await until(async () => (await device.shown()).some(({ title }) => title === 'Reminder'));
+      await cluster.call('bob', 'MessageService/SaveMessage', { room, seq, remindAt: new Date(Date.now() + 2000) });
+      await until(async () => (await device.shown()).some(({ title }) => title === 'Reminder'));
 
-    await cluster.call('alice', 'MessageService/StartCall', { room });
-    await shows(device, 'Started a call');
+      await cluster.call('alice', 'MessageService/StartCall', { room });
+      await shows(device, 'Started a call');
 
-    const rules = await cluster.room('rules', ['alice', 'bob']);
-    const asked = {
-      room: rules,
-      seq: await cluster.say('alice', rules, 'wear a badge'),
-      due: new Date(Date.now() + 86_400_000),
-    };
-    await cluster.call('alice', 'MessageService/AskAcknowledgement', asked);
-    const talk = await cluster.call<{ room: { id: string } }>('alice', 'RoomService/OpenDirectRoom', {
-      person: await cluster.person('bob'),
+      const rules = await cluster.room('rules', ['alice', 'bob']);
+      const asked = {
+        room: rules,
+        seq: await cluster.say('alice', rules, 'wear a badge'),
+        due: new Date(Date.now() + 86_400_000),
+      };
+      await cluster.call('alice', 'MessageService/AskAcknowledgement', asked);
+      const talk = await cluster.call<{ room: { id: string } }>('alice', 'RoomService/OpenDirectRoom', {
+        person: await cluster.person('bob'),
+      });
+      await cluster.say('alice', talk.room.id, 'hello');
+      const slip = { room: talk.room.id, targetSeq: await cluster.say('alice', talk.room.id, 'her salary') };
+      for (const text of ['wear a badge', 'her salary']) await shows(device, text);
+      assert.equal((await shows(device, 'salary')).title, 'alice · 2 unread');
+      await cluster.call('alice', 'MessageService/RedactMessage', slip);
+      await shows(device, 'was deleted');
+      assert.ok(!JSON.stringify(await device.shown()).includes('salary'));
+
+      // The router tells the service worker nothing now.
+      await page.context().clearCookies();
+      await cluster.say('alice', room, 'still full');
+      await shows(device, 'New messages');
     });
-    const slip = { room: talk.room.id, targetSeq: await cluster.say('alice', talk.room.id, 'her salary') };
-    for (const text of ['wear a badge', 'her salary']) await shows(device, text);
-    await cluster.call('alice', 'MessageService/RedactMessage', slip);
-    await shows(device, 'was deleted');
-    assert.ok(!JSON.stringify(await device.shown()).includes('salary'));
 
-    // The router tells the service worker nothing now.
-    await page.context().clearCookies();
-    await cluster.say('alice', room, 'still full');
-    await shows(device, 'New messages');
+    test('devices are tested and removed in the settings, and none stays subscribed for the person before', async () => {
+      const [phone, desk] = [await switchOn('carol'), await switchOn('carol')];
+      await desk.page.getByRole('button', { name: 'Send a test notification' }).click();
+      for (const { device } of [phone, desk]) await shows(device, 'Notifications work');
+      const rows = desk.page.getByRole('list', { name: 'Devices that are notified' }).getByRole('listitem');
+      await rows.filter({ hasNotText: 'This device' }).getByRole('button', { name: 'Remove' }).click();
+      await rows.nth(1).waitFor({ state: 'detached' });
+      await phone.page.reload();
+      await until(() => !phone.device.channel());
+      await phone.page.getByRole('checkbox', { name: 'Tell me of new messages', checked: false }).waitFor();
+
+      await desk.page.goto('/licences.txt');
+      await desk.page.context().clearCookies();
+      await desk.page.request.post('/v1/sign-in/demo', { headers: { origin }, data: { name: 'alice' } });
+      await desk.page.goto('/');
+      await until(async () => !desk.device.channel() && !(await desk.device.shown()).length);
+      assert.deepEqual(people.faults, []);
+    });
+
+    test('Firefox subscribes, and takes a push with no page open', { skip: noFirefox }, async context => {
+      const { wsServer } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
+        wsServer: new (options: object) => EventEmitter;
+      };
+      const server = createServer().listen(0, '127.0.0.1');
+      context.after(() => void server.close());
+      await once(server, 'listening');
+      new wsServer({ server }).on('connection', (socket: EventEmitter & { send(text: string): void }) =>
+        socket.on('message', frame => service.hear(String(frame), answer => socket.send(JSON.stringify(answer)))),
+      );
+      const room = await loudRoom('foxes', 'dave');
+      const dave = await openFirefox(`${origin}/settings`, {
+        'dom.push.connection.enabled': true,
+        'dom.push.serverURL': `ws://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+        'dom.push.testing.allowInsecureServerURL': true,
+        'permissions.default.desktop-notification': 1,
+        'alerts.useSystemBackend': false,
+      });
+      context.after(dave.close);
+      await dave.click('.demo button', 'dave');
+      await dave.shows('.choice-line', 'Tell me of');
+      await dave.evaluate(`document.querySelector('[name=notify]').click()`);
+      await dave.shows('p', IS_ON);
+      await dave.go(`${origin}/licences.txt`);
+      await cluster.say('alice', room, 'over the wire');
+      const shown =
+        'navigator.serviceWorker.ready.then(it => it.getNotifications()).then(all => all.map(it => [it.title, it.body]).join())';
+      assert.equal(await until(() => dave.evaluate(shown)), 'alice · foxes,over the wire');
+    });
+
+    test('an iPhone is told to put the page on its home screen', async () => {
+      const asSafari = 'delete window.Notification; navigator.standalone = false';
+      const page = await people.sit('erin', {
+        ...PHONE,
+        path: '/settings',
+        prepare: page => page.addInitScript(asSafari),
+      });
+      await page.getByText('Add to Home Screen').waitFor();
+    });
   });
 
-  test('devices are tested and removed in the settings, and none stays subscribed for the person before', async () => {
-    const [phone, desk] = [await switchOn('carol'), await switchOn('carol')];
-    await desk.page.getByRole('button', { name: 'Send a test notification' }).click();
-    for (const { device } of [phone, desk]) await shows(device, 'Notifications work');
-    const rows = desk.page.getByRole('list', { name: 'Devices that are notified' }).getByRole('listitem');
-    await rows.filter({ hasNotText: 'This device' }).getByRole('button', { name: 'Remove' }).click();
-    await rows.nth(1).waitFor({ state: 'detached' });
-    await phone.page.reload();
-    await until(() => !phone.device.channel());
-    await phone.page.getByRole('checkbox', { name: 'Tell me of new messages', checked: false }).waitFor();
+  test('what was written in a tunnel is said to be unsent, and goes out in order with the page closed', async () => {
+    const room = await loudRoom('tunnel', 'erin');
+    const { page, device } = await switchOn('erin');
+    await page.goto(`/rooms/${room}`);
+    await page.getByRole('button', { name: 'Formatting' }).waitFor();
+    for (const router of ['router1', 'router2']) cluster.command('kill', router);
+    for (const text of ['one', 'two']) await write(page, text);
+    await untilKept(page, 'unsent', 'two');
+    await page.goto('about:blank');
+    await shows(device, 'not sent yet');
 
-    await desk.page.goto('/licences.txt');
-    await desk.page.context().clearCookies();
-    await desk.page.request.post('/v1/sign-in/demo', { headers: { origin }, data: { name: 'alice' } });
-    await desk.page.goto('/');
-    await until(async () => !desk.device.channel() && !(await desk.device.shown()).length);
-    assert.deepEqual(people.faults, []);
-  });
-
-  test('Firefox subscribes, and takes a push with no page open', { skip: noFirefox }, async context => {
-    const { wsServer } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
-      wsServer: new (options: object) => EventEmitter;
-    };
-    const server = createServer().listen(0, '127.0.0.1');
-    context.after(() => void server.close());
-    await once(server, 'listening');
-    new wsServer({ server }).on('connection', (socket: EventEmitter & { send(text: string): void }) =>
-      socket.on('message', frame => service.hear(String(frame), answer => socket.send(JSON.stringify(answer)))),
-    );
-    const room = await loudRoom('foxes', 'dave');
-    const dave = await openFirefox(`${origin}/settings`, {
-      'dom.push.connection.enabled': true,
-      'dom.push.serverURL': `ws://127.0.0.1:${(server.address() as AddressInfo).port}/`,
-      'dom.push.testing.allowInsecureServerURL': true,
-      'permissions.default.desktop-notification': 1,
-      'alerts.useSystemBackend': false,
-    });
-    context.after(dave.close);
-    await dave.click('.demo button', 'dave');
-    await dave.shows('.choice-line', 'Tell me of');
-    await dave.evaluate(`document.querySelector('[name=notify]').click()`);
-    await dave.shows('p', IS_ON);
-    await dave.go(`${origin}/licences.txt`);
-    await cluster.say('alice', room, 'over the wire');
-    const shown =
-      'navigator.serviceWorker.ready.then(it => it.getNotifications()).then(all => all.map(it => [it.title, it.body]).join())';
-    assert.equal(await until(() => dave.evaluate(shown)), 'alice · foxes,over the wire');
-  });
-
-  test('an iPhone is told to put the page on its home screen', async () => {
-    const asSafari = 'delete window.Notification; navigator.standalone = false';
-    const page = await people.sit('erin', {
-      ...PHONE,
-      path: '/settings',
-      prepare: page => page.addInitScript(asSafari),
-    });
-    await page.getByText('Add to Home Screen').waitFor();
+    for (const router of ['router1', 'router2']) cluster.command('restart', router);
+    await cluster.say('alice', room, 'still there?');
+    await until(async () => (await device.shown()).every(({ body }) => !body.includes('not sent')));
+    const said = async () => (await cluster.history('alice', room)).flatMap(({ text }) => text ?? []);
+    assert.deepEqual(await said(), ['still there?', 'one', 'two']);
+    await page.goto(`/rooms/${room}`);
+    await write(page, 'three');
+    await hears(page, 'three');
+    assert.deepEqual(await said(), ['still there?', 'one', 'two', 'three']);
   });
 });

@@ -2,6 +2,7 @@
 import '../../styles/files.css';
 import { learnWords } from '../words.ts';
 
+export { copiesOf } from './opened.ts';
 export { Files } from './shown.tsx';
 export { Tray } from './tray.tsx';
 export { add, addSent, go, restore } from './uploads.ts';

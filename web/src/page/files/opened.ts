@@ -1,5 +1,5 @@
 // Files of messages, as the routers serve them: to whoever may see the message, and only once they are known to be clean.
-import type { FileJson } from '../../gen/hansard/v1/event_pb.ts';
+import type { EventJson, FileJson } from '../../gen/hansard/v1/event_pb.ts';
 import { faultOf } from '../../session/fault.ts';
 import { textOf } from '../room/open-room.ts';
 import { accessToken } from '../session.ts';
@@ -15,6 +15,15 @@ async function bytesOf(address: string): Promise<Blob> {
   if (answer.ok) return answer.blob();
   const fault = faultOf(await answer.json().catch(() => undefined));
   throw new Error(textOf(fault) || answer.statusText);
+}
+
+/** The clean files of a message, to be uploaded again: so the scanner and the rules of their new room judge them. */
+export async function copiesOf({ room, seq, files = [] }: EventJson): Promise<File[]> {
+  const copies: File[] = [];
+  for (const [at, { name = '', mediaType: type = '', state }] of files.entries())
+    if (state === 'FILE_STATE_CLEAN')
+      copies.push(new File([await bytesOf(`/v1/files/${room}/${seq}/${at + 1}`)], name, { type }));
+  return copies;
 }
 
 /** A picture as an address of this page: the browser shows it as a picture, whatever it holds. */

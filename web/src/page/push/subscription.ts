@@ -10,7 +10,7 @@ import { learnWords, t } from '../words.ts';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-/** Shared with shell/push.ts. */
+/** Shared with the service worker. */
 const CACHE = 'push';
 /** A browser that can't reach its push service may never answer. */
 const PATIENCE_MS = 20_000;
@@ -91,6 +91,8 @@ async function subscribe(person: string, serverKey: string): Promise<State> {
     reminder: t('reminder'),
     test: t('push-test-body'),
     deleted: t('deleted'),
+    unread: t('unread'),
+    unsent: t('push-unsent'),
     call: t('notify-call'),
   };
   await (await caches.open(CACHE)).put(

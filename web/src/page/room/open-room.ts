@@ -139,6 +139,8 @@ export class OpenRoom implements Watcher {
     this.sought = seq;
     this.isAside = true;
     await this.open(seq);
+    // A page that a notification has opened may be ended without another chance.
+    this.keep();
     // If it fails the mention stays new, which loses nothing.
     if (hasLevel3.peek() && roomOf(this.id).peek()?.mentions && this.find(seq))
       markMentionRead(this.id, seq).catch(() => undefined);

@@ -11,6 +11,7 @@ import { bytesOf, MOST_BYTES } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { useFoundPeople } from '../directory.ts';
 import { addToDraft, dropDraft, endDraft } from '../drafts.ts';
+import { attach } from '../files/attached.ts';
 import { mayPostIn } from '../room/actions.ts';
 import { mentionsIn, readMembers } from '../room/members.ts';
 import { SEND } from '../room/saying.ts';
@@ -124,6 +125,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   const isPrivate = target.room !== source && roomOf(source).value?.visibility !== 'VISIBILITY_PUBLIC';
   const isOutside = roomOf(target.room ?? '').value?.outside || personOf(person).value?.zone === 'ZONE_OUTSIDE';
   const crowd = target.room && crowdWarning(target.room, { text: comment });
+  const [withFiles, setWithFiles] = useState(false);
   const heading = useRef<HTMLParagraphElement>(null);
   const submit = async (): Promise<string | undefined> => {
     const text = quoteOf(quotedOf(entry), comment.trim());
@@ -132,8 +134,16 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
       target.room ?? (await request<{ room: RoomJson }>('RoomService/OpenDirectRoom', { person })).room.id ?? '';
     if (!target.room) refresh();
     if (comment.includes('@')) await readMembers(room);
+    const copies = withFiles ? await (await import('../files/files.ts')).copiesOf(entry.event) : [];
     // Without a network those answers take long, and the writer may have given up.
     if (!heading.current) return undefined;
+    if (copies.length) {
+      dropDraft(place);
+      addToDraft(room, { text });
+      attach(room, copies);
+      go(pathOf(room));
+      return undefined;
+    }
     endDraft(place);
     await send(room, SEND, { text, ...mentionsIn(room, comment, [], '') }, { place });
     if (await arrives(room, text)) say(t('forwarded'));
@@ -161,7 +171,14 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
           <Text text={quoteOf(quotedOf(entry))} />
         </div>
       </div>
-      {files && <small>{t('forward-files')}</small>}
+      {files && (
+        <label class="choice-line">
+          <input type="checkbox" onChange={event => setWithFiles(event.currentTarget.checked)} />
+          <span>
+            {t('forward-with-files')} <small>{t(withFiles ? 'forward-in-field' : 'forward-files')}</small>
+          </span>
+        </label>
+      )}
       {field}
       {crowd && warning(crowd)}
     </DialogForm>

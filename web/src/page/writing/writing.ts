@@ -1,5 +1,6 @@
 // What lazy.ts loads.
 import '../../styles/writing.css';
+import './background-sync.ts';
 import { learnWords } from '../words.ts';
 
 export { AboveField } from './above-field.tsx';

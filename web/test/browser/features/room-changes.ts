@@ -62,7 +62,7 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
   test('a team that is invited into a new private room reads what was written before', async () => {
     const { cluster, people } = world();
     const person = await cluster.person('otto');
-    const olga = await people.sit('olga', { path: '/browse' });
+    const olga = await people.sit('olga');
     await button(olga, 'New room').first().click();
     const dialog = olga.getByRole('dialog');
     await dialog.getByLabel('Name', { exact: true }).fill('orion');

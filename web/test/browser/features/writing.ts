@@ -161,6 +161,25 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await hears(wanda, 'For your plans');
     const direct = wanda.url().split('/').at(-1) ?? '';
     assert.equal((await cluster.history('wes', direct)).at(-1)?.text, `${quote}For your plans`);
+
+    await wanda
+      .getByLabel('Attach files')
+      .first()
+      .setInputFiles({ name: 'plan.csv', mimeType: 'text/csv', buffer: Buffer.from('a,b') });
+    await field(wanda).press('Enter');
+    await button(wanda, 'Save plan.csv').waitFor();
+    await openMenu(wanda.locator('.message[data-seq]', { hasText: 'plan.csv' }));
+    await item(wanda, 'Forward').click();
+    await wanda.getByRole('combobox').fill('board');
+    await wanda.getByRole('option', { name: 'board', exact: true }).click();
+    await wanda.getByLabel('Attach copies of its files').check();
+    await button(wanda, 'Forward').click();
+    await wanda.locator('.tray').getByText('plan.csv').waitFor();
+    await field(wanda).press('Enter');
+    await button(wanda, 'Save plan.csv').waitFor();
+    const hashesIn = async (id: string) =>
+      (await cluster.history('wanda', id)).flatMap(({ files = [] }) => files.map(({ sha256 }) => sha256));
+    assert.deepEqual(await hashesIn(room), await hashesIn(direct));
     await wanda.context().close();
   });
 

@@ -18,3 +18,4 @@ push-test = Testbenachrichtigung senden
 push-test-sent = Ein Test ist auf dem Weg zu Ihren Geräten.
 push-test-body = Benachrichtigungen funktionieren auf diesem Gerät.
 push-messages = Neue Nachrichten
+push-unsent = Eine Ihrer Nachrichten ist noch nicht gesendet.

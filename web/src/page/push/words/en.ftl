@@ -18,3 +18,4 @@ push-test = Send a test notification
 push-test-sent = A test is on its way to your devices.
 push-test-body = Notifications work on this device.
 push-messages = New messages
+push-unsent = A message of yours is not sent yet.

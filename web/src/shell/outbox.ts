@@ -1,0 +1,51 @@
+// Sends what a closed page has left in its outbox. A page may be at it too: both keep each room's order, and use the same request ids.
+import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
+import type { Unsent } from '../shared/news.ts';
+import { raise, readSetup, registration } from './notifications.ts';
+import { connect } from './router.ts';
+
+declare const clients: { matchAll(): Promise<{ visibilityState: string; url: string }[]> };
+
+const TAG = 'unsent';
+
+const result = <Value>(request: IDBRequest<Value>): Promise<Value> =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+
+/** Fails while something is left, so that the browser tries again. */
+export async function flush(): Promise<void> {
+  // A page that is seen does it by itself. The list of licences is no page of the client.
+  if ((await clients.matchAll()).some(page => page.visibilityState === 'visible' && !page.url.endsWith('.txt')))
+    throw new Error('a page is open');
+  const opening = indexedDB.open('hansard');
+  // Only shared/store.ts makes the database.
+  opening.onupgradeneeded = () => opening.transaction?.abort();
+  const db = await result(opening);
+  const store = (): IDBObjectStore => db.transaction('unsent', 'readwrite').objectStore('unsent');
+  const waiting = (await result<Unsent[]>(store().getAll())).filter(({ refused }) => !refused);
+  const [stuck] = waiting.length ? await send(waiting, store).catch(() => waiting.map(({ room }) => room)) : [];
+  db.close();
+  if (stuck) {
+    const { words } = await readSetup();
+    if (words) await raise({ tag: TAG, body: words.unsent, data: `/rooms/${stuck}`, renotify: false });
+    throw new Error('a message is not sent');
+  }
+  for (const shown of await registration.getNotifications({ tag: TAG })) shown.close();
+}
+
+/** Returns the rooms in which something is left. Refusals, and requests that take two calls, are for the page to finish. */
+async function send(waiting: Unsent[], store: () => IDBObjectStore): Promise<Iterable<string>> {
+  const { call } = await connect();
+  const { people } = await call<GetPeopleResponseJson>('PersonService/GetPeople', {});
+  const stuck = new Set<string>();
+  for (const { id, person, room, method, body, order = 0 } of waiting) {
+    if (person !== people?.[0]?.id || stuck.has(room)) continue;
+    const isSent =
+      !body.acknowledgeBy && !body.cancels && (await call(method, { ...body, requestId: id, room }).catch(() => false));
+    if (isSent) await result(store().delete(order));
+    else stuck.add(room);
+  }
+  return stuck;
+}
