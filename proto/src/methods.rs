@@ -115,6 +115,7 @@ macro_rules! with_methods {
             UnsubscribePushRequest: Unrestricted, Small, Router;
             TestPushRequest: Unrestricted, Small, Router;
             ListNotificationsRequest: Chat, Page, NewestFirst(notifications by time), texts;
+            GetQuietTimesRequest: Chat, Small, Room;
 
             // SearchService
             SearchMessagesRequest: Chat, Search, Router;

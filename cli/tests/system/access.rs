@@ -21,6 +21,7 @@ const CALLS: &[(&str, &str)] = &[
     ("AccountService/UnsubscribePush", r#"{"credential":"BOB"}"#),
     ("AccountService/TestPush", r#"{}"#),
     ("AccountService/ListNotifications", r#"{}"#),
+    ("AccountService/GetQuietTimes", r#"{"room":"ROOM"}"#),
     ("AccountService/ListCredentials", r#"{"person":"BOB"}"#),
     (
         "AccountService/CreateToken",

@@ -1,4 +1,4 @@
-//! Brings a reply before those who follow its thread: who began it, has written there, or chose to.
+//! Brings a reply before those who follow its thread: who began it, has written or was named there, or chose to.
 
 use super::mention::is_inside;
 use super::reply::root_of;
@@ -7,6 +7,7 @@ use crate::base::ids::PersonId;
 use crate::dedup::Fingerprint;
 use crate::level::INBOX;
 use crate::limits::{MAX_FOLLOWED_THREADS, MAX_MENTIONS_KEPT, MAX_PARTICIPANTS};
+use crate::model::content::Content;
 use crate::model::mentions::{FollowedThread, InboxReply, decode_followers, encode_people};
 use crate::model::row::Row;
 use crate::proposal::command::Command;
@@ -24,6 +25,14 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root:
     let reply = InboxReply { seq, root, time_us: stage.warm.head.last_us, is_read: false };
     // Who answers has read what came before.
     change(stage, room, author, |all| read_up_to(all, root, seq))?;
+    // Who is asked by name must hear how it goes on. The members of a group would crowd the others out.
+    if !command.mentioned.is_empty() {
+        for person in Content::decode(&command.content.open()).unwrap_or_default().people() {
+            if is_inside(stage, room, person)? {
+                add_follower(stage, room, root, person)?;
+            }
+        }
+    }
     for person in add_follower(stage, room, root, author)? {
         if is_inside(stage, room, person)? {
             list(stage, room, person, root, Some(reply.time_us))?;
@@ -154,7 +163,7 @@ mod tests {
     use super::*;
     use crate::read::{followed_threads, inbox, mentions, unread};
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
-    use crate::{Action, Content, Role};
+    use crate::{Action, Role};
 
     fn replies(world: &World, person: PersonId) -> Vec<u64> {
         inbox(&world.rows, person, None, 9, true).unwrap().items.iter().map(|reply| reply.entry.seq).collect()

@@ -8,9 +8,11 @@ use super::{RecordEntry, acknowledgements, current, mentions, newest_first};
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
 use crate::model::acknowledgement::Acknowledgement;
+use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::room::{Notify, Room, Visibility};
@@ -87,6 +89,27 @@ pub fn notified<R: Rows>(
         }
     }
     Ok(people)
+}
+
+/// To whom one of these entries is urgent: a message in a direct room that mentions everybody, and notifies them.
+pub fn urgently_notified<R: Rows>(rows: &R, entries: &[RecordEntry]) -> Result<BTreeSet<PersonId>, R::Error> {
+    let mut people = BTreeSet::new();
+    for entry in entries.iter().filter(|entry| entry.header.kind.is_message()) {
+        let (Some(id), Some(seq)) = (entry.header.room, entry.header.seq) else { continue };
+        if entry.content().and_then(|content| Content::decode(&content).ok()?.all).is_some()
+            && let Some(peer) = super::room(rows, id)?.and_then(|room| room.peer(entry.header.actor))
+            && let Ok((room, member)) = super::inside(rows, id, peer)?
+            && newest(rows, (id, &room), (peer, &member), (seq, seq))?.is_some()
+        {
+            people.insert(peer);
+        }
+    }
+    Ok(people)
+}
+
+/// The other person of a direct room that somebody is in.
+pub fn peer_in<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<Option<PersonId>, Refusal>, R::Error> {
+    Ok(super::inside(rows, id, person)?.map(|(room, _)| room.peer(person)))
 }
 
 /// The reminders that come due from one time until before another, and that no e-mail has taken yet.

@@ -1,5 +1,7 @@
 //! Calls of the push worker: whom to wake, and where. It is told no rooms and no texts.
 
+use std::collections::BTreeSet;
+
 use hansard_domain::{
     Kind, PersonId, ShardId,
     level::PUSH,
@@ -74,12 +76,13 @@ pub(super) async fn notified(
         };
         let next = wanted.from + entries.len() as u64;
         entries.retain(|entry| entry.header.refused.is_none() && entry.header.time_us >= wanted.since_us);
-        let people = if shard == ShardId::META {
+        let people: BTreeSet<_> = if shard == ShardId::META {
             entries.iter().filter(|entry| entry.header.kind == Kind::PushTested).map(|it| it.header.actor).collect()
         } else {
             let subscribed_us = |person| Ok(push::stored(&meta, person)?.first().map(|oldest| oldest.created_us));
             notifications::notified(rows, &entries, subscribed_us)?
         };
+        let urgent = notifications::urgently_notified(rows, &entries)?;
         let mut reminders = Vec::new();
         for due in notifications::reminders_between(rows, wanted.reminders_from_us, wanted.reminders_until_us)? {
             let imposed = notifications::is_imposed(rows, &due)?;
@@ -88,7 +91,8 @@ pub(super) async fn notified(
         Ok(wire::ListNotifiedResponse {
             entries: read::record_size(rows)?,
             next,
-            people: people.into_iter().map(bytes).collect(),
+            people: people.difference(&urgent).copied().map(bytes).collect(),
+            urgent: people.intersection(&urgent).copied().map(bytes).collect(),
             reminders,
             in_use: push::in_use(&meta)?,
         })

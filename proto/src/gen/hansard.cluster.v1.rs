@@ -7920,6 +7920,9 @@ pub struct ListNotifiedResponse {
     /// Anybody at all has a subscription.
     #[prost(bool, tag = "5")]
     pub in_use: bool,
+    /// As `people`, and not among them: one of their messages is urgent.
+    #[prost(bytes = "bytes", repeated, tag = "6")]
+    pub urgent: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
 impl ::prost::Name for ListNotifiedResponse {
     const NAME: &'static str = "ListNotifiedResponse";

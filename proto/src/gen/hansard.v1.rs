@@ -7507,7 +7507,7 @@ pub mod message_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Brings a thread's replies into the caller's inbox from now on, or takes them out. Who begins a thread or writes in it follows it.
+        /// Brings a thread's replies into the caller's inbox from now on, or takes them out. Who begins a thread, writes in it or is named there follows it.
         pub async fn follow_thread(
             &mut self,
             request: impl tonic::IntoRequest<super::FollowThreadRequest>,
@@ -7879,7 +7879,7 @@ pub mod message_service_server {
             tonic::Response<super::RemindUnacknowledgedResponse>,
             tonic::Status,
         >;
-        /// Brings a thread's replies into the caller's inbox from now on, or takes them out. Who begins a thread or writes in it follows it.
+        /// Brings a thread's replies into the caller's inbox from now on, or takes them out. Who begins a thread, writes in it or is named there follows it.
         async fn follow_thread(
             &self,
             request: tonic::Request<super::FollowThreadRequest>,
@@ -12731,6 +12731,49 @@ impl ::prost::Name for Notification {
         "/hansard.v1.Notification".into()
     }
 }
+/// See GetQuietTimes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetQuietTimesRequest {
+    /// The room's id. Of one that is not direct the answer is empty.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+}
+impl ::prost::Name for GetQuietTimesRequest {
+    const NAME: &'static str = "GetQuietTimesRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetQuietTimesRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetQuietTimesRequest".into()
+    }
+}
+/// See GetQuietTimes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetQuietTimesResponse {
+    /// When their quiet hours begin, on their own clock, such as `19:00`; empty if they have none.
+    #[prost(string, tag = "1")]
+    pub begin: ::prost::alloc::string::String,
+    /// When these end.
+    #[prost(string, tag = "2")]
+    pub end: ::prost::alloc::string::String,
+    /// Saturdays and Sundays are quiet, too.
+    #[prost(bool, tag = "3")]
+    pub weekends: bool,
+    /// A message there with `mention_all` is urgent, and notifies them in quiet times and while they are busy.
+    #[prost(bool, tag = "4")]
+    pub takes_urgent: bool,
+}
+impl ::prost::Name for GetQuietTimesResponse {
+    const NAME: &'static str = "GetQuietTimesResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetQuietTimesResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetQuietTimesResponse".into()
+    }
+}
 /// Something that lets somebody in. The server keeps no secret, only what it needs to know one again.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Credential {
@@ -14301,6 +14344,31 @@ pub mod account_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// When the other person of a direct room is not notified.
+        pub async fn get_quiet_times(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetQuietTimesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetQuietTimesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AccountService/GetQuietTimes",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AccountService", "GetQuietTimes"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -14471,6 +14539,14 @@ pub mod account_service_server {
             request: tonic::Request<super::ListNotificationsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListNotificationsResponse>,
+            tonic::Status,
+        >;
+        /// When the other person of a direct room is not notified.
+        async fn get_quiet_times(
+            &self,
+            request: tonic::Request<super::GetQuietTimesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetQuietTimesResponse>,
             tonic::Status,
         >;
     }
@@ -15446,6 +15522,52 @@ pub mod account_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListNotificationsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AccountService/GetQuietTimes" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetQuietTimesSvc<T: AccountService>(pub Arc<T>);
+                    impl<
+                        T: AccountService,
+                    > tonic::server::UnaryService<super::GetQuietTimesRequest>
+                    for GetQuietTimesSvc<T> {
+                        type Response = super::GetQuietTimesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetQuietTimesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AccountService>::get_quiet_times(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetQuietTimesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

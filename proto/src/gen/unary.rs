@@ -379,6 +379,10 @@ impl Unary for v1::ListNotificationsRequest {
     type Response = v1::ListNotificationsResponse;
     const PATH: &'static str = "hansard.v1.AccountService/ListNotifications";
 }
+impl Unary for v1::GetQuietTimesRequest {
+    type Response = v1::GetQuietTimesResponse;
+    const PATH: &'static str = "hansard.v1.AccountService/GetQuietTimes";
+}
 impl Unary for v1::SearchMessagesRequest {
     type Response = v1::SearchMessagesResponse;
     const PATH: &'static str = "hansard.v1.SearchService/SearchMessages";

@@ -56,8 +56,9 @@ export function wantsQuiet(): boolean {
 }
 
 function notify(events: EventJson[]): void {
-  if (!mayNotify() || wantsQuiet()) return;
-  for (const event of events) void consider(event);
+  const isUrgent = ({ room = '', mentionAll }: EventJson) =>
+    mentionAll && roomOf(room).peek()?.peer && preferences.peek().takesUrgent;
+  for (const event of events) if (mayNotify() && (!wantsQuiet() || isUrgent(event))) void consider(event);
 }
 
 async function consider(event: EventJson): Promise<void> {

@@ -16,6 +16,8 @@ interface Preferences extends Layout {
   quietTo: string;
   /** Nor on Saturdays and Sundays. */
   quietWeekends: boolean;
+  /** An urgent direct message notifies all the same. */
+  takesUrgent: boolean;
   /** Where people from outside sign in, as the last invitation said it. */
   guestsAt: string;
   /** The link by which one last started a call. */
@@ -37,6 +39,7 @@ const DEFAULTS: Preferences = {
   quietFrom: '',
   quietTo: '',
   quietWeekends: false,
+  takesUrgent: true,
   guestsAt: '',
   meetingLink: '',
   person: '',

@@ -154,6 +154,39 @@ describe('pushes', () => {
       assert.equal(await until(() => dave.evaluate(shown)), 'alice · foxes,over the wire');
     });
 
+    test('in quiet hours the writer is told, and can notify anyway unless the reader has said no', async () => {
+      const timeZone = 'Europe/Berlin';
+      const inHours = (hours: number) =>
+        new Date(Date.now() + hours * 3_600_000).toLocaleTimeString('en-GB', { timeZone, timeStyle: 'short' });
+      await cluster.call('alice', 'PersonService/SetProfile', { timeZone });
+      const opened = await cluster.call<{ room: { id: string } }>('nick', 'RoomService/OpenDirectRoom', {
+        person: await cluster.person('alice'),
+      });
+      const room = opened.room.id;
+      const told = () =>
+        cluster.call<{ end?: string; takesUrgent?: boolean }>('nick', 'AccountService/GetQuietTimes', { room });
+      const { page, device } = await switchOn('alice');
+      await page.locator('input[type=time]').first().fill(inHours(-2));
+      await page.locator('input[type=time]').last().fill(inHours(2));
+      await until(async () => (await told()).end);
+      await page.goto('about:blank');
+
+      const nick = await people.sit('nick', { path: `/rooms/${room}`, timezoneId: 'America/Denver' });
+      const insist = nick.getByRole('button', { name: 'Notify anyway' });
+      await nick.getByText('has paused notifications').waitFor();
+      await write(nick, 'the plant is down');
+      await insist.click();
+      await shows(device, 'Urgent: the plant is down');
+
+      await page.goto('/settings');
+      await page.getByLabel('Let urgent direct messages through').uncheck();
+      await until(async () => !(await told()).takesUrgent);
+      await write(nick, 'hello?');
+      await hears(nick, 'hello?');
+      await insist.waitFor({ state: 'detached' });
+      await Promise.all([page, nick].map(one => one.context().close()));
+    });
+
     test('an iPhone is told to put the page on its home screen', async () => {
       const asSafari = 'delete window.Notification; navigator.standalone = false';
       const page = await people.sit('erin', {

@@ -10,7 +10,7 @@ use hansard_domain::meta::accounts::push::Subscription;
 use hansard_record::RecordError;
 use tokio::time::{Instant, sleep};
 
-use crate::quiet::is_quiet;
+use crate::quiet::{is_quiet, takes_urgent};
 use crate::schedule::PushKind;
 use crate::service::Delivery;
 use crate::{Push, retry};
@@ -38,7 +38,11 @@ impl Push {
                         || is_quiet(&subscriber.settings, &subscription.target.time_zone, self.clock.now_us());
                     // People choose the times of reminders and tests themselves.
                     let kinds = due.get(&person).into_iter().flatten();
-                    let kinds = kinds.filter(|kind| !wants_peace || **kind != PushKind::Messages);
+                    let kinds = kinds.filter(|kind| match kind {
+                        PushKind::Messages => !wants_peace,
+                        PushKind::Urgent => !wants_peace || takes_urgent(&subscriber.settings),
+                        PushKind::Reminder | PushKind::Test => true,
+                    });
                     deliveries.extend(kinds.map(|&kind| Delivery { person, kind, subscription: subscription.clone() }));
                 }
             }

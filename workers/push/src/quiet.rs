@@ -17,6 +17,11 @@ pub(crate) fn is_quiet(settings: &str, time_zone: &str, now_us: i64) -> bool {
     if from <= to { (from..to).contains(&now.time()) } else { !(to..from).contains(&now.time()) }
 }
 
+/// Whether urgent messages get through, which they do unless the person has said no.
+pub(crate) fn takes_urgent(settings: &str) -> bool {
+    serde_json::from_str::<Value>(settings).unwrap_or_default()["web"]["takesUrgent"] != false
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

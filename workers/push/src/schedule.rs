@@ -14,6 +14,8 @@ const SPACING: Duration = Duration::from_secs(3);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum PushKind {
     Messages,
+    /// Messages of which one is urgent.
+    Urgent,
     Reminder,
     Test,
 }
@@ -22,7 +24,7 @@ impl PushKind {
     /// All that a push says.
     pub(crate) fn text(self) -> &'static [u8] {
         match self {
-            Self::Messages => b"messages",
+            Self::Messages | Self::Urgent => b"messages",
             Self::Reminder => b"reminder",
             Self::Test => b"test",
         }

@@ -67,6 +67,7 @@ impl Push {
             request.reminders_until_us = now_us + REMINDER_EARLY_US;
             let answer = self.ask(shard, &request).await?;
             answer.people.iter().for_each(|person| self.wake(person, kind));
+            answer.urgent.iter().for_each(|person| self.wake(person, PushKind::Urgent));
 
             for reminder in answer.reminders {
                 reminders.entry((reminder.remind_us, reminder.person, reminder.imposed)).or_insert(false);

@@ -100,6 +100,9 @@ fn where_only_owners_post_the_others_reply_and_follow() {
     ann.run(&format!("threads unfollow news {seq}"));
     ben.run(&format!("reply news {seq} good"));
     assert!(ann.json("inbox").is_empty() && ann.json("threads").is_empty());
+    ben.run(&format!("reply news {seq} 'pay it?' --mention {ann}"));
+    ben.run(&format!("reply news {seq} 'do not'"));
+    ann.sees("inbox", &["pay it?", "do not"], &["good"]);
     ann.run("room restrict-posting news --stop");
     ben.run("send news mine");
 }

@@ -1,8 +1,12 @@
 //! The reads of Web Push.
 
 use hansard_domain::{
-    meta::accounts::{Attribute, push},
-    read::{Listing, notifications::notifications},
+    ShardId,
+    meta::accounts::{self, Attribute, NotesKind, push},
+    read::{
+        Listing,
+        notifications::{notifications, peer_in},
+    },
 };
 use hansard_proto::{
     convert::timestamp,
@@ -43,5 +47,30 @@ impl Read for v1::ListNotificationsRequest {
             time: Some(timestamp(entry.time_us)),
         });
         Ok(v1::ListNotificationsResponse { notifications: found.collect(), next_page_token, incomplete: false })
+    }
+}
+
+impl Read for v1::GetQuietTimesRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetQuietTimesResponse, Status> {
+        let (person, room) = (cx.who.person, fields::room(&self.room)?);
+        // This node leads the room's shard, and perhaps not `meta`. Its own replica is new enough for a hint.
+        let meta = cx.node.member.host.replica(ShardId::META).map(|replica| replica.rows());
+        let settings = cx.room(room, move |rows| match (peer_in(rows, room, person)?, &meta) {
+            (Ok(Some(peer)), Some(meta)) => Ok(Ok(Some(accounts::notes(meta, peer, NotesKind::Settings)?.1))),
+            (peer, _) => Ok(peer.map(|_| None)),
+        });
+        let Some(settings) = settings.await? else { return Ok(v1::GetQuietTimesResponse::default()) };
+        let web = &serde_json::from_str::<serde_json::Value>(&settings).unwrap_or_default()["web"];
+        // Settings are not on the record, so they must carry no words to somebody else.
+        let is_time =
+            |text: &&str| matches!(text.as_bytes(), [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9']);
+        let [begin, end] =
+            ["quietFrom", "quietTo"].map(|name| web[name].as_str().filter(is_time).unwrap_or_default().to_owned());
+        Ok(v1::GetQuietTimesResponse {
+            begin,
+            end,
+            weekends: web["quietWeekends"] == true,
+            takes_urgent: web["takesUrgent"] != false,
+        })
     }
 }

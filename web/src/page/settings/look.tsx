@@ -45,7 +45,7 @@ export function Look(): VNode {
 }
 
 export function Notifications(): VNode {
-  const { notify, quietFrom, quietTo, quietWeekends } = preferences.value;
+  const { notify, quietFrom, quietTo, quietWeekends, takesUrgent } = preferences.value;
   const isRefused = canNotify && Notification.permission === 'denied';
   const change = async (wanted: boolean): Promise<void> => {
     prefer({ notify: wanted && (await Notification.requestPermission()) === 'granted' });
@@ -85,6 +85,17 @@ export function Notifications(): VNode {
           onChange={() => prefer({ quietWeekends: !quietWeekends })}
         />
         <span>{t('quiet-weekends')}</span>
+      </label>
+      <label class="choice-line">
+        <input
+          type="checkbox"
+          checked={takesUrgent}
+          disabled={!notify}
+          onChange={() => prefer({ takesUrgent: !takesUrgent })}
+        />
+        <span>
+          {t('quiet-urgent')} <small>{t('quiet-urgent-text')}</small>
+        </span>
       </label>
     </section>
   );

@@ -4,17 +4,22 @@ import { BadgeCheck, CalendarClock, TriangleAlert, X } from 'lucide';
 import type { VNode } from 'preact';
 import { drafted, draftOf, putDraft, refilled } from '../drafts.ts';
 import type { OpenRoom } from '../room/open-room.ts';
+import { hasLevel3 } from '../server.ts';
+import { roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { type FieldProps, isFormatting, Preview } from './format.tsx';
+import { PeerQuiet } from './peer-quiet.tsx';
 import { isRefused, scheduled, scheduling } from './scheduled.ts';
 import { NewReplies } from './threads.tsx';
 import { whenOf } from './times.ts';
 
 export function AboveField({ open, draft, field }: FieldProps & { open: OpenRoom; draft: string }): VNode {
+  const peer = roomOf(open.id).value?.peer;
   return (
     <>
       {!open.root && <NewReplies open={open} />}
+      {peer && hasLevel3.value && <PeerQuiet open={open} peer={peer} />}
       <ScheduledHere open={open} />
       {isFormatting.value && <Preview field={field} draft={draft} />}
       <WillAsk draft={draft} />

@@ -228,4 +228,6 @@ notify-text = Unterhaltungen, Anrufe, Erwähnungen, Antworten und Erinnerungen, 
 emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
 notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
 quiet-weekends = Nicht samstags und sonntags
+quiet-urgent = Dringende Direktnachrichten durchlassen
+quiet-urgent-text = Auch wenn Sie beschäftigt sind. Wer Ihnen direkt schreibt, kann Ihre Ruhezeiten sehen.
 quiet-hours = Nicht zu diesen Zeiten

@@ -228,4 +228,6 @@ notify-text = Of talks, calls, mentions, replies and reminders, on this device.
 emails-on = E-mails: reminders, and what waits while I am away
 notify-refused = Your browser refuses notifications from here. Allow them in its settings first.
 quiet-weekends = Not on Saturdays and Sundays
+quiet-urgent = Let urgent direct messages through
+quiet-urgent-text = Also while you are busy. Whoever writes to you directly can see your quiet times.
 quiet-hours = Not at these times

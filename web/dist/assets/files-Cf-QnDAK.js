@@ -1,1 +1,0 @@
-import{Tr as e,xr as t}from"./common-D4GOZz9X.js";export{o as Files,t as Tray,n as add,r as addSent,i as go,a as restore}from"./common-0-VD6taj.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./files-de-BvD6KFcp.js`).then(e=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./files-en-hF7PHX63.js`).then(e=>e.default),[])}));

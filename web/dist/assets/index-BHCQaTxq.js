@@ -1,1 +1,0 @@
-import{Br as e,Hi as t,Ot as n,Sr as r,Tn as i,_r as a,jr as o,n as s,qn as c,t as l,vr as u,yr as d}from"./common-D4GOZz9X.js";var f=n.peek().language,p=u(f?[f]:navigator.languages);await r(p),c(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,e),o(),l(),t(i(s,{}),document.body),navigator.serviceWorker?.register(a(d())).catch(()=>void 0);

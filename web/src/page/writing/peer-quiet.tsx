@@ -1,0 +1,74 @@
+// Tells the writer of a direct message that the other is not notified now, and lets them insist.
+import { BellOff } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { GetQuietTimesResponseJson } from '../../gen/hansard/v1/push_pb.ts';
+import { isQuiet, isWeekend } from '../../model/quiet.ts';
+import { plainText } from '../../model/text.ts';
+import { clusterNow } from '../../shared/clock.ts';
+import { reachOf, useLocalTime } from '../people.tsx';
+import type { OpenRoom } from '../room/open-room.ts';
+import { SEND } from '../room/saying.ts';
+import { callOnce, me, personOf, send, unsent } from '../session.ts';
+import { Icon } from '../ui/icon.tsx';
+import { nameOf } from '../ui/name.ts';
+import { t } from '../words.ts';
+
+/** For so long after a message its writer can call it urgent. */
+const FRESH_MS = 3_600_000;
+const LONGEST_EXCERPT = 140;
+
+/** A date whose hours and day read as a clock in that zone does. Without a zone it is the reader's. */
+function clockIn(timeZone: string | undefined): Date {
+  const now = new Date(clusterNow());
+  try {
+    return new Date(now.toLocaleString('sv', { timeZone }).replace(' ', 'T'));
+  } catch {
+    return now;
+  }
+}
+
+export function PeerQuiet({ open, peer }: { open: OpenRoom; peer: string }): VNode | null {
+  const [times, setTimes] = useState<GetQuietTimesResponseJson>({});
+  const person = personOf(peer).value;
+  const last = open.rows.value.findLast(
+    ({ event, redacted }) => event.kind === 'message' && !event.automatic && !redacted,
+  );
+  const own = last?.event.sender === me.value && clusterNow() - last.time < FRESH_MS ? last : undefined;
+  // It draws this anew each minute.
+  useLocalTime('');
+  useEffect(() => {
+    callOnce<GetQuietTimesResponseJson>('AccountService/GetQuietTimes', { room: open.id }).then(
+      setTimes,
+      () => undefined,
+    );
+  }, [open.id, own?.seq]);
+  const { begin = '', end = '', weekends, takesUrgent } = times;
+  const clock = clockIn(person?.timeZone);
+  if (
+    !(
+      isQuiet(begin, end, clock) ||
+      (weekends && isWeekend(clock)) ||
+      (own && reachOf(person, undefined).word === 'busy')
+    )
+  )
+    return null;
+  const insist = (): void => {
+    const text = [...plainText(own?.text ?? '')].slice(0, LONGEST_EXCERPT).join('');
+    void send(open.id, SEND, { text: t('peer-urgent', { text }), mentionAll: true });
+  };
+  const isSending = unsent.value.some(({ room, refused }) => room === open.id && !refused);
+  return (
+    <p class="field-note" role="status">
+      <Icon of={BellOff} size={16} />
+      <span>
+        {t('peer-quiet', { name: nameOf(person) })}{' '}
+        {takesUrgent && own && !own.event.mentionAll && !isSending && (
+          <button type="button" class="link" onClick={insist}>
+            {t('peer-notify')}
+          </button>
+        )}
+      </span>
+    </p>
+  );
+}
