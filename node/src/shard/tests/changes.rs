@@ -110,6 +110,16 @@ async fn a_new_replica_that_is_lost_is_waited_for_until_somebody_objects() {
 
 /// Two voters that are to be three, and a change that stopped when the three were joined to the two.
 async fn half_way() -> Cluster {
+    for _ in 0..10 {
+        if let Some(cluster) = try_to_stop_half_way().await {
+            return cluster;
+        }
+    }
+    panic!("no change could be stopped");
+}
+
+/// Metrics may show the first step only after the second is under way, and then it is too late to stop.
+async fn try_to_stop_half_way() -> Option<Cluster> {
     let cluster = Cluster::idle(3, Kind::Simulated, tuning()).await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
@@ -122,12 +132,14 @@ async fn half_way() -> Cluster {
     tokio::select! {
         biased;
         joint = joint => { joint.expect("the first step"); }
-        whole = shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None) => panic!("it has not stopped: {whole:?}"),
+        whole = shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None) => {
+            whole.expect("both steps");
+            return None;
+        }
     }
     shard.membership_committed().await.expect("the first step is committed");
-    assert!(shard.is_joint());
     assert_eq!(shard.status().voters.len(), 3, "between them");
-    cluster
+    shard.is_joint().then_some(cluster)
 }
 
 /// Any one of three may be missed.
