@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::{User, newcomers};
 use crate::caller::{Caller, text};
 use crate::harness::{Cluster, eventually, request_id};
+use crate::policy::{WALL, put_up, staff};
 
 const SECRET: &str = "a secret that Jitsi and the routers share";
 
@@ -32,6 +33,8 @@ async fn only_members_get_into_a_call_and_each_is_on_the_record() {
          call_jitsi_secret = '{SECRET}'"
     );
     let cluster = Cluster::start(&["--nodes=1", "--routers=1", "--shards=1", "--router-setting", &settings]);
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["ann"])]);
+    put_up(&cluster, &format!("outside_talks_to = ['sales']{WALL}"));
     let [ann, ben, cid] = ["ann", "ben", "cid"].map(|name| User::new(&cluster, name));
     let room = ann.room("ops", &[&ben]);
     let start = format!("call start ops --request-id {}", request_id());
