@@ -378,6 +378,11 @@ impl ShardHost {
         let progress = Arc::new(Progress::new(self.timings.clone()));
         let (view_told, view) = watch::channel(Arc::new(MetaView::default()));
         self.machines.lock().expect("no holder panics").insert(shard, view.clone());
+        // openraft takes the state that a group opens with for a durable snapshot, and may purge the log up to it.
+        // After a restart it is durable. A group that is reopened in a running process may have unflushed rows.
+        if let Some(mark) = store.rows().applied() {
+            blocking(|| store.rows().flush_to(mark.position())).map_err(|source| HostError::Store { shard, source })?;
+        }
         let loaded = blocking(|| StateMachine::load(store.clone(), view_told, sink.clone(), progress.clone(), tuning));
         let machine = loaded.map_err(|source| HostError::State { shard, source })?;
         let log = LogStore::new(store.log(), tuning.append_bytes);

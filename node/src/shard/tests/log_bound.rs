@@ -47,3 +47,17 @@ async fn the_log_is_cut_to_its_bytes_and_who_was_away_gets_a_snapshot() {
     assert_eq!(status.record.size, 1 + LONG);
     bounding.into_iter().for_each(|task| task.abort());
 }
+
+/// A forced failover reopens a group in a running process. openraft may then purge the log up to the applied index.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reopened_group_has_flushed_all_rows_that_it_applied() {
+    let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
+    seq(cluster.submit(&say(100, "applied, but not flushed")).await);
+    let host = cluster.nodes[cluster.leader().await].host();
+    let rows = host.store(SHARD).expect("it hosts the shard").rows();
+    host.stop(SHARD).await.expect("it stops");
+    let applied = rows.applied().map(|mark| mark.position());
+    assert!(rows.durable() < applied, "the test needs unflushed rows");
+    host.start(SHARD).await.expect("it starts");
+    assert!(rows.durable() >= applied);
+}
