@@ -40,7 +40,8 @@ pub const LEVELS: &[Level] = &[
         release: Release { major: 0, minor: 3 },
         brings: "read marks that leave no request behind; a time that the cluster believes, by which contents expire; least times of retention; room for new nodes in the place of those that are gone; entries of accounts that name who has them; second people for what reads as somebody else or ends a case; approved contacts that hold in rooms; leaders and replicas that stay where operators put them; scopes for reviews or figures alone; accounts that end; clusters that are founded for load tests; offices that go on alone; group talks; rooms that are renamed, archived or made private; scheduled messages; confirmations; followed threads; calls",
     },
-    // The next level goes here. What it brings says `since 4` in its table, or asks for the level in force.
+    Level { release: Release { major: 0, minor: 4 }, brings: "no new formats or rules" },
+    // The next level goes here. What it brings says `since 5` in its table, or asks for the level in force.
 ];
 
 /// The level of whatever says none.
