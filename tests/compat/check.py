@@ -47,7 +47,7 @@ def check(release, hansard, commands):
     seen = release / "seen"
     then = {path.name: read(path) for path in sorted(seen.glob("*.*"))}
     request = json.loads((seen / "request").read_text())
-    with tempfile.TemporaryDirectory(prefix="hansard-compat", dir="/var/tmp") as folder:
+    with tempfile.TemporaryDirectory(prefix="hansard-compat") as folder:
         unpack(release / "data.tar.xz", folder)
         for start in ("first", "second"):
             with Cluster(hansard, folder, commands) as cluster:

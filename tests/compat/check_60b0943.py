@@ -4,77 +4,19 @@
     check_60b0943.py HANSARD             its data, backups and exports
     check_60b0943.py HANSARD PROGRAM     the program of 60b0943 uses the servers of today
 
-Fields that a later release adds are passed over, and what has ended by its time; everything else must be the same.
+compare.py says which differences are allowed.
 """
 
-import datetime
-import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 
+from compare import Release, past
 from look import CASE, Cluster, Refused, asking, eventually, seen, seen_by
 
 RELEASE = pathlib.Path(__file__).resolve().parent / "60b0943"
-# What proto3's JSON may leave out.
-EMPTY = ("", "0", 0, False, [])
-# Lists to which each look adds something: what was there must be there, in its order.
-GROWS = ("ListCredentials", "ListActs", "ListScopes", "ListDeeds")
-NOW = datetime.datetime.now(datetime.UTC).isoformat()
-
-
-def read(name):
-    return [json.loads(line) for line in (RELEASE / "seen" / name).read_text().splitlines()]
-
-
-def over(item):
-    """Whether it has ended since, as it was to."""
-    return isinstance(item, dict) and any(item.get(end, "9") < NOW for end in ("expires", "ends", "until"))
-
-
-def kept(then, now, grows=False):
-    """Whether all that was there is there."""
-    if isinstance(then, dict):
-        return isinstance(now, dict) and all(kept(value, now[key], grows) if key in now else value in EMPTY for key, value in then.items())
-    if not isinstance(then, list) or not isinstance(now, list):
-        return then == now
-    if grows:
-        left = iter(now)
-        return all(any(kept(item, other) for other in left) for item in then if not over(item))
-    return len(then) == len(now) and all(map(kept, then, now))
-
-
-def compare(what, then, now):
-    """Ends with what is different, if anything is."""
-    now, wrong = dict(now), []
-    for name, old in then:
-        new = now.get(name)
-        if not kept(old, new, any(list_ in name for list_ in GROWS)):
-            wrong.append(f"{name}\n  was {first_difference(old, new)}")
-    if wrong:
-        print("\n".join(wrong[:20]), file=sys.stderr)
-        raise SystemExit(f"60b0943, {what}: {len(wrong)} of {len(then)} answers are not as they were")
-
-
-def first_difference(old, new, where=""):
-    """The smallest part that differs, to be told."""
-    if isinstance(old, dict) and isinstance(new, dict):
-        for key, value in old.items():
-            if not (kept(value, new[key]) if key in new else value in EMPTY):
-                return first_difference(value, new.get(key), f"{where}.{key}")
-    if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
-        for number, (one, other) in enumerate(zip(old, new)):
-            if not kept(one, other):
-                return first_difference(one, other, f"{where}[{number}]")
-    return f"{where} {str(old)[:400]}\n  is  {str(new)[:400]}"
-
-
-def unpack(name, folder):
-    folder.mkdir(exist_ok=True)
-    with subprocess.Popen(["zstd", "-dqc", "--long=27", RELEASE / f"{name}.tar.zst"], stdout=subprocess.PIPE) as packed:
-        subprocess.run(["tar", "-C", folder, "-xf", "-"], stdin=packed.stdout, check=True)
-    assert packed.returncode == 0, name
+release = Release(RELEASE)
+read, unpack, compare = release.read, release.unpack, release.compare
 
 
 def opened(hansard, folder, name):
@@ -91,7 +33,7 @@ def opened(hansard, folder, name):
             compare(f"{name}, {start} start", then, look())
             if name == "data" and start == "first":
                 repeat(cluster)
-                if known["until"] > NOW:
+                if not past(known["until"]):
                     cluster.call(known["bot"], "GetAccount")
             if name == "data" and start == "second":
                 go_on(cluster, folder)
@@ -204,7 +146,7 @@ def main():
     if len(sys.argv) not in (2, 3):
         raise SystemExit(__doc__)
     hansard, *program = sys.argv[1:]
-    with tempfile.TemporaryDirectory(prefix="hansard-compat", dir="/var/tmp") as place:
+    with tempfile.TemporaryDirectory(prefix="hansard-compat") as place:
         place = pathlib.Path(place)
         try:
             if program:
