@@ -10,7 +10,7 @@ use hansard_proto::{
     v1::{Call, Commit, SendMessageResponse, SetPresence, SetTyping, connect_request, connect_response},
 };
 use prost::{Message, Name, bytes::Bytes};
-use prost_types::Timestamp;
+use prost_types::{Any, Timestamp};
 use tokio::{
     sync::{Semaphore, broadcast, oneshot},
     time::{Instant, timeout_at},
@@ -194,8 +194,14 @@ impl Client {
         Request: Message + Name,
         Response: Message + Name + Default,
     {
+        let reply = self.call_packed(method, any::pack(request), request_id).await?;
+        any::unpack(&reply).map_err(|error| ClientError::Protocol(error.to_string()))
+    }
+
+    /// The part of [`Self::call`] that does not depend on the message types, so that it is compiled only once.
+    async fn call_packed(&self, method: &str, body: Any, request_id: Option<&str>) -> Result<Any, ClientError> {
         let deadline = Instant::now() + self.handle.deadline;
-        let (method, body) = (method.to_owned(), Some(any::pack(request)));
+        let (method, body) = (method.to_owned(), Some(body));
         let frame = |id| connect_request::Frame::Call(Call { id, method, body });
         let is_new = request_id.is_none_or(|id| self.unused().is_some_and(|unused| unused.to_string() == id));
         let request_id = request_id.map(str::to_owned);
@@ -208,7 +214,7 @@ impl Client {
             answer => answer,
         };
         match answer?.0 {
-            Answer::Reply(body) => any::unpack(&body).map_err(|error| ClientError::Protocol(error.to_string())),
+            Answer::Reply(body) => Ok(body),
             Answer::Ack { .. } => Err(ClientError::Protocol("a call was answered by an ack".into())),
         }
     }

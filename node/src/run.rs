@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::BoxFuture;
 use hansard_domain::{
     PersonId, Refusal, ShardId,
     bug::{self, Bug},
@@ -190,7 +191,13 @@ impl NodeHandle {
 ///
 /// # Errors
 /// [`RunError`] says what to do.
-pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError> {
+#[inline(never)]
+pub fn run(config: NodeConfig, seams: Seams) -> BoxFuture<'static, Result<NodeHandle, RunError>> {
+    // An `async fn` is compiled in every crate that awaits it. A boxed future is compiled once, here (ADR 7).
+    Box::pin(start(config, seams))
+}
+
+async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError> {
     config.check()?;
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
     config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;

@@ -3,7 +3,7 @@
 //! 64-bit integers are strings, bytes are base64, field names are lowerCamelCase (the `.proto` spelling is read as well),
 //! fields at their default are left out, and what is not a field is refused.
 
-use prost::{Message, Name};
+use prost::{Message, Name, bytes::Bytes};
 use prost_reflect::{DeserializeOptions, DynamicMessage, ReflectMessage, SerializeOptions, Value};
 
 use crate::{any, pool};
@@ -60,8 +60,14 @@ pub fn encode_all_fields<M: Message + Name>(message: &M) -> Result<String, JsonE
 
 /// Reads a message.
 pub fn decode<M: Message + Name + Default>(text: &str) -> Result<M, JsonError> {
-    let dynamic = decode_dynamic(&M::full_name(), text)?;
-    dynamic.transcode_to().map_err(|source| binary(M::full_name(), source))
+    M::decode(to_binary(&M::full_name(), text)?).map_err(|source| binary(M::full_name(), source))
+}
+
+/// Converts a message's JSON to its protobuf encoding.
+///
+/// It returns `Bytes`, as the network does, because each further buffer type compiles every message's decoder again.
+pub fn to_binary(full_name: &str, text: &str) -> Result<Bytes, JsonError> {
+    Ok(decode_dynamic(full_name, text)?.encode_to_vec().into())
 }
 
 /// Reads a message whose type is known by its full name only.

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use hansard_proto::cluster::v1::LinkHello;
 use hansard_router_base::config::{ConfigError, RouterConfig};
 use hansard_router_base::directory::Directory;
@@ -74,7 +75,13 @@ pub struct RouterHandle {
 ///
 /// # Errors
 /// [`RouterError`] says what to change.
-pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, RouterError> {
+#[inline(never)]
+pub fn run(config: RouterConfig, seams: Seams) -> BoxFuture<'static, Result<RouterHandle, RouterError>> {
+    // An `async fn` is compiled in every crate that awaits it. A boxed future is compiled once, here (ADR 7).
+    Box::pin(start(config, seams))
+}
+
+async fn start(config: RouterConfig, seams: Seams) -> Result<RouterHandle, RouterError> {
     config.check()?;
     let (registry, health) = (Registry::new(), Health::new());
     let metrics = Arc::new(Metrics::new(&registry));

@@ -179,19 +179,22 @@ async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
 impl Cx<'_> {
     /// Has a node answer a public request.
     async fn read<M: Unary>(&self, target: Target, request: &M) -> Result<M::Response, Fault> {
-        let request_id = Bytes::copy_from_slice(&self.edge.entropy.id());
-        let read = Read { method: M::PATH.to_owned(), request: request.encode_to_vec().into(), request_id };
-        let response = match self.ask(target, Call::Read(read.clone())).await {
-            Ok(Outcome::Response(response)) => response,
-            Ok(_) => return Err(wrong_answer()),
-            Err(fault) if fault.has_reason(reason::METHOD_UNKNOWN) => {
-                Box::pin(legacy::read(self, target, read)).await?
-            }
-            // Nodes record no refusals of reads, and a list asks many of them: it is counted here, once.
-            Err(Fault::There(status)) if fields::is_invalid_field(&status) => return Err(Fault::Here(status)),
-            Err(fault) => return Err(fault),
-        };
+        let response = self.read_encoded(target, M::PATH, request.encode_to_vec()).await?;
         M::Response::decode(response).map_err(|_| wrong_answer())
+    }
+
+    /// The part of [`Cx::read`] that does not depend on the request type, so that it is compiled only once.
+    async fn read_encoded(&self, target: Target, method: &str, request: Vec<u8>) -> Result<Bytes, Fault> {
+        let request_id = Bytes::copy_from_slice(&self.edge.entropy.id());
+        let read = Read { method: method.to_owned(), request: request.into(), request_id };
+        match self.ask(target, Call::Read(read.clone())).await {
+            Ok(Outcome::Response(response)) => Ok(response),
+            Ok(_) => Err(wrong_answer()),
+            Err(fault) if fault.has_reason(reason::METHOD_UNKNOWN) => Box::pin(legacy::read(self, target, read)).await,
+            // Nodes record no refusals of reads, and a list asks many of them: it is counted here, once.
+            Err(Fault::There(status)) if fields::is_invalid_field(&status) => Err(Fault::Here(status)),
+            Err(fault) => Err(fault),
+        }
     }
 
     /// Tells the caller's other devices to read something of their own anew.
@@ -219,27 +222,32 @@ impl Cx<'_> {
 }
 
 fn read<M: Message + Name + Default>(body: Body) -> Result<M, Fault> {
-    let bytes = match body {
-        Body::Bytes(bytes) => bytes,
-        // A call without a body asks with all fields at their defaults.
-        Body::Any(any) if any == Any::default() => Bytes::new(),
-        Body::Json(json) if json.is_empty() => Bytes::new(),
-        Body::Json(json) => return read_json(&json),
-        Body::Any(any) if type_name(&any) == M::full_name() => any.value.into(),
-        Body::Any(any) => {
-            let found: String = type_name(&any).chars().take(128).collect();
-            let text = format!("this method takes a {}, and the body is a {found:?}", M::full_name());
-            return Err(field(reason::INVALID_ARGUMENT, "body", text));
-        }
-    };
-    M::decode(bytes)
-        .map_err(|error| field(reason::INVALID_ARGUMENT, "body", format!("the body is no {}: {error}", M::full_name())))
+    M::decode(encoded(body, M::full_name)?)
+        .map_err(|error| invalid_body(format!("the body is no {}: {error}", M::full_name())))
 }
 
-fn read_json<M: Message + Name + Default>(bytes: &[u8]) -> Result<M, Fault> {
-    let wrong = |why: String| field(reason::INVALID_ARGUMENT, "body", why);
-    let text = std::str::from_utf8(bytes).map_err(|error| wrong(format!("the body is not UTF-8: {error}")))?;
-    json::decode(text).map_err(|error| wrong(error.to_string()))
+/// Returns the protobuf encoding of a body. This is not generic, so that it is compiled once for all methods.
+fn encoded(body: Body, full_name: fn() -> String) -> Result<Bytes, Fault> {
+    match body {
+        Body::Bytes(bytes) => Ok(bytes),
+        // A call without a body asks with all fields at their defaults.
+        Body::Any(any) if any == Any::default() => Ok(Bytes::new()),
+        Body::Json(json) if json.is_empty() => Ok(Bytes::new()),
+        Body::Json(json) => {
+            let text =
+                str::from_utf8(&json).map_err(|error| invalid_body(format!("the body is not UTF-8: {error}")))?;
+            json::to_binary(&full_name(), text).map_err(|error| invalid_body(error.to_string()))
+        }
+        Body::Any(any) if type_name(&any) == full_name() => Ok(any.value.into()),
+        Body::Any(any) => {
+            let found: String = type_name(&any).chars().take(128).collect();
+            Err(invalid_body(format!("this method takes a {}, and the body is a {found:?}", full_name())))
+        }
+    }
+}
+
+fn invalid_body(why: String) -> Fault {
+    field(reason::INVALID_ARGUMENT, "body", why)
 }
 
 fn answer<M: Message + Name>(message: &M) -> EncodedResponse {

@@ -1,9 +1,9 @@
 //! The bounds of a trunk, as a client meets them that speaks the protocol by hand.
 
-mod support;
-
 use std::collections::VecDeque;
 
+use crate::support::Stage;
+use crate::support::client::PATIENCE;
 use hansard_proto::cluster::v1::Directory;
 use hansard_proto::status::reason_of;
 use hansard_proto::v1::connect_request::Frame as Ask;
@@ -15,8 +15,6 @@ use hansard_proto::v1::*;
 use hansard_router::limits::{CHANNEL_CREDIT, CHANNEL_INBOUND_FRAMES};
 use prost::Message;
 use prost::bytes::Bytes;
-use support::Stage;
-use support::client::PATIENCE;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use tokio_stream::wrappers::ReceiverStream;

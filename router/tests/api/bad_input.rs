@@ -1,10 +1,10 @@
 //! What strangers and clumsy clients send: each gets a typed error, and harms nobody else.
 
-mod support;
-
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use crate::support::client::{request_id, websocket};
+use crate::support::{Carrier, Client, Stage, person};
 use hansard_patience::within;
 use hansard_proto::cluster::v1::{Directory, OfficeNews, Revocation};
 use hansard_proto::status;
@@ -12,8 +12,6 @@ use hansard_proto::v1::connect_request::Frame as Ask;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
 use hansard_router::Rates;
-use support::client::{request_id, websocket};
-use support::{Carrier, Client, Stage, person};
 use tokio_tungstenite::tungstenite::Message;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -182,11 +180,11 @@ async fn a_stale_directory_admits_nobody() {
         let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
         client.say(Ask::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
         match client.next().await {
-            support::client::Came::End(reason) => {
+            crate::support::client::Came::End(reason) => {
                 assert_eq!(reason, "DIRECTORY_STALE");
                 break;
             }
-            support::client::Came::Frame(Frame::Welcome(_)) => {}
+            crate::support::client::Came::Frame(Frame::Welcome(_)) => {}
             other => panic!("{other:?}"),
         }
         assert!(Instant::now() < deadline);
@@ -207,8 +205,8 @@ async fn an_office_that_is_alone_takes_no_token_that_was_issued_after_its_time_f
             let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
             client.say(Ask::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
             let came = match client.next().await {
-                support::client::Came::End(reason) => reason,
-                support::client::Came::Frame(Frame::Welcome(welcome)) if welcome.alone.is_some() => {
+                crate::support::client::Came::End(reason) => reason,
+                crate::support::client::Came::Frame(Frame::Welcome(welcome)) if welcome.alone.is_some() => {
                     "welcome".to_owned()
                 }
                 other => format!("{other:?}"),

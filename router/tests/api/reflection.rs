@@ -1,8 +1,6 @@
 //! Tools learn the protocol from a router that is set to tell it.
 
-mod support;
-
-use support::Stage;
+use crate::support::Stage;
 use tonic::transport::Channel;
 use tonic_reflection::pb::v1::ServerReflectionRequest;
 use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;

@@ -1,16 +1,14 @@
 //! People talk through a router, over gRPC, over WebSocket with JSON, and over WebSocket with protobuf.
 
-mod support;
-
 use std::time::Duration;
 
+use crate::support::client::request_id;
+use crate::support::{Carrier, Client, FakeNode, Stage, node, person};
 use hansard_proto::cluster::v1::Directory;
 use hansard_proto::status;
 use hansard_proto::v1::connect_request::Frame as Ask;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
-use support::client::request_id;
-use support::{Carrier, Client, FakeNode, Stage, node, person};
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, frame::coding::CloseCode};
 
@@ -57,7 +55,7 @@ async fn alternates_are_of_the_carrier_that_asks() {
     for carrier in Carrier::ALL {
         let wanted = if carrier == Carrier::Grpc { &grpc } else { &ws };
         // The news are on their way.
-        let deadline = tokio::time::Instant::now() + support::client::PATIENCE;
+        let deadline = tokio::time::Instant::now() + crate::support::client::PATIENCE;
         while Client::connect(carrier, &stage.router).await.hello(&stage.token("alice")).await.alternates
             != [wanted.clone()]
         {

@@ -1,12 +1,10 @@
 //! A crowd that comes at once, from one address.
 
-mod support;
-
+use crate::support::{Carrier, Client, Stage, person};
 use futures_util::future::join_all;
 use hansard_proto::v1::Hello;
 use hansard_proto::v1::connect_request::Frame as Ask;
 use hansard_proto::v1::connect_response::Frame;
-use support::{Carrier, Client, Stage, person};
 
 /// Both ends of so many connections fit into the 1,024 descriptors that a process usually has.
 const CROWD: usize = 300;

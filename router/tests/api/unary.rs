@@ -1,11 +1,11 @@
 //! Unary calls over plain gRPC, and those who misuse them.
 
-mod support;
-
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use crate::support::client::PATIENCE;
+use crate::support::{Carrier, Stage};
 use bytes::Bytes;
 use futures_util::{Stream, stream};
 use hansard_proto::hot::BytesCodec;
@@ -13,8 +13,6 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router::limits::{UNARY_BODY_TIMEOUT, UNARY_CALLS_PER_PERSON};
 use http::uri::PathAndQuery;
-use support::client::PATIENCE;
-use support::{Carrier, Stage};
 use tokio::task::JoinSet;
 use tonic::Request;
 use tonic::client::Grpc;

@@ -1,15 +1,13 @@
 //! Calls as JSON over plain HTTP, the web client's files, and those who misuse them.
 
-mod support;
-
 use std::time::Instant;
 
+use crate::support::client::PATIENCE;
+use crate::support::http::{Answer, ask, begin};
+use crate::support::{Carrier, Stage};
 use futures_util::future::join_all;
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_router::limits::{UNARY_BODY_TIMEOUT, UNARY_CALLS_PER_PERSON};
-use support::client::PATIENCE;
-use support::http::{Answer, ask, begin};
-use support::{Carrier, Stage};
 use tokio::io::AsyncReadExt;
 
 async fn call(stage: &Stage, who: &str, method: &str, body: &str) -> Answer {

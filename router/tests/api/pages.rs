@@ -1,17 +1,15 @@
 //! Pages of history that one person asks for in excess.
 
-mod support;
-
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use crate::support::client::PATIENCE;
+use crate::support::{Carrier, Client, Stage, person};
 use hansard_proto::v1::connect_request::Frame as Ask;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Cursor, Follow};
 use hansard_router::Rates;
 use hansard_router::limits::{MAX_PAGES, PAGES_PER_PERSON};
-use support::client::PATIENCE;
-use support::{Carrier, Client, Stage, person};
 
 async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;

@@ -1,7 +1,5 @@
 //! A router between a fake node and clients of every kind.
 
-#![allow(dead_code, unused_imports, reason = "each test file uses its part of the support")]
-
 pub(crate) mod client;
 pub(crate) mod http;
 pub(crate) mod node;

@@ -1,17 +1,15 @@
 //! Presence reaches those whom it concerns, at every router, and nobody else.
 
-mod support;
-
 use std::time::Duration;
 
+use crate::support::client::request_id;
+use crate::support::{Carrier, Client, Stage, person};
 use hansard_domain::RoomId;
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
 use hansard_proto::v1::connect_request::Frame as Ask;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
-use support::client::request_id;
-use support::{Carrier, Client, Stage, person};
 
 /// Whose presence a frame tells, and what it is.
 fn told(frame: Frame) -> Option<(String, Availability)> {

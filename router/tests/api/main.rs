@@ -1,0 +1,12 @@
+//! Tests of a router's public API over real sockets, against a fake node.
+
+mod bad_input;
+mod conversation;
+mod http;
+mod pages;
+mod presence;
+mod reflection;
+mod storm;
+mod support;
+mod trunks;
+mod unary;
