@@ -16,6 +16,7 @@ mod invariants;
 mod keeper;
 mod layout;
 mod leaders;
+mod limits;
 mod lying;
 mod machine;
 mod net;

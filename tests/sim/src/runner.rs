@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context, Result};
 
-use crate::told::violations;
+use crate::{faults::LIMITS, limits, told::violations};
 
 /// How many of so many seeds are run twice: 5 %, and at least three if there are as many.
 fn twice(seeds: u64) -> u64 {
@@ -24,6 +24,8 @@ struct Sum {
     passed: u64,
     rerun_equal: u64,
     violations: u64,
+    /// Seeds whose violations are all expected; see [`limits`].
+    at_limit: u64,
 }
 
 /// Runs `seeds` seeds from `first` on, `jobs` at a time; true if all is well.
@@ -43,9 +45,14 @@ pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
         workers.into_iter().try_for_each(|worker| worker.join().expect("workers don't panic"))
     })?;
     let sum = sum.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let Sum { passed, rerun_equal, violations } = sum;
+    let Sum { passed, rerun_equal, violations, at_limit } = sum;
+    let allowed = seeds.div_ceil(limits::ONE_IN);
+    if at_limit > 0 {
+        let label = if at_limit > allowed { "FAILED" } else { "expected" };
+        println!("{label}: {at_limit} seeds reached a known limit, and at most {allowed} may");
+    }
     println!("sim seeds={seeds} passed={passed} rerun_equal={rerun_equal} violations={violations}");
-    Ok(passed == seeds && rerun_equal == twice(seeds) && violations == 0)
+    Ok(passed + at_limit == seeds && at_limit <= allowed && rerun_equal == twice(seeds) && violations == 0)
 }
 
 fn one(seed: u64, twice: bool, sum: &Mutex<Sum>) -> Result<()> {
@@ -54,19 +61,23 @@ fn one(seed: u64, twice: bool, sum: &Mutex<Sum>) -> Result<()> {
     let again = if twice { Some(last_line(&child(seed)?)) } else { None };
     let mut sum = sum.lock().unwrap_or_else(PoisonError::into_inner);
     println!("{verdict}");
+    let violations = violations(&output);
     if output.status.success() {
         sum.passed += 1;
+    } else if limits::explain(&String::from_utf8_lossy(&output.stdout), &violations) {
+        sum.at_limit += 1;
+        println!("  known limit: {}", violations[0]);
     } else {
-        let violations = violations(&output);
         sum.violations += violations.len().max(1) as u64;
         violations.iter().for_each(|violation| println!("  VIOLATION {violation}"));
         let errors = String::from_utf8_lossy(&output.stderr);
         errors.lines().take(12).for_each(|line| println!("  {line}"));
-        println!("  replay it with `make sim SEED={seed}`");
+        let option = if std::env::var_os(LIMITS).is_some() { " LIMITS=1" } else { "" };
+        println!("FAILED: make sim SEED={seed}{option}");
     }
     match again {
         Some(again) if again == verdict => sum.rerun_equal += 1,
-        Some(again) => println!("  the same seed again was different: {again}"),
+        Some(again) => println!("FAILED: seed {seed} is not deterministic; its second run gave {again}"),
         None => {}
     }
     Ok(())

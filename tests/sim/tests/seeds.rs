@@ -1,5 +1,4 @@
-//! Seeds that every build must pass: twenty in `make test`, fifty others in `make faults`. Four more are of offices.
-//! `make sim` runs more.
+//! Fixed seeds that every commit must pass. `tests/suites.toml` says which run in `make test` and which in `make faults`.
 
 use std::process::Command;
 
@@ -15,17 +14,16 @@ fn pass(first: u64, seeds: u64) {
 }
 
 #[test]
-fn twenty_seeds_pass_and_three_replay_to_the_same_trace() {
-    pass(0, 20);
+fn ten_seeds_pass_and_three_replay_to_the_same_trace() {
+    pass(0, 10);
 }
 
 // Promise acked-is-durable: Nothing acknowledged is lost, and no damage is served, under simulated faults.
 // Promise counts-are-right.
 // Promise heals-itself: After the last simulated fault everything works again by itself.
-/// `make test` leaves this one out, by its name.
 #[test]
-fn fifty_seeds_pass_and_three_replay_to_the_same_trace() {
-    pass(20, 50);
+fn sixty_seeds_pass_and_three_replay_to_the_same_trace() {
+    pass(10, 60);
 }
 
 // Promise offices-talk-on: Offices are cut off for less and for more than their lease, and one burns, in simulation.

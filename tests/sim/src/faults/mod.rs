@@ -214,7 +214,7 @@ impl Faults {
         note(&format!("FAULT the clock of node{node} jumps by {by} us"));
         keeper.machines[node].clock.jump(by);
         match far {
-            true => self.break_until(until, Broken::Ahead(node, by), "clock far ahead"),
+            true => self.break_until(until, Broken::Ahead(node, by), crate::limits::CLOCK_FAR_AHEAD),
             false => self.count("clock jumped"),
         }
     }

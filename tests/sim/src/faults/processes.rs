@@ -86,7 +86,7 @@ impl Faults {
         };
         note(&format!("FAULT the disk of node{node} is put back to an older copy"));
         keeper.put_back(sim, node, copied, back);
-        self.count("old copy put back");
+        self.count(crate::limits::OLD_COPY);
     }
 
     /// One machine's data is gone; it comes back with an empty disk.

@@ -41,6 +41,8 @@ pub(super) struct Play<'a> {
     rng: StdRng,
     /// What the office's nodes held at the end of the cut.
     in_office: Option<Evidence>,
+    /// How far the office's clocks have jumped, in microseconds.
+    jump_us: i64,
 }
 
 impl<'a> Play<'a> {
@@ -48,7 +50,7 @@ impl<'a> Play<'a> {
         // Nobody can get at the machines of an office that is rescued while it lives.
         run.keeper.reuses_retired = false;
         hosts::spread(&run.sim, story);
-        Self { run, story, diary, rng: story.plan().rng("trouble", 0), in_office: None }
+        Self { run, story, diary, rng: story.plan().rng("trouble", 0), in_office: None, jump_us: 0 }
     }
 
     pub(super) fn play(&mut self) -> Result<()> {
@@ -155,6 +157,7 @@ impl<'a> Play<'a> {
         }
         note(&format!("FAULT nodes {ending:?} end, and the office's clocks jump by {jump_us} us"));
         office.iter().for_each(|node| self.run.keeper.machines[*node].clock.jump(jump_us));
+        self.jump_us = jump_us;
         for node in ending {
             let back = self.run.sim.elapsed() + Duration::from_millis(self.rng.random_range(100..1_500));
             self.run.keeper.end(&mut self.run.sim, node, self.rng.random(), back);
@@ -175,10 +178,22 @@ impl<'a> Play<'a> {
         self.set_line(&hosts::clients(), true);
     }
 
+    /// Corrects the office's clocks if it has all voters of its shard, as an operator must: a node with a wrong clock
+    /// refuses writes, and no other node can lead that shard. Any other shard has to recover with the wrong clocks.
+    fn correct_clocks(&self) {
+        if self.story.is_inside && self.story.ending == Ending::Rejoin && self.jump_us != 0 {
+            note("an operator corrects the office's clocks");
+            for node in hosts::nodes(self.story, true) {
+                self.run.keeper.machines[node].clock.jump(-self.jump_us);
+            }
+        }
+    }
+
     /// Until everybody talks everywhere again, and all replicas are equal.
     fn recover(&mut self) -> Result<()> {
         let (diary, to) = (self.diary.clone(), self.run.sim.elapsed());
         self.watch_until(to + AFTER)?;
+        self.correct_clocks();
         if self.story.ending != Ending::Rejoin {
             self.run.until("the office is rescued", LIVENESS, |_| Ok(diary.with(|notes| notes.is_rescued)))?;
         }
