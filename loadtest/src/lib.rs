@@ -35,6 +35,7 @@ use anyhow::Result;
 pub use args::{
     AppendArgs, ConnectArgs, FailoverArgs, FanoutArgs, HistoryArgs, LoadCommand, Output, RecoveryArgs, SearchArgs,
 };
+pub use scrape::metrics_page;
 
 /// Runs a load test and prints its report. Returns whether all messages were where they had to be, and every threshold
 /// held. What it started is stopped, also after Ctrl-C.

@@ -23,7 +23,7 @@ pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
     }
     let mut sum = 0;
     for url in urls {
-        let page = timeout(PATIENCE, get(url)).await.ok()?.ok()?;
+        let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
         sum += read(&page, counter)?;
     }
     Some(sum)
@@ -31,7 +31,7 @@ pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
 
 /// A metric's values by its first label's; `None` if the listener does not tell.
 pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String, u64>> {
-    let page = timeout(PATIENCE, get(url)).await.ok()?.ok()?;
+    let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
     let values = page.lines().filter_map(|line| {
         let (labels, value) = line.strip_prefix(metric)?.strip_prefix('{')?.rsplit_once("} ")?;
         Some((labels.split('"').nth(1)?.to_owned(), value.split_whitespace().next()?.parse::<f64>().ok()? as u64))
@@ -41,12 +41,12 @@ pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String,
 
 /// These metrics of one listener, each summed over its labels; `None` if the listener does not tell.
 pub(crate) async fn values<const N: usize>(url: &str, metrics: [&str; N]) -> Option<[Option<f64>; N]> {
-    let page = timeout(PATIENCE, get(url)).await.ok()?.ok()?;
+    let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
     Some(metrics.map(|metric| read_exactly(&page, metric)))
 }
 
-/// One page, by HTTP/1.0, so that it comes in one piece.
-async fn get(url: &str) -> std::io::Result<String> {
+/// Fetches a metrics page. It uses HTTP/1.0, so the body is not chunked.
+pub async fn metrics_page(url: &str) -> std::io::Result<String> {
     let rest = url.strip_prefix("http://").unwrap_or(url);
     let (host, path) = rest.split_once('/').unwrap_or((rest, "metrics"));
     let mut stream = TcpStream::connect(host).await?;

@@ -6,6 +6,7 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the tasks of a test end with it"))]
 
+mod applied;
 mod backup_barrier;
 mod branches;
 mod checkpoints;
@@ -38,6 +39,7 @@ pub mod raft;
 pub mod rebuild;
 pub mod shard;
 
+pub use applied::AppliedPositions;
 pub use clocks::{Clocks, DoubtedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;

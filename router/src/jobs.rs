@@ -170,6 +170,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         edge.metrics.hubs.set(edge.hubs.count() as i64);
         edge.metrics.rings_bytes.set(edge.hubs.kept() as i64);
         edge.metrics.directory_age.set(edge.directory.age_s());
+        edge.metrics.directory_revision.set(edge.directory.revision() as i64);
         if let Some(store) = &edge.store {
             let counted = &edge.metrics.file_store_troubles;
             counted.inc_by(store.troubles() - counted.get());

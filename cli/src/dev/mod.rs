@@ -12,8 +12,10 @@ mod ready;
 mod run;
 mod screen;
 mod supervisor;
+mod wait;
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -145,6 +147,14 @@ enum DevCommand {
         #[arg(long, value_enum, default_value_t)]
         output: Output,
     },
+    /// Wait until every running node and router has applied all writes that were acknowledged so far.
+    Wait {
+        /// Fail if a process is still behind after this time.
+        #[arg(long, default_value = "60s", value_parser = crate::parse::duration::parse, value_name = "DURATION")]
+        timeout: Duration,
+        #[command(flatten)]
+        place: DataDirArgs,
+    },
     /// Print shell lines that make this shell speak for a person: eval "$(hansard dev env alice)".
     Env {
         /// alice (boston first, an operator), bob (denver first), or anybody else, who is new then.
@@ -178,6 +188,9 @@ pub(crate) async fn run(args: DevArgs) -> Result<Exit> {
         }
         Some(DevCommand::Status { place, output }) => {
             screen::status(&control::status(&Layout::new(&place.data)).await?, output)?;
+        }
+        Some(DevCommand::Wait { timeout, place }) => {
+            wait::until_applied(&control::status(&Layout::new(&place.data)).await?, timeout).await?;
         }
         Some(DevCommand::Env { person, office, place }) => {
             print::line(&people::environment(&place.data, &person, office.as_deref()).await?)?;

@@ -2,7 +2,7 @@
 //!
 //! Each pattern goes on until the honest have been served so many times beside it, and as long as `ABUSE_SECONDS` says (0 by
 //! default: a sample); `ABUSE_ONLY` names a part of those that are wanted. Nothing may crash, memory is bounded, and each honest message arrives once, in order.
-//! `cargo test --release -p hansard-cli --test abuse -- --nocapture` prints the table.
+//! `scripts/cargo.sh test --test abuse -- --nocapture` prints the table.
 
 #![allow(clippy::result_large_err)]
 

@@ -40,6 +40,7 @@ pub fn by_two(cluster: &Cluster, args: &[&str]) {
     assert!(!cluster.try_run("alice", 0, &["audit", "confirm", act]).status.success(), "not by oneself");
     let confirmed = second(cluster, &["audit", "confirm", act]);
     assert!(confirmed.status.success(), "{}", String::from_utf8_lossy(&confirmed.stderr));
+    cluster.wait_applied();
 }
 
 async fn somebody(cluster: &Cluster, name: &str) -> (String, Client) {

@@ -39,6 +39,24 @@ fn a_dead_child_stays_down_until_it_is_restarted() {
 }
 
 #[test]
+fn wait_returns_only_after_every_running_process_has_caught_up() {
+    let cluster = Cluster::start(&["--nodes", "3", "--routers", "2", "--shards", "2"]);
+    let router = &cluster.ready.routers[1];
+    let revision = || metric(&router.metrics, "hansard_router_directory_revision");
+    cluster.wait_applied();
+    let before = revision();
+    cluster.signal(router.pid, "STOP");
+    let revoked = cluster.try_run("alice", 0, &["token", "revoke", "--person", "bob"]);
+    let waited = hansard().args(["dev", "wait", "--timeout", "3s", "--data"]).arg(cluster.data()).output().unwrap();
+    cluster.signal(router.pid, "CONT");
+    assert!(revoked.status.success(), "{revoked:?}");
+    assert!(!waited.status.success() && String::from_utf8_lossy(&waited.stderr).contains("router2"), "{waited:?}");
+    end(&cluster, "node3");
+    cluster.wait_applied();
+    assert!(revision() > before);
+}
+
+#[test]
 fn sites_and_addresses_are_as_the_ready_file_says() {
     let cluster = crate::harness::shared();
     let sites: Vec<&str> = cluster.ready.nodes.iter().map(|node| node.site.as_str()).collect();

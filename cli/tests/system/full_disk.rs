@@ -56,9 +56,7 @@ fn make_room(disk: &Path) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_that_fills_up_is_named_and_loses_nothing_and_is_forgotten_when_there_is_room() {
     let Some((cluster, disk)) = cluster_with_a_small_disk() else {
-        eprintln!(
-            "not tested here but by make faults: only root may mount a disk (unshare --user --map-root-user --mount)"
-        );
+        println!("SKIPPED: this user cannot mount a disk (unshare --user --map-root-user --mount); run as root");
         return;
     };
     let node = &cluster.ready.nodes[2];

@@ -113,7 +113,7 @@ async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
     let Some(domain) = Domain::start() else {
-        eprintln!("not tested here but by make test as root: nobody else has a network of their own (unshare --net)");
+        println!("SKIPPED: this user cannot create a network namespace (unshare --net); run as root");
         return;
     };
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);

@@ -74,6 +74,7 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     let third = cluster.issue(&["--subject", "otto", "--role", "operator"]);
     let mut confirm = cluster.command("alice", 0, &["audit", "confirm", asked["id"].as_str().expect("an act")]);
     assert!(confirm.env("HANSARD_TOKEN", third).output().unwrap().status.success());
+    cluster.wait_applied();
     let found = rehearse(&alice, &book).await.expect("in scope");
     let ([split], [rule]) = (&found.rooms[..], &found.rules[..]) else { panic!("{found:?}") };
     assert_eq!((found.messages, split.stopped, split.unread), (26, 1, 25));

@@ -38,6 +38,7 @@ pub fn staff(cluster: &Cluster, groups: &[(&str, &[&str])]) {
         let people: Vec<Value> = people.collect();
         make("Groups", json!({"displayName": group, "members": people}));
     }
+    cluster.wait_applied();
 }
 
 /// Puts a rule book up by two operators; what `policy check` says of it first.
@@ -54,6 +55,7 @@ pub fn put_up(cluster: &Cluster, book: &str) -> String {
     let confirm = confirm.env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc).env("HANSARD_TOKEN", second);
     let confirmed = confirm.output().unwrap();
     assert!(confirmed.status.success(), "{}", String::from_utf8_lossy(&confirmed.stderr));
+    cluster.wait_applied();
     checked
 }
 

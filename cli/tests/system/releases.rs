@@ -88,7 +88,7 @@ impl Drop for Mixed {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_back_until_its_level_rises() {
     let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from) else {
-        eprintln!("not run: RELEASED_HANSARD names no program of an earlier release; see `make upgrade`");
+        println!("SKIPPED: RELEASED_HANSARD is not set; see `make upgrade`");
         return;
     };
     let this = this();

@@ -82,6 +82,9 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
 
     let Some(view) = node.member.view() else { return Ok(()) };
     let kind = ConstGauge::new(0i64).metric_type();
+    let help = "The revision of placement and revocations that this node has applied";
+    let revision = encoder.encode_descriptor("node_directory_revision", help, None, kind)?;
+    ConstGauge::new(view.revision as i64).encode(revision)?;
     let mut names = encoder.encode_descriptor("node_shard_name", "1 for each shard here, with its name", None, kind)?;
     for shard in hosted.iter().map(Replica::id) {
         let labels = [("shard", shard.to_string()), ("name", name_of(&view, shard))];

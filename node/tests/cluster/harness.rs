@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use hansard_node::{NodeConfig, NodeHandle, RunError, Seams, run};
+use hansard_node::{AppliedPositions, NodeConfig, NodeHandle, RunError, Seams, run};
 use hansard_runtime::{OsEntropy, SystemClock, net::TcpTransport};
 use hansard_storage::{OpenError, Options, RocksOptions, Store};
 use tempfile::TempDir;
@@ -72,6 +72,7 @@ impl Cluster {
             cluster.restart(at).await;
         }
         cluster.ready().await;
+        cluster.wait_applied().await;
         cluster
     }
 
@@ -130,6 +131,13 @@ impl Cluster {
     /// Waits until all running nodes are ready.
     pub(crate) async fn ready(&self) {
         eventually("all nodes are ready", || self.nodes.iter().flatten().all(NodeHandle::ready)).await;
+    }
+
+    /// Waits until all running nodes have applied every acknowledged write.
+    pub(crate) async fn wait_applied(&self) {
+        let pages = || self.nodes.iter().flatten().map(|node| node.inspector().metrics());
+        let target = AppliedPositions::highest(&pages().collect::<Vec<_>>());
+        eventually("all nodes have applied all writes", || pages().all(|page| target.reached_by(&page))).await;
     }
 
     pub(crate) fn id(&self, at: usize) -> u64 {

@@ -1,9 +1,6 @@
 //! Auditors at a node that knows less of their scopes than meta does.
 
-use std::{
-    sync::{Arc, atomic::AtomicI64},
-    time::Duration,
-};
+use std::sync::{Arc, atomic::AtomicI64};
 
 use hansard_domain::{
     Action, PersonId, RequestId, RoomId, ScopeId, ShardId, Visibility,
@@ -14,7 +11,7 @@ use hansard_domain::{
 };
 use hansard_node::{Seams, run};
 use hansard_proto::{
-    cluster::v1::{self as wire, MoveShard, node_call::Call, node_reply::Outcome, operate::Command},
+    cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::bytes,
     status,
 };
@@ -40,16 +37,8 @@ async fn talk_at(router: &Router, node: u64) -> (RoomId, ShardId) {
     router.propose(ann, RequestId::from_bytes(draw()), open, Default::default()).await.unwrap();
     assert_eq!(router.say(ann, room, "aside").await, 2);
     let shard = router.shard_of(room).await;
-    for _ in 0..600 {
-        if router.leader(shard).await.is_some_and(|leader| leader.id == node) {
-            return (room, shard);
-        }
-        // Refused while the node has not caught up.
-        let wanted = MoveShard { shard: shard.to_string(), from_node: 0, to_node: node };
-        drop(router.operate(Command::TransferLeader(wanted)).await);
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("the node does not come to lead {shard}");
+    router.pin_leader(shard, node).await;
+    (room, shard)
 }
 
 // Promise audits-are-scoped.
@@ -66,6 +55,9 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
     change(&router, operator(olga), &note).await.unwrap();
     let meta = router.leader(ShardId::META).await.expect("it has answered").id;
     let at = (0..3).find(|at| cluster.id(*at) != meta).expect("there are two others");
+    // If the node whose clock is ahead came to lead meta, the scopes below would expire before they are requested.
+    router.pin_leader(ShardId::META, meta).await;
+    cluster.wait_applied().await;
     cluster.kill(at).await;
     let ahead = Seams { clock: Arc::new(Ahead(AtomicI64::new(AHEAD_US))), ..seams() };
     cluster.nodes[at] = Some(run(cluster.configs[at].clone(), ahead).await.unwrap());
@@ -94,18 +86,7 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
             ends_us: SystemClock.now_us() + AHEAD_US - 500_000,
             grant: Grant::Reading,
         };
-        let act = match change(&router, operator(olga), &AccountAction::Audit(ask)).await {
-            Ok(asked) => asked.act,
-            // On a busy machine the node that is ahead may have come to lead meta, and then the scope is over before it
-            // is asked for. Meta's time stands still until the other clocks have caught up.
-            Err(why) if status::has_reason(&why, "INVALID_CONTENT") => {
-                let wanted = MoveShard { shard: ShardId::META.to_string(), from_node: 0, to_node: meta };
-                drop(router.operate(Command::TransferLeader(wanted)).await);
-                tokio::time::sleep(Duration::from_secs(1)).await;
-                continue;
-            }
-            Err(why) => panic!("the scope is refused: {why:?}"),
-        };
+        let act = change(&router, operator(olga), &AccountAction::Audit(ask)).await.unwrap().act;
         change(&router, operator(PETE), &AccountAction::ConfirmAct(act)).await.unwrap();
         let (request_id, case, reason) = (draw().to_vec().into(), case.clone(), reason.clone());
         let (what, seqs) = ("messages 2".to_owned(), vec![2]);

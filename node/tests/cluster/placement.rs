@@ -105,9 +105,9 @@ async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
         router.operate(Command::TransferLeader(wanted)).await.unwrap();
     }
     let led_by = |status: &Status, id: u64| status.shards.iter().filter(|shard| shard.leader == id).count();
-    // The node that is asked may apply the last order later than the one that acknowledged it.
+    cluster.wait_applied().await;
     let is_ordered = |status: &Status| status.shards.iter().all(|shard| shard.ordered_leader == heir);
-    wait(&router, &address, "the heir leads all", |status| led_by(status, heir) == 4 && is_ordered(status)).await;
+    wait(&router, &address, "the heir leads all", |status| led_by(status, heir) == 4).await;
     // Longer than balance waits.
     for _ in 0..14 {
         tokio::time::sleep(Duration::from_millis(500)).await;

@@ -79,8 +79,7 @@ impl Company {
             |shard: &wire::ShardStatus| shard.home == "denver" && home.iter().all(|id| shard.voters.contains(id));
         let status = company.wait("a shard is at home", |status| status.shards.iter().any(is_home)).await;
         company.shard = ShardId::from_slice(&status.shards.iter().find(|it| is_home(it)).unwrap().shard).unwrap();
-        let lead = wire::MoveShard { shard: company.shard.to_string(), from_node: 0, to_node: home[0] };
-        company.router.operate(Command::TransferLeader(lead)).await.unwrap();
+        company.router.pin_leader(company.shard, home[0]).await;
         while company.router.shard_of(company.room).await != company.shard || company.room.as_bytes() == &[0; 16] {
             company.room = RoomId::from_bytes(draw());
         }

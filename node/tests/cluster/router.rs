@@ -108,6 +108,21 @@ impl Router {
         self.placement().await.nodes.into_iter().find(|node| node.id == id)
     }
 
+    /// Makes a node the leader of a shard, and keeps the balancer from moving the leadership during the test.
+    pub(crate) async fn pin_leader(&self, shard: ShardId, node: u64) {
+        let until = Instant::now() + PATIENCE;
+        loop {
+            let wanted = wire::MoveShard { shard: shard.to_string(), from_node: 0, to_node: node };
+            // The transfer is refused until the node has caught up.
+            let outcome = self.operate(wire::operate::Command::TransferLeader(wanted)).await;
+            if outcome.is_ok() && self.leader(shard).await.is_some_and(|leader| leader.id == node) {
+                return;
+            }
+            assert!(Instant::now() < until, "node {node} did not become the leader of {shard}: {outcome:?}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
     /// Calls the leader of a shard until there is an answer that is neither unknown nor "elsewhere".
     pub(crate) async fn call(
         &self,

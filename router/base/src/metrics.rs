@@ -88,6 +88,8 @@ pub struct Metrics {
     pub feed_holes: Counter,
     /// Seconds since revocations were last confirmed as current.
     pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
+    /// The revision of placement and revocations that this router has received.
+    pub directory_revision: Gauge,
     /// Fetches of keys that failed.
     pub jwks_failures: Counter,
     /// Refusals that were not reported, since too many waited or no node took them.
@@ -132,6 +134,7 @@ impl Metrics {
             rings_bytes: Gauge::default(),
             feed_holes: Counter::default(),
             directory_age: Gauge::default(),
+            directory_revision: Gauge::default(),
             jwks_failures: Counter::default(),
             refusals_dropped: Counter::default(),
             ldap_looks: Counter::default(),
@@ -165,6 +168,7 @@ impl Metrics {
             to.register("rings_bytes", "Recent entries kept for followers", metrics.rings_bytes.clone());
             to.register("feed_holes", "Holes in feeds", metrics.feed_holes.clone());
             to.register("directory_age_seconds", "Age of the directory", metrics.directory_age.clone());
+            to.register("directory_revision", "Revision of the directory", metrics.directory_revision.clone());
             to.register("jwks_failures", "Fetches of keys that failed", metrics.jwks_failures.clone());
             to.register("refusals_dropped", "Refusals that were not reported", metrics.refusals_dropped.clone());
             to.register("ldap_looks", "Looks at the directory that were taken over", metrics.ldap_looks.clone());

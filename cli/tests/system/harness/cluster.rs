@@ -219,6 +219,12 @@ impl Cluster {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     }
 
+    /// Waits until all running nodes and routers have applied every acknowledged write.
+    pub fn wait_applied(&self) {
+        let output = hansard().args(["dev", "wait", "--data"]).arg(self.data()).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    }
+
     /// Stops the whole cluster in order and starts it again on the same data.
     pub fn restart(&mut self) {
         self.stop();

@@ -200,6 +200,11 @@ impl Directory {
         self.read().age(&*self.clock).map_or(86_400.0, |age| age.as_secs_f64())
     }
 
+    /// The newest revision of meta's state that this router has received.
+    pub fn revision(&self) -> u64 {
+        self.read().revision
+    }
+
     /// See [`State::token_revoked`].
     pub fn token_revoked(&self, token_id: &str) -> bool {
         self.read().token_revoked(token_id)

@@ -96,7 +96,7 @@ pub struct State {
     cluster: Option<(ClusterId, Vec<ClusterId>)>,
     /// A node has said that the cluster was founded for load tests, which never changes.
     pub(super) for_load_tests: bool,
-    revision: u64,
+    pub(super) revision: u64,
     placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
     leaders: HashMap<ShardId, Led>,
