@@ -8,10 +8,9 @@ SHELL := /bin/bash
 
 export ROCKSDB ?= system
 ENV := source scripts/env.sh
-# Where scripts/for_tests.sh puts its programs.
-FOR_TESTS := $${CARGO_TARGET_DIR:-target}/tests/release
+PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
 
-.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade packages lint gen web fmt env
+.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade packages lint terms gen web fmt env
 
 help: ## What can be made
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -27,23 +26,23 @@ deps-faults: ## Install what `make faults` needs beyond that
 	@scripts/deps.sh build test faults
 
 build: deps ## Build the one binary, hansard
-	@$(ENV) && scripts/build.sh -- hansard
+	@scripts/cargo.sh build --bin hansard
 
 dist: export ROCKSDB = bundled
 dist: deps ## Build what ships, RocksDB with it, optimised as a whole, into target/dist/hansard; takes half an hour
 	@$(ENV) && cargo build --profile dist --locked -p hansard-cli
 
 up: build ## Build, and run a cluster of 3 nodes and 2 routers under ./data until Ctrl-C
-	@$(ENV) && exec "$${CARGO_TARGET_DIR:-target}/release/hansard" dev --data ./data
+	@$(ENV) && exec "$(PROGRAMS)/hansard" dev --data ./data
 
-test: deps-test ## Lint, test, and simulate 20 seeds, as any user; the last line is the sum
-	@$(ENV) && exec scripts/suites.py test
+test: deps-test ## Run the unit, simulation, cluster and browser tests, as any user; WITH="lint faults" adds those stages
+	@$(ENV) && exec scripts/suites.py make test $(WITH)
 
-faults: deps-faults ## Test what needs root or takes long: fail points, chaos, 50 more seeds; TURN=0, 1 or 2: a third of them; the last line is the sum
-	@$(ENV) && TURN=$(TURN) exec scripts/suites.py faults
+faults: deps-faults ## Run the fault tests that CI runs, as root
+	@$(ENV) && exec scripts/suites.py make faults
 
-nightly: deps-faults deps-test ## Run the part of all long suites that has waited longest, and note it in tests/nightly.tsv; PART=name, or PART=all
-	@$(ENV) && exec scripts/suites.py nightly '$(PART)'
+nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record it in tests/nightly.tsv: PART=name or all, SEED=
+	@$(ENV) && exec scripts/suites.py nightly '$(PART)' '$(SEED)'
 
 bench: dist ## Measure what docs/performance.md quotes, on a quiet machine: TURNS=3, SECONDS_EACH=10, LARGE=1, BESIDE='a command that runs another system'
 	@scripts/deps.sh bench
@@ -56,24 +55,24 @@ properties: deps ## Run the property tests with other cases than every build: CA
 	@$(ENV) && CASES=$(CASES) SEED=$(SEED) scripts/properties.sh
 
 fuzz: deps ## Feed every reader with mutated inputs: SECONDS=60, SEED=, TARGET=name; INPUT=hex or FIRST=number replay
-	@$(ENV) && scripts/for_tests.sh build --bin hansard-fuzz && exec "$(FOR_TESTS)/hansard-fuzz" \
+	@$(ENV) && scripts/cargo.sh build --bin hansard-fuzz && exec "$(PROGRAMS)/hansard-fuzz" \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
 
 sim: deps ## Simulate the whole stack under faults: SEEDS=50 seeds, from FIRST=0 on (FIRST=1000000000: offices); or SEED=7 replays one and prints its trace; TRACE=file keeps all of it; LIMITS=1 adds old disks and clocks far ahead, which are found out within known limits
-	@$(ENV) && scripts/for_tests.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$(FOR_TESTS)/hansard-sim" \
+	@$(ENV) && scripts/cargo.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$(PROGRAMS)/hansard-sim" \
 		$(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),50) --first $(or $(FIRST),0))
 
 seeded-bugs: deps ## Plant bugs, one after the other, and print which invariant of the simulation catches each, and by which seed
-	@$(ENV) && scripts/for_tests.sh build --features hansard-sim/seeded-bugs --bin hansard-sim && exec \
-		"$(FOR_TESTS)/hansard-sim" --bugs $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
+	@$(ENV) && scripts/cargo.sh build --features hansard-sim/seeded-bugs --bin hansard-sim && exec \
+		"$(PROGRAMS)/hansard-sim" --bugs $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
 
 failpoints: deps ## Crash, fail and delay real processes at every durable step and every ack: SEED=1, ONLY= some points or scenes
 	@$(ENV) && scripts/failpoints.sh
 
 chaos: deps-faults ## Real processes under real faults, as root: MINUTES=3, SEED=, RATE=400 messages/s, DRILLS=5 kills of a leader before, ONLY= and ALLOW_SKIP= kinds; CAMPAIGN= one kind or offices, COUNT= times; HANSARD= another build, as target/dist/hansard
-	@$(ENV) && scripts/for_tests.sh build --bin hansard --bin hansard-chaos && \
-		"$(FOR_TESTS)/hansard-chaos" run --hansard "$${HANSARD:-$(FOR_TESTS)/hansard}" --minutes $(or $(MINUTES),3) $(if $(DRILLS),--drills $(DRILLS))
+	@$(ENV) && scripts/cargo.sh build --bin hansard --bin hansard-chaos && \
+		"$(PROGRAMS)/hansard-chaos" run --hansard "$${HANSARD:-$(PROGRAMS)/hansard}" --minutes $(or $(MINUTES),3) $(if $(DRILLS),--drills $(DRILLS))
 
 upgrade: deps ## Upgrade a cluster of an earlier release, and go back, while people talk: RELEASED=its program, or that as .zst
 	@$(ENV) && scripts/upgrade.sh $(RELEASED)
@@ -81,12 +80,15 @@ upgrade: deps ## Upgrade a cluster of an earlier release, and go back, while peo
 packages: $(if $(HANSARD),,dist) ## Make the Debian package and the container image, and try both on a bare Debian, as root: HANSARD=program that was built, else `make dist` is first; INSTALL=1 tries `cargo install` from git too
 	@$(ENV) && scripts/deps.sh packages && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages
 
-lint: deps ## Formatting and clippy, over what was compiled already
-	@$(ENV) && scripts/lint.sh
+lint: deps-test ## Check formatting, types, lints, licences, generated files and manifests
+	@$(ENV) && exec scripts/suites.py make lint
+
+terms: ## Record the counts of non-standard terms after they have fallen
+	@$(ENV) && scripts/cargo.sh build --bin xtask && "$(PROGRAMS)/xtask" terms
 
 gen: deps ## Generate anew the code of the .proto files, the tables of docs/protocol-reference.md, docs/settings.md, and the Helm chart
-	@$(ENV) && HANSARD_GEN=1 cargo test --release --locked --workspace --test generated --test protocol_doc
-	@$(ENV) && HANSARD_GEN=1 cargo test --release --locked --workspace --bin hansard up_to_date
+	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test generated --test protocol_doc
+	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
 	@deploy/helm/render.sh
 
 web: ## Build the web client anew into web/dist

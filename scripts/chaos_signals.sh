@@ -3,8 +3,8 @@
 # neither leaves anything on the machine. Needs root. Expects scripts/env.sh.
 set -euo pipefail
 
-scripts/for_tests.sh build --bin hansard --bin hansard-chaos
-programs="${CARGO_TARGET_DIR:-target}/tests/release"
+scripts/cargo.sh build --bin hansard --bin hansard-chaos
+programs="${CARGO_TARGET_DIR:-target}/release"
 # Seconds, far beyond what it takes: for the cluster to serve and a fault to be installed; for a run to heal, check and end.
 to_say=180 to_end=120
 directory=$(mktemp -d /var/tmp/hansard-chaos-signals.XXXXXX)

@@ -8,6 +8,6 @@
 # Promise heals-itself.
 set -euo pipefail
 
-scripts/for_tests.sh build --bin hansard --bin hansard-chaos --bin hansard-failpoints
-programs=${CARGO_TARGET_DIR:-target}/tests/release
+scripts/cargo.sh build --bin hansard --bin hansard-chaos --bin hansard-failpoints
+programs=${CARGO_TARGET_DIR:-target}/release
 exec "$programs/hansard-failpoints" --hansard "$programs/hansard" --chaos "$programs/hansard-chaos"

@@ -7,7 +7,8 @@ legacy=(deploy/sbom.py deploy/helm/render.py deploy/k8s/check.py deploy/k8s/sche
 tools=$(scripts/tools.sh python-lint)/bin
 mapfile -t files < <(git ls-files '*.py')
 "$tools/ruff" check --quiet "${files[@]}"
-mapfile -t folders < <(dirname "${files[@]}" | grep -v '^tests' | sort -u)
+# The package scripts/runner is checked through scripts/suites.py, which imports it.
+mapfile -t folders < <(dirname "${files[@]}" | grep -vE '^(tests|scripts/runner)' | sort -u)
 for folder in "${folders[@]}"; do
     # Scripts of a folder import each other by their bare names.
     typed=()
@@ -16,5 +17,5 @@ for folder in "${folders[@]}"; do
     done
     [ ${#typed[@]} = 0 ] || (cd "$folder" && "$tools/mypy" --strict --no-error-summary --cache-dir="${TMPDIR:-/tmp}/hansard-mypy-$UID" "${typed[@]}")
 done
-python3 -B -m unittest discover --start-directory scripts --pattern '*_test.py' 2>&1 | tail -n 3
+python3 -B -m unittest discover --start-directory scripts --pattern '*_test.py'
 echo "python: lint clean"

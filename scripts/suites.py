@@ -1,205 +1,125 @@
 #!/usr/bin/env -S python3 -B
-"""Runs the suites of tests/suites.toml, and says how long each took. Expects scripts/env.sh.
+"""Runs the suites of tests/suites.toml.
 
-    scripts/suites.py test              those for every user
-    scripts/suites.py faults            those that need root or take long; TURN=0, 1 or 2: only a third of those that take turns
-    scripts/suites.py nightly [PART]    a part of `make nightly`: the one that has waited longest, one by its name, or `all`
-    scripts/suites.py sum FILE          the slowest of what runs with SUITE_TIMES=FILE have noted, and their sum
+    scripts/suites.py make TARGET...         run the stages of `make lint`, `make test` or `make faults`
+    scripts/suites.py run NAME...            run stages or suites by name
+    scripts/suites.py only PREFIX...         run the Rust tests whose names start with a prefix, without reruns
+    scripts/suites.py list                   print the names of all Rust tests
+    scripts/suites.py nightly [PART [SEED]]  run the most urgent nightly part, the named one, or `all`
 
-The last line is "N passed, N failed".
+The last line is "N passed, N failed, N skipped". Logs and timings are written to target/test-logs.
 """
 
 from __future__ import annotations
 
-import datetime
+import contextlib
 import os
-import pathlib
-import re
+import random
+import signal
 import subprocess
 import sys
-import tempfile
-import time
-import tomllib
-import typing
 
-import side_by_side
-from results import Result, append, excerpt_of, read, report
+from runner import jobs, nightly, process, report, rust, scratch, table
+from runner.jobs import Job, Result
+from runner.table import Stage, Suite
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-TABLE = ROOT / "tests" / "suites.toml"
-# When each part of the nightly suites last ran: part, commit, day, minutes, and how it ended.
-NIGHTLY = ROOT / "tests" / "nightly.tsv"
-# What suites expect in $programs.
-PROGRAMS = ["--bin=hansard", "--bin=hansard-chaos", "--bin=hansard-checker"]
-# Printed by cargo's tests, and by suites that have a sum of their own.
-CARGO_RESULT = re.compile(r"^test result: .*?(\d+) passed; (\d+) failed")
-SUM = re.compile(r"^(\d+) passed, (\d+) failed$")
+Plan = list[tuple[Stage, list[Suite]]]
+BUILD = Suite("build", run=rust.BUILD, minutes=90)
+# Nightly seeds stay below this, so that a thousand times the seed is still a plain simulation seed.
+SEED_LIMIT = 1_000_000
 
 
-class Suite(typing.TypedDict, total=False):
-    """A row of the table."""
-
-    name: str
-    run: str
-    cargo: list[str]
-    make: str
-    turn: int
-    nightly: str
-    own_build: bool
+def failed(results: list[Result]) -> bool:
+    return any(result.failures for result in results)
 
 
-def suites() -> list[Suite]:
-    """All rows of the table."""
-    return typing.cast(list[Suite], tomllib.loads(TABLE.read_text())["suite"])
+def with_build(plan: Plan) -> Plan:
+    """Inserts the build before the first stage that needs it, so that no compiler runs beside a test."""
+    for at, (stage, suites) in enumerate(plan):
+        if stage.make != "lint" and not all(suite.own_build for suite in suites):
+            return [*plan[:at], (Stage("build", gate=True), [BUILD]), *plan[at:]]
+    return plan
 
 
-def count(lines: typing.Iterable[str]) -> tuple[int, int]:
-    """How many tests passed and failed, by what suites print."""
-    passed = failed = 0
-    for line in lines:
-        if found := CARGO_RESULT.match(line) or SUM.match(line):
-            passed += int(found[1])
-            failed += int(found[2])
-    return passed, failed
-
-
-def run(name: str, command: list[str], environment: dict[str, str]) -> Result:
-    """Runs a command, and passes on what it says while it says it."""
-    print(f"== {name}", flush=True)
-    began = time.monotonic()
-    lines = []
-    with subprocess.Popen(
-        command,
-        cwd=ROOT,
-        env=environment,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-    ) as process:
-        assert process.stdout is not None
-        for line in process.stdout:
-            print(line, end="", flush=True)
-            lines.append(line.rstrip())
-    seconds = time.monotonic() - began
-    passed, failed = count(lines)
-    if process.returncode and not failed:
-        # It crashed, or did not compile.
-        failed = 1
-    elif not process.returncode and not passed:
-        passed = 1
-    print(f"== {name}: {'FAILED' if failed else 'ok'} after {seconds:.0f} s", flush=True)
-    return Result(name, seconds, passed, failed, excerpt_of(lines) if failed else [])
-
-
-def run_cargo(name: str, options: list[str], environment: dict[str, str]) -> list[Result]:
-    """Compiles test programs, then runs several at a time."""
-    chosen = options[: next((at for at, option in enumerate(options) if option == "--skip"), len(options))]
-    filters = options[len(chosen) :]
-    compiled = run(f"{name}: compile", ["scripts/for_tests.sh", "test", "--no-run", *chosen], environment)
-    if compiled.failed:
-        return [compiled]
-    with tempfile.TemporaryDirectory(prefix="hansard-tests") as folder:
-        # Cargo hands each program to scripts/runner.sh, which notes it for later. Documentation's tests run at once.
-        noting = environment | {"NOTE_TESTS_IN": folder}
-        noted = run(
-            f"{name}: documentation",
-            ["scripts/for_tests.sh", "test", "--no-fail-fast", *chosen, *(["--", *filters] if filters else [])],
-            noting,
-        )
-        ran = side_by_side.run(pathlib.Path(folder))
-    results = [compiled, noted]
-    for program in ran:
-        passed, failed = count(program.lines)
-        # One that crashes says nothing of the test that did it.
-        failed = failed or int(program.status != 0)
-        ending = [f"ended by signal {-program.status}"] if program.status < 0 else []
-        excerpt = excerpt_of(program.lines + ending) if failed else []
-        results.append(Result(program.name, program.seconds, passed, failed, excerpt))
+def run_plan(plan: Plan, all_suites: list[Suite]) -> list[Result]:
+    """Runs stages in order, until a gate fails."""
+    results: list[Result] = []
+    for stage, suites in plan:
+        print(f"== stage: {stage.name}", flush=True)
+        work: list[Job] = []
+        for suite in suites:
+            work += [Job.shell(suite)] if suite.run else rust.jobs(suite, all_suites, rust.programs())
+        with scratch.in_memory() if stage.in_memory else contextlib.nullcontext():
+            results += jobs.run_stage(work, min(stage.jobs, len(work)) or 1)
+        if stage.gate and failed(results):
+            print(f"== stage {stage.name} failed, so later stages do not run", flush=True)
+            break
     return results
 
 
-def run_all(chosen: typing.Iterable[Suite], *, needs_programs: bool) -> list[Result]:
-    """Runs suites one after the other, and goes on after a failure. `needs_programs`: $programs is filled first."""
-    target = os.environ.get("CARGO_TARGET_DIR") or str(ROOT / "target")
-    environment = dict(os.environ) | {"programs": f"{target}/tests/release"}
+def plan_for(names: list[str], stages: list[Stage], suites: list[Suite]) -> Plan:
+    """Looks up each name as a stage or a suite."""
+    known = {suite.name: (Stage(suite.name), [suite]) for suite in suites}
+    for stage in stages:
+        members = [suite for suite in suites if suite.stage == stage.name]
+        known |= {suite.name: (stage, [suite]) for suite in members} | {stage.name: (stage, members)}
+    if unknown := [name for name in names if name not in known]:
+        sys.exit(f"There is no stage or suite {unknown[0]!r}. Choose from: {', '.join(known)}")
+    return [known[name] for name in names]
+
+
+def run_nightly(suites: list[Suite], wanted: str = "", seed: str = "") -> list[Result]:
+    """Runs nightly parts, and records each when it ends."""
+    names = list(dict.fromkeys(suite.nightly for suite in suites if suite.nightly))
+    if wanted not in ("", "all", *names):
+        sys.exit(f"There is no nightly part {wanted!r}. Choose from: all, {', '.join(names)}")
+    if seed and not (seed.isdecimal() and int(seed) < SEED_LIMIT):
+        sys.exit(f"SEED must be a number below {SEED_LIMIT}, as in tests/nightly.tsv")
+    seed = os.environ["NIGHTLY_SEED"] = str(int(seed) if seed else random.randrange(1, SEED_LIMIT))
+    parts = nightly.by_urgency(names, nightly.read(nightly.FILE))
+    commit = subprocess.check_output(["git", "rev-parse", "--short=7", "HEAD"], cwd=table.ROOT, text=True).strip()
     results = []
-    if needs_programs:
-        results.append(run("programs for tests", ["scripts/for_tests.sh", "build", *PROGRAMS], environment))
-    for suite in chosen:
-        if "cargo" in suite:
-            results += run_cargo(suite["name"], suite["cargo"], environment)
-        else:
-            results.append(run(suite["name"], ["bash", "-euo", "pipefail", "-c", suite["run"]], environment))
-    return results
-
-
-def for_make(target: str) -> list[Suite]:
-    """What `make test` or `make faults` runs; in a landing one third of what takes turns."""
-    turn = os.environ.get("TURN", "")
-    return [
-        suite
-        for suite in suites()
-        if suite.get("make") == target and (not turn or suite.get("turn", int(turn)) == int(turn))
-    ]
-
-
-def last_runs() -> dict[str, list[str]]:
-    """The last run of each part, by the file that is kept of them."""
-    lines = NIGHTLY.read_text().splitlines()[1:]
-    return {fields[0]: fields for fields in (line.split("\t") for line in lines)}
-
-
-def nightly(wanted: str) -> list[Result]:
-    """Runs parts, and notes each that has ended."""
-    parts = list(dict.fromkeys(suite["nightly"] for suite in suites() if "nightly" in suite))
-    if wanted and wanted != "all" and wanted not in parts:
-        sys.exit(f"suites.py: there is no part called {wanted!r}; there are: {', '.join(parts)}")
-    seen = last_runs()
-    longest_ago = min(parts, key=lambda part: seen[part][2] if part in seen else "")
-    results = []
-    for part in parts if wanted == "all" else [wanted or longest_ago]:
-        began = time.monotonic()
-        commit = subprocess.run(
-            ["git", "rev-parse", "--short=7", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
-        ).stdout.strip()
-        chosen = [suite for suite in suites() if suite.get("nightly") == part]
-        ran = run_all(chosen, needs_programs=not all(suite.get("own_build") for suite in chosen))
-        now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H:%M")
-        failed = sum(result.failed for result in ran)
-        # Another part may have ended meanwhile.
-        seen = last_runs()
-        seen[part] = [
-            part,
-            commit,
-            now,
-            f"{(time.monotonic() - began) / 60:.0f}",
-            f"{failed} failed" if failed else "passed",
-        ]
-        rows = [["part", "commit", "when", "minutes", "result"], *(seen[name] for name in parts if name in seen)]
-        NIGHTLY.write_text("".join("\t".join(row) + "\n" for row in rows))
+    for part in parts if wanted == "all" else [wanted or parts[0]]:
+        members = [suite for suite in suites if suite.nightly == part]
+        ran = run_plan(with_build([(Stage(f"{part}, seed {seed}"), members)]), suites)
+        nightly.record(nightly.FILE, part, commit, seed, ran)
         results += ran
     return results
 
 
-def main() -> None:
+def main() -> int:
+    stages, suites = table.load()
+    # Suites call make themselves, and must not inherit the variables of the make that started this run.
+    for name in ("MAKEFLAGS", "SEED", "WITH"):
+        os.environ.pop(name, None)
     match sys.argv[1:]:
-        case ["test" | "faults" as target]:
-            if target == "faults" and os.geteuid():
-                sys.exit(
-                    "make faults: it needs root, for network namespaces, mounts and control groups; make test does without"
-                )
-            results = run_all(for_make(target), needs_programs=target == "faults")
-        case ["nightly", *part] if len(part) < 2:
-            results = nightly(part[0] if part else "")
-        case ["sum", file]:
-            results = read(pathlib.Path(file))
+        case ["make", *targets] if targets and set(targets) <= {stage.make for stage in stages}:
+            if "faults" in targets and os.geteuid():
+                sys.exit("The fault suites need root for network namespaces, mounts and control groups.")
+            names = [stage.name for stage in stages if stage.make in targets]
+            results = run_plan(with_build(plan_for(names, stages, suites)), suites)
+        case ["run", *names] if names:
+            results = run_plan(with_build(plan_for(names, stages, suites)), suites)
+        case ["only", *prefixes] if prefixes:
+            selected = [Suite("selected", tests=prefixes, minutes=60)]
+            results = run_plan(with_build([(Stage("selected tests"), selected)]), selected)
+        case ["list"]:
+            signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+            print(*(test for program in rust.programs() for test in program.tests), sep="\n")
+            return 0
+        case ["nightly", *options] if len(options) <= 2:
+            results = run_nightly(suites, *options)
         case _:
             sys.exit(__doc__)
-    if (times := os.environ.get("SUITE_TIMES")) and sys.argv[1] != "sum":
-        append(pathlib.Path(times), results)
-    sys.exit(report(results))
+    report.write_timings(jobs.LOGS / "timings.tsv", results)
+    print(report.summary(results), flush=True)
+    return int(failed(results))
 
 
 if __name__ == "__main__":
-    main()
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: process.interrupted.set())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit("Interrupted.")

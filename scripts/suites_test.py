@@ -1,65 +1,138 @@
-"""Tests how suites are counted: python3 -m unittest discover scripts '*_test.py'."""
+"""Tests the runner with real processes: python3 -m unittest discover scripts '*_test.py'."""
 
-import os
+import contextlib
+import io
+import json
 import pathlib
+import subprocess
 import tempfile
 import unittest
 from unittest import mock
 
-import side_by_side
 import suites
+from runner import jobs, nightly, report, rust, table
+from runner.table import Stage, Suite
 
-GOOD = "test result: ok. 20 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.00s"
-BAD = "test result: FAILED. 3 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out; finished in 1.00s"
-
-
-class Counting(unittest.TestCase):
-    def test_only_whole_lines_of_results_count(self):
-        self.assertEqual(suites.count([GOOD, "test a ... ok", BAD]), (23, 2))
-        self.assertEqual(suites.count(["I said: " + GOOD, "20 passed, 0 failed, 1 skipped"]), (0, 0))
-        self.assertEqual(suites.count([GOOD, "5 passed, 2 failed"]), (25, 2))
-
-    def result(self, script):
-        ran = suites.run("a trial", ["sh", "-c", script], dict(os.environ))
-        return ran.passed, ran.failed
-
-    def test_a_suite_without_a_sum_is_one_test(self):
-        self.assertEqual(self.result("echo fine"), (1, 0))
-        self.assertEqual(self.result("echo it does not compile; exit 101"), (0, 1))
-        self.assertEqual(self.result(f"echo '{BAD}'; exit 101"), (3, 2))
-        self.assertEqual(self.result(f"echo '{GOOD}'; exit 101"), (20, 1))
-
-    def test_a_failure_keeps_its_reason_for_the_end_of_the_run(self):
-        def excerpt(script):
-            return suites.run("a trial", ["sh", "-c", script], dict(os.environ)).excerpt
-
-        self.assertEqual(excerpt("echo fine"), [])
-        self.assertEqual(excerpt("echo it does not compile; exit 101"), ["it does not compile"])
-        self.assertEqual(excerpt("seq 100; echo failures:; echo why; seq 100; exit 101")[:2], ["why", "1"])
+RUST_TESTS = """
+#[test] fn passes() {}
+#[test] fn fails() { panic!("always") }
+#[test] fn flakes() { assert!(std::fs::File::create_new("marker").is_err(), "first attempt") }
+#[test] fn skips() { println!("SKIPPED: no disk") }
+#[test] fn hangs() { loop { std::thread::park() } }
+#[test] fn exits() { std::process::exit(0) }
+"""
 
 
-class Turns(unittest.TestCase):
-    def names(self, turn):
-        with mock.patch.dict(os.environ, {"TURN": turn}):
-            return {suite["name"] for suite in suites.for_make("faults")}
-
-    def test_three_landings_run_all(self):
-        thirds = [self.names(turn) for turn in "012"]
-        self.assertEqual(set.union(*thirds), self.names(""))
-        self.assertTrue(all(third < self.names("") for third in thirds))
+def states(results):
+    return {test.name: test.state for result in results for test in result.tests}
 
 
-class SideBySide(unittest.TestCase):
-    def test_programs_run_as_cargo_would_have_started_them(self):
-        runner = suites.ROOT / "scripts" / "runner.sh"
-        with tempfile.TemporaryDirectory() as folder:
-            environment = os.environ | {"NOTE_TESTS_IN": folder, "SAID": "two\nlines"}
-            for status in ("0", "3"):
-                command = [runner, "/bin/sh", "-c", f'echo "$PWD $SAID"; exit {status}']
-                suites.subprocess.run(command, cwd="/usr", env=environment, check=True)
-            ran = side_by_side.run(pathlib.Path(folder))
-        self.assertEqual(sorted(one.status for one in ran), [0, 3])
-        self.assertEqual(ran[0].lines, ["/usr two", "lines"])
+def event(name, outcome):
+    return f"echo '{json.dumps({'type': 'test', 'event': outcome, 'name': name})}'"
+
+
+class RunnerCase(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(mock.patch.object(jobs, "LOGS", self.folder))
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+
+    def shell(self, script, **fields):
+        return jobs.run_stage([jobs.Job.shell(Suite("suite", run=f"cd {self.folder}; {script}", **fields))], 1)
+
+
+class RustPrograms(RunnerCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.path = cls.enterClassContext(tempfile.TemporaryDirectory()) + "/tests"
+        subprocess.run(["rustc", "--test", "-o", cls.path, "-"], input=RUST_TESTS, text=True, check=True)
+
+    def available(self):
+        names = ["passes", "fails", "flakes", "skips", "hangs", "exits"]
+        return [rust.Program("p", self.path, self.folder, [f"p::{name}" for name in names])]
+
+    def run_tests(self, *prefixes, **fields):
+        suite = Suite("suite", tests=list(prefixes), threads=2, **fields)
+        return jobs.run_stage(rust.jobs(suite, [suite], self.available()), 1)
+
+    def test_flaky_test_is_green_and_listed_with_its_first_output(self):
+        results = self.run_tests("p::flakes", retry=True)
+        self.assertFalse(suites.failed(results))
+        self.assertRegex(report.summary(results), r"(?s)FLAKY: p::flakes.*first attempt.*1 passed, 0 failed")
+        self.assertIn("first attempt", pathlib.Path(results[0].log).read_text())
+
+    def test_second_failure_is_final(self):
+        self.assertEqual(states(self.run_tests("p::f", retry=True)), {"p::fails": "failed", "p::flakes": "flaky"})
+
+    def test_nothing_is_rerun_by_default(self):
+        self.assertEqual(states(self.run_tests("p::flakes")), {"p::flakes": "failed"})
+
+    def test_safety_verdict_is_not_rerun(self):
+        results = self.run_tests("p::flakes", retry=True, never_retry=["p::fl"])
+        self.assertEqual(states(results), {"p::flakes": "failed"})
+
+    def test_skipped_test_does_not_count_as_passed(self):
+        summary = report.summary(self.run_tests("p::skips", "p::passes"))
+        self.assertTrue(summary.endswith("SKIPPED: p::skips: no disk\n1 passed, 0 failed, 1 skipped"), summary)
+
+    def test_timeout_names_the_running_test(self):
+        results = self.run_tests("p::hangs", "p::passes", minutes=0.05, retry=True)
+        expected = {"p::passes": "passed", "suite: p timed out; still running: p::hangs": "failed"}
+        self.assertEqual(states(results), expected)
+
+    def test_early_exit_fails_even_with_status_zero(self):
+        self.assertTrue(suites.failed(self.run_tests("p::exits", retry=True)))
+
+    def test_longest_prefix_owns_a_test(self):
+        rows = [Suite("a", tests=[""]), Suite("b", tests=["p::f"]), Suite("c", tests=["p::fl"])]
+        owned = [rust.jobs(suite, rows, self.available())[0].tests for suite in rows]
+        self.assertEqual(owned, [["p::passes", "p::skips", "p::hangs", "p::exits"], ["p::fails"], ["p::flakes"]])
+
+    def test_prefix_without_tests_is_an_error(self):
+        self.assertRaisesRegex(SystemExit, "p::renamed", self.run_tests, "p::renamed")
+
+
+class ShellSuites(RunnerCase):
+    def test_command_counts_as_one_test(self):
+        for script, state in {"true": "passed", "exit 3": "failed", "echo SKIPPED: other CPU": "skipped"}.items():
+            self.assertEqual(states(self.shell(script)), {"suite": state})
+
+    def test_exit_status_fails_a_suite_whose_tests_passed(self):
+        self.assertEqual(states(self.shell(f"{event('a', 'ok')}; exit 1")), {"a": "passed", "suite": "failed"})
+
+    def test_command_without_events_is_rerun_completely(self):
+        self.assertEqual(states(self.shell("! mkdir marker", retry=True)), {"suite": "flaky"})
+
+    def test_rerun_counts_only_if_the_failed_test_ran(self):
+        for name, state in {"a": "flaky", "b": "failed"}.items():
+            script = f"if [ \"${{ONLY_TEST:-}}\" = a ]; then {event(name, 'ok')}; else {event('a', 'failed')}; exit 1; fi"
+            self.assertEqual(states(self.shell(script, retry=True)), {"a": state})
+
+    def test_only_a_failed_gate_stops_the_run(self):
+        for gate, expected in {True: ["a"], False: ["a", "b"]}.items():
+            plan = [(Stage("1", gate=gate), [Suite("a", run="false")]), (Stage("2"), [Suite("b", run="true")])]
+            self.assertEqual(list(states(suites.run_plan(plan, []))), expected)
+
+
+class Nightly(RunnerCase):
+    def test_failed_part_is_recorded_and_runs_first(self):
+        path = self.folder / "nightly.tsv"
+        path.touch()
+        nightly.record(path, "green", "abc", "1", self.shell("true"))
+        nightly.record(path, "red part", "abc", "7", self.shell("echo FAILED: seed 7001; exit 1"))
+        rows = nightly.read(path)
+        self.assertEqual(rows["red part"]["failures"], "seed 7001")
+        self.assertEqual(rows["red part"]["repeat"], "make nightly PART='red part' SEED=7")
+        self.assertEqual(nightly.by_urgency(["green", "new", "red part"], rows), ["red part", "new", "green"])
+
+
+class Table(unittest.TestCase):
+    def test_every_rust_test_has_a_suite(self):
+        self.assertIn("", [prefix for suite in table.load()[1] for prefix in suite.tests])
+
+    def test_suites_of_stages_draw_no_random_seed(self):
+        for suite in table.load()[1]:
+            self.assertNotRegex(suite.run, "RANDOM|NIGHTLY_SEED" if suite.stage else "RANDOM")
 
 
 if __name__ == "__main__":

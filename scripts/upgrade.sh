@@ -11,4 +11,4 @@ if [ "${program%.zst}" != "$program" ]; then
     chmod +x "$unpacked/hansard"
     program=$unpacked/hansard
 fi
-RELEASED_HANSARD=$(realpath "$program") scripts/for_tests.sh test --test system -- --nocapture releases::
+RELEASED_HANSARD=$(realpath "$program") scripts/suites.py only cli/system::releases::

@@ -27,14 +27,11 @@ use anyhow::Result;
 use args::{Cli, Command};
 use clap::{CommandFactory, Parser};
 use exit::Exit;
+use hansard_allocator as _;
 use output::print;
 
 #[cfg(not(test))]
 const _: () = assert!(!hansard_domain::bug::PLANTED, "bugs that are planted for the simulation must not ship");
-
-/// Messages are many small allocations that are freed by other threads than made them, which glibc's allocator is slow at.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     // clap itself ends the process with 2 (usage) or, for --help, 0.

@@ -56,7 +56,7 @@ fn a_node_ends_before_its_state_meets_a_full_disk_and_starts_when_there_is_room(
     let apart = ["--user", "--map-root-user", "--mount"];
     let may = Command::new("unshare").args(apart).args(["mount", "-t", "tmpfs", "tmpfs", "/mnt"]).output();
     if !may.is_ok_and(|tried| tried.status.success()) {
-        eprintln!("not tested: this machine lets nobody mount a disk (unshare --user --map-root-user --mount)");
+        println!("SKIPPED: this user cannot mount a disk (unshare --user --map-root-user --mount); run as root");
         return;
     }
     let script = r#"

@@ -151,7 +151,7 @@ def main() -> None:
         drawn(asked.seed, asked.messages) == drawn(asked.seed, asked.messages),
         True,
     )
-    with tempfile.TemporaryDirectory(prefix="hansard-company", dir="/var/tmp") as scratch:
+    with tempfile.TemporaryDirectory(prefix="hansard-company") as scratch:
         data = asked.data or pathlib.Path(scratch) / "data"
         if not asked.data:
             make(asked.hansard, data, asked.seed, asked.messages)

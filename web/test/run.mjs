@@ -1,28 +1,30 @@
-// Tests the client: `npm test` all of it, `npm test unit` a part, `npm test browser passkey` what has a word in its name. The last line is the sum.
+// Tests the client. `npm test` runs everything, `npm test lint` the static checks, `npm test unit` one folder, and
+// `npm test browser passkey` the tests with that word in their name. ONLY_TEST selects one test by its full name.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from 'node:test';
-import { spec } from 'node:test/reporters';
+import { inspect } from 'node:util';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { build } from 'vite';
+import { begin, end, finished, started } from './report.mjs';
 
 const BUILT = 'node_modules/.tests';
 const FIRST_VISIT = 100_000;
 /** Of each answer, as a router sends them by HTTP/1.1. */
 const HEADERS = 750;
 const [, , wanted = '', word] = process.argv;
-const sum = { passed: 0, failed: 0 };
+const pattern = process.env.ONLY_TEST ? `^${process.env.ONLY_TEST.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}$` : word;
+begin();
 
-/** One thing that holds or does not, outside the test runner. */
-async function holds(name, look) {
-  if (wanted && !name.includes(wanted)) return;
-  const fault = await look();
-  console.log(`${fault ? '✖' : '✔'} ${name}`);
-  if (fault) console.log(fault);
-  sum[fault ? 'failed' : 'passed']++;
+/** Runs a static check, which returns what is wrong. */
+async function holds(name, check) {
+  if (wanted !== 'lint' && !name.includes(wanted)) return;
+  started(name);
+  const fault = await check();
+  finished(name, fault ? 'failed' : 'ok', fault);
 }
 
 const command = (program, ...options) => {
@@ -91,15 +93,26 @@ if (tests.length) {
   // A browser's children write to its profile for a moment after it has ended, so no test removes one: all go at the end.
   const scratch = mkdtempSync(join(tmpdir(), 'hansard-'));
   process.env.TMPDIR = scratch;
-  // What is thrown outside a test fails its file, of which the reporter's summary says only "test failed".
-  const outside = [];
-  const results = run({ files, concurrency: 2, testNamePatterns: word && [word, 'went wrong'] })
-    .on('test:pass', ({ details, skip }) => details.type !== 'suite' && !skip && sum.passed++)
-    .on('test:fail', ({ details }) => details.type !== 'suite' && sum.failed++)
-    .on('test:diagnostic', ({ message }) => message.startsWith('Error:') && outside.push(message));
-  for await (const text of results.compose(spec)) process.stdout.write(text);
-  for (const message of outside) console.log(message);
+  for await (const { type, data } of run({
+    files,
+    concurrency: 2,
+    testNamePatterns: pattern && [pattern, 'went wrong'],
+  })) {
+    if (type === 'test:dequeue') started(data.name);
+    else if (type === 'test:pass' || type === 'test:fail') reportResult(data);
+    // An error that is thrown outside a test arrives as a diagnostic.
+    else if (type === 'test:stdout' || type === 'test:stderr' || type === 'test:diagnostic')
+      console.log(data.message.trimEnd());
+  }
   await rm(scratch, { recursive: true, maxRetries: 5 }).catch(error => console.log(`ℹ ${scratch} is left: ${error}`));
 }
-console.log(`\n${sum.passed} passed, ${sum.failed} failed`);
-process.exitCode = sum.failed ? 1 : 0;
+end();
+
+function reportResult({ name, skip, details: { type, error, duration_ms } }) {
+  // A group counts only if it fails by itself, for example in a hook.
+  const isGroup = error ? error.failureType === 'subtestsFailed' : type === 'suite';
+  if (isGroup || skip === 'test name does not match pattern') return;
+  if (error) finished(name, 'failed', inspect(error.cause ?? error), duration_ms);
+  else if (skip) finished(name, process.env.REQUIRE_BROWSERS ? 'failed' : 'ignored', String(skip));
+  else finished(name, 'ok', '', duration_ms);
+}

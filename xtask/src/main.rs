@@ -1,8 +1,8 @@
 //! Prints what is untidy, one finding a line, and fails if there is anything. With the argument `promises` it lists
-//! each promise with its tests instead.
+//! each promise with its tests instead. With `terms` it records the term counts that have fallen.
 
 use std::{
-    env,
+    env, fs,
     io::{self, ErrorKind, Write},
     process::ExitCode,
 };
@@ -16,7 +16,11 @@ fn main() -> anyhow::Result<ExitCode> {
     match arguments.as_slice() {
         [] => Ok(print_findings(&tree)),
         [command] if command == "promises" => print_promises(&tree),
-        _ => bail!("usage: xtask [promises]"),
+        [command] if command == "terms" => {
+            fs::write(Tree::root().join(checks::terms::COUNTS), checks::terms::lowered(&tree))?;
+            Ok(ExitCode::SUCCESS)
+        }
+        _ => bail!("usage: xtask [promises | terms]"),
     }
 }
 

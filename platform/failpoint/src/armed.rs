@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{env, fs, io, io::Write, process, thread};
 
@@ -13,6 +14,9 @@ const GLANCE: Duration = Duration::from_millis(10);
 const DELAY: Duration = Duration::from_millis(1_500);
 /// `EIO`.
 const INPUT_OUTPUT_ERROR: i32 = 5;
+
+/// Whether a test controls this process. Until one does, a fail point costs only the load of this flag.
+static LISTENING: AtomicBool = AtomicBool::new(false);
 
 /// The process passes a point at which nothing can fail.
 ///
@@ -27,7 +31,10 @@ pub fn pass(point: Point) {
 /// # Errors
 /// The step is to fail.
 pub fn io(point: Point) -> io::Result<()> {
-    fail::fail_point!(point.name(), |what| fire(point, what.as_deref().unwrap_or_default()));
+    fail::fail_point!(point.name(), LISTENING.load(Ordering::Relaxed), |what| fire(
+        point,
+        what.as_deref().unwrap_or_default()
+    ));
     Ok(())
 }
 
@@ -54,6 +61,7 @@ fn fire(point: Point, what: &str) -> io::Result<()> {
 pub fn listen() -> bool {
     let Some(path) = env::var_os(CONTROL).map(PathBuf::from) else { return false };
     eprintln!("hansard: a test tells this process where to fail");
+    LISTENING.store(true, Ordering::Relaxed);
     let mut armed = BTreeMap::new();
     arm(&path, &mut armed);
     thread::spawn(move || {

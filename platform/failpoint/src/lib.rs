@@ -1,7 +1,7 @@
 //! Fail points: hooks at every durable step and every ack, where a test can crash the process, make the step fail, or
 //! delay the ack.
 //!
-//! Only the build for tests (`scripts/for_tests.sh`) enables the feature `failpoints`. Without it, [`pass`] and [`io`]
+//! Only the local build (`scripts/cargo.sh`) enables the feature `failpoints`. Without it, [`pass`] and [`io`]
 //! are empty, and nothing of the points is compiled. With it, a process reads from a file named by the test what is to
 //! happen at which point; see [`listen`]. [`Point`] lists all points, so that a test can prove that each was fired.
 
@@ -12,9 +12,6 @@ mod points;
 #[cfg(feature = "failpoints")]
 pub use armed::{io, listen, pass};
 pub use points::{Kind, Point};
-
-/// Whether this build has the points. What ships has not.
-pub const COMPILED: bool = cfg!(feature = "failpoints");
 
 /// Where [`listen`] finds the file's path.
 pub const CONTROL: &str = "FAILPOINTS_CONTROL";

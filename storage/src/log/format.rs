@@ -6,6 +6,8 @@
 //! number (LSN), their distance from the first record of their batch, and the epoch (count of openings): together
 //! they tell a torn last batch, which was never acked, from damage.
 
+use std::cell::LazyCell;
+
 use super::checksums::Checksums;
 use crate::codec::{CodecError, Cursor};
 
@@ -183,9 +185,10 @@ pub(crate) fn read_record(key: RecordKey, bytes: &[u8]) -> Result<(RecordHeader,
 
 /// Every valid record in `bytes`, wherever it starts: what is left after a break in the chain.
 pub(crate) fn find_records(key: RecordKey, bytes: &[u8]) -> impl Iterator<Item = RecordHeader> + '_ {
-    let checksums = Checksums::new(bytes);
-    let start = [key.magic[0], key.magic[1], VERSION];
-    bytes.windows(3).enumerate().filter(move |(_, window)| *window == start).filter_map(move |(at, _)| {
+    // Most of a new segment is zeros. The search for the version byte passes over those quickly, and needs no checksums.
+    let checksums = LazyCell::new(|| Checksums::new(bytes));
+    let starts = memchr::memchr_iter(VERSION, bytes).filter_map(move |at| at.checked_sub(key.magic.len()));
+    starts.filter(move |at| bytes[*at..].starts_with(&key.magic)).filter_map(move |at| {
         let raw = read_raw(key, &bytes[at..]).ok()?;
         let body = at + RECORD_HEADER..at + RECORD_HEADER + raw.body.len();
         (raw.crc == checksums.append(key.header_crc(&bytes[at..]), body)).then_some(raw.header)

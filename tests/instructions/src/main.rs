@@ -39,7 +39,7 @@ fn main() -> Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     if !cfg!(target_arch = "x86_64") {
-        println!("instructions: cannot compare: the figures are of x86-64");
+        println!("SKIPPED: the recorded instruction counts are for x86-64");
         return Ok(ExitCode::SUCCESS);
     }
     let found = callgrind::count()?;
@@ -54,6 +54,7 @@ fn main() -> Result<ExitCode> {
     let known = Figures::from_text(&text).context("the figures of record")?;
     print!("{}", found.table(&known));
     let verdict = found.verdict(&known);
-    println!("instructions: {verdict}");
+    let label = if matches!(verdict, Verdict::Elsewhere { .. }) { "SKIPPED" } else { "instructions" };
+    println!("{label}: {verdict}");
     Ok(if matches!(verdict, Verdict::More(_)) { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }

@@ -1,10 +1,11 @@
 // A cluster of three nodes and two routers, as `hansard dev` runs it, and people who act without a browser.
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { preview } from 'vite';
 import type { EventJson } from '../../src/shared/news.ts';
 import { type Company, startCompany, startRouter } from './company.ts';
@@ -19,8 +20,7 @@ interface Ready {
   rooms?: Record<string, string>;
 }
 
-export const program =
-  process.env.PROGRAM ?? resolve(process.env.CARGO_TARGET_DIR ?? '../target', 'tests/release/hansard');
+export const program = process.env.PROGRAM ?? resolve(process.env.CARGO_TARGET_DIR ?? '../target', 'release/hansard');
 
 export class Cluster {
   private readonly tokens = new Map<string, string>();
@@ -71,6 +71,11 @@ export class Cluster {
   /** `kill` ends a process as a crash does, `restart` brings it back and waits until it is ready. */
   command(act: 'kill' | 'restart', name: string): void {
     execFileSync(program, ['dev', act, name, '--data', this.data], { stdio: 'ignore' });
+  }
+
+  /** Waits until all running nodes and routers have applied every acknowledged write. */
+  async waitApplied(): Promise<void> {
+    await promisify(execFile)(program, ['dev', 'wait', '--data', this.data]);
   }
 
   /** With offices: cuts one off, or joins it again. */

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { canMention, field, hears, type People, sees, slowDown, write } from './people.ts';
+import { field, hears, type People, sees, slowDown, write } from './people.ts';
 
 export function hands(world: () => { cluster: Cluster; people: People }): void {
   test('on a busy machine a link leads to its message in a long room, and what it passes over stays unread', async () => {
@@ -148,7 +148,6 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
       await cluster.call(person, 'PersonService/SetProfile', { name: 'Ann Smith', title: ['Sales', 'Legal'][at] });
     const room = await cluster.room('twins', ['alice', ...twins]);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
-    await canMention(alice);
     await field(alice).pressSequentially('İyi günler @ann');
     await alice.getByRole('option', { name: 'Ann Smith Legal' }).click();
     await field(alice).press('Enter');

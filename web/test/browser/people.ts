@@ -32,7 +32,16 @@ export class People {
     return new People(await chromium.launch({ executablePath, args: ['--no-sandbox', ...QUIET] }), cluster);
   }
 
-  async sit(person: string, { router = 0, path = '/', prepare, ...options }: Seat = {}): Promise<Page> {
+  /** Opens a page once the whole cluster has applied the test's setup, and waits until all its features are enabled. */
+  async sit(person: string, seat: Seat = {}): Promise<Page> {
+    await this.cluster.waitApplied();
+    const page = await this.open(person, seat);
+    if (person) await featuresEnabled(page);
+    return page;
+  }
+
+  /** Opens a page without waiting. Use it during a partition, or if the page does not get as far as the sidebar. */
+  async open(person: string, { router = 0, path = '/', prepare, ...options }: Seat = {}): Promise<Page> {
     const context = await this.browser.newContext({
       baseURL: this.cluster.address(router),
       viewport: { width: 1280, height: 800 },
@@ -71,9 +80,10 @@ export async function hears(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
 }
 
-/** Waits until the page knows that the cluster has mentions: what is typed before is offered no names. */
-export async function canMention(page: Page): Promise<void> {
-  await page.locator('.room-link[href="/mentions"]').waitFor({ state: 'attached' });
+/** Waits until a freshly loaded page has probed the cluster's feature level. These links appear with levels 2 and 3. */
+export async function featuresEnabled(page: Page): Promise<void> {
+  for (const link of ['/mentions', '/threads'])
+    await page.locator(`.room-link[href="${link}"]`).waitFor({ state: 'attached' });
 }
 
 /** Waits until all of a row is on the screen. It is looked up anew in each frame, as the list is replaced whenever its history is read again. */

@@ -7,7 +7,7 @@ import pixelmatch from 'pixelmatch';
 import type { Page } from 'playwright-core';
 import { PNG } from 'pngjs';
 import type { Cluster } from './cluster.ts';
-import { canMention, hears, type People, PHONE, type Seat } from './people.ts';
+import { hears, type People, PHONE, type Seat } from './people.ts';
 import { type Scene, scene, settle } from './scene.ts';
 
 const KEPT = 'test/pictures';
@@ -93,8 +93,6 @@ export function pictures(world: () => { cluster: Cluster; people: People }): voi
       for (const look of looks) {
         const page = await people.sit(person, { path: path(set), ...LOOKS[look] });
         await act(page, set);
-        if (person) await canMention(page);
-        if (person) await page.locator('.room-link[href="/threads"]').waitFor({ state: 'attached' });
         // Names of people come a moment after their ids.
         await page.waitForFunction(() => [...document.querySelectorAll('.avatar')].every(one => one.textContent));
         // What is on the screen is read by then.

@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 import { provision } from './directory.ts';
 import { catchNotifications } from './notifications.ts';
-import { canMention, hears, type People, PHONE, write } from './people.ts';
+import { featuresEnabled, hears, type People, PHONE, write } from './people.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -36,7 +36,6 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await phone.getByText('Nothing is saved').waitFor();
     const desk = await people.sit('sina', { path: `/rooms/${room}` });
     await hears(desk, 'Sign the lease');
-    await canMention(desk);
     const tab = await desk.context().newPage();
     await tab.addInitScript(token => sessionStorage.setItem('hansard.token', token), cluster.token('sina'));
     await tab.goto('/saved');
@@ -88,7 +87,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await desk.context().close();
 
     await phone.goto(`/rooms/${room}`);
-    await canMention(phone);
+    await featuresEnabled(phone);
     await phone.locator('.message[data-seq] .text', { hasText: 'Sign the lease' }).tap();
     await phone.getByRole('button', { name: 'More', exact: true }).tap();
     await phone.getByRole('menuitem', { name: 'Save for later' }).tap();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import { provision } from './directory.ts';
-import { canMention, field, hears, type People, PHONE, sees, write } from './people.ts';
+import { field, hears, type People, PHONE, sees, write } from './people.ts';
 
 async function makeGroup(cluster: Cluster, name: string, members: string[]): Promise<void> {
   const people = await Promise.all(members.map(member => cluster.person(member)));
@@ -98,7 +98,6 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
       people.sit('bob', { path: '/mentions' }),
       people.sit('carol', { path: `/rooms/${room}` }),
     ]);
-    await canMention(alice);
     await field(alice).pressSequentially('Ask @fie');
     await alice.getByRole('option', { name: 'Field service' }).waitFor();
     await field(alice).press('Enter');

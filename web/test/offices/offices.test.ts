@@ -22,7 +22,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     const launch = cluster.roomCalled('launch');
     const path = `/rooms/${launch}`;
     await cluster.say('alice', launch, 'We ship on Friday.');
-    const carol = await people.sit('carol', { router: BANGALORE, path });
+    const carol = await people.open('carol', { router: BANGALORE, path });
     await hears(carol, 'We ship on Friday.');
     await carol.getByRole('button', { name: '4 members' }).click();
     await carol.getByText('At home in Boston').waitFor();
@@ -46,7 +46,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await carol.getByText('Bangalore has been on its own since').waitFor(LINE);
     await carol.getByText("launch is in Boston, which can't be reached.").waitFor(LINE);
     // Somebody who comes during the cut, by phone and in German.
-    const dave = await people.sit('dave', { router: BANGALORE, path, ...PHONE, locale: 'de-DE' });
+    const dave = await people.open('dave', { router: BANGALORE, path, ...PHONE, locale: 'de-DE' });
     await hears(dave, 'We ship on Friday.');
     await dave.getByText('Sie sehen den Stand von').waitFor();
     await shoot('away', carol, dave);
@@ -64,7 +64,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     cluster.line('join', 'bangalore');
     await carol.getByRole('link', { name: 'Go to launch' }).click();
     await carol.getByText('Still Friday.').waitFor(LINE);
-    const erin = await people.sit('erin', { path, ...PHONE });
+    const erin = await people.open('erin', { path, ...PHONE });
     await erin.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
     await carol.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
     await carol.getByText('has been on its own').waitFor({ ...LINE, state: 'detached' });

@@ -5,7 +5,8 @@ use toml::Table;
 use crate::{finding::Finding, tree::Tree};
 
 /// Each crate by the last part of its folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
-const FLOORS: [(&str, &[&str]); 28] = [
+const FLOORS: [(&str, &[&str]); 29] = [
+    ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
     ("runtime", &[]),
@@ -38,6 +39,7 @@ const FLOORS: [(&str, &[&str]); 28] = [
     (
         "cli",
         &[
+            "allocator",
             "antivirus",
             "client",
             "digest",

@@ -12,6 +12,7 @@ pub mod promises;
 pub mod readme;
 pub mod seeded;
 pub mod suites;
+pub mod terms;
 pub mod unfinished;
 
 use crate::{finding::Finding, tree::Tree};
@@ -31,6 +32,7 @@ pub fn all(tree: &Tree) -> Vec<Finding> {
         readme::check,
         seeded::check,
         suites::check,
+        terms::check,
         unfinished::check,
     ];
     checks.iter().flat_map(|check| check(tree)).collect()

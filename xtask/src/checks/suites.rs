@@ -1,10 +1,10 @@
-//! Every way to test is in `tests/suites.toml`, and so in each landing or in `make nightly`.
+//! Every way to test is in `tests/suites.toml`, and so in CI or in `make nightly`.
 
 use crate::{finding::Finding, tree::Tree};
 
 const PATH: &str = "tests/suites.toml";
 /// What the Makefile makes beside tests.
-const NO_TESTS: [&str; 15] = [
+const NO_TESTS: [&str; 17] = [
     "help",
     "deps",
     "deps-test",
@@ -16,6 +16,8 @@ const NO_TESTS: [&str; 15] = [
     "faults",
     "nightly",
     "bench",
+    "lint",
+    "terms",
     "gen",
     "web",
     "fmt",
@@ -23,7 +25,7 @@ const NO_TESTS: [&str; 15] = [
 ];
 
 /// Scripts that build, for tests and for others.
-const BUILDERS: [&str; 4] = ["scripts/env.sh", "scripts/deps.sh", "scripts/build.sh", "scripts/for_tests.sh"];
+const BUILDERS: [&str; 3] = ["scripts/env.sh", "scripts/deps.sh", "scripts/cargo.sh"];
 
 /// Checks the table against the Makefile, and against itself.
 pub fn check(tree: &Tree) -> Vec<Finding> {
@@ -36,19 +38,8 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
     for suite in suites {
         let name = word(suite, "name").unwrap_or("a suite without a name");
-        if word(suite, "make").is_none() && word(suite, "nightly").is_none() {
-            findings.push(Finding::file(PATH, format!("{name}: neither a landing runs it nor `make nightly`")));
-        }
-        for filter in skipped(suite) {
-            let runs = |other: &toml::Value| {
-                let words: Vec<&str> =
-                    options(other).chain(word(other, "run").unwrap_or_default().split(' ')).collect();
-                words.contains(&filter) && !words.windows(2).any(|pair| pair == ["--skip", filter])
-            };
-            if !suites.iter().any(runs) {
-                findings
-                    .push(Finding::file(PATH, format!("{name}: it leaves out {filter}, which no other suite runs")));
-            }
+        if word(suite, "stage").is_none() && word(suite, "nightly").is_none() {
+            findings.push(Finding::file(PATH, format!("{name}: it has neither a stage nor a nightly part")));
         }
     }
     let commands: Vec<&str> = suites.iter().filter_map(|suite| word(suite, "run")).collect();
@@ -70,16 +61,6 @@ fn word<'suite>(suite: &'suite toml::Value, key: &str) -> Option<&'suite str> {
     suite.get(key).and_then(toml::Value::as_str)
 }
 
-/// A suite's options of `cargo test`.
-fn options(suite: &toml::Value) -> impl Iterator<Item = &str> {
-    suite.get("cargo").and_then(toml::Value::as_array).into_iter().flatten().filter_map(toml::Value::as_str)
-}
-
-/// The tests that a suite leaves out.
-fn skipped(suite: &toml::Value) -> impl Iterator<Item = &str> {
-    options(suite).zip(options(suite).skip(1)).filter(|(option, _)| *option == "--skip").map(|(_, filter)| filter)
-}
-
 /// The Makefile's targets that people are told of, with their recipes.
 fn targets(makefile: &str) -> impl Iterator<Item = (&str, String)> {
     let lines: Vec<&str> = makefile.lines().collect();
@@ -96,14 +77,14 @@ fn targets(makefile: &str) -> impl Iterator<Item = (&str, String)> {
 mod tests {
     use super::*;
 
-    const MAKEFILE: &str = "up: build ## Run it\n\t@run\n\nsim: deps ## Simulate\n\t@scripts/build.sh -- sim\n\nlint: ## Lint\n\t@scripts/lint.sh\n";
+    const MAKEFILE: &str = "up: build ## Run it\n\t@run\n\nsim: deps ## Simulate\n\t@scripts/cargo.sh build\n\nclippy: ## Lint\n\t@scripts/lint.sh\n";
 
     fn found(suites: &str) -> Vec<String> {
         let tree = Tree::of(&[(PATH, suites), ("Makefile", MAKEFILE)]);
         check(&tree).into_iter().map(|finding| finding.what).collect()
     }
 
-    const LINT: &str = "[[suite]]\nname = 'lint'\nrun = 'scripts/lint.sh'\nmake = 'test'\n";
+    const LINT: &str = "[[suite]]\nname = 'lint'\nrun = 'scripts/lint.sh'\nstage = 'lint'\n";
     const SIM: &str = "[[suite]]\nname = 'sim'\nrun = 'make --no-print-directory sim'\nnightly = 'sim'\n";
 
     #[test]
@@ -115,18 +96,6 @@ mod tests {
     #[test]
     fn each_suite_is_run_by_somebody() {
         let nobody = SIM.replace("nightly = 'sim'", "");
-        assert_eq!(found(&format!("{LINT}{nobody}")), ["sim: neither a landing runs it nor `make nightly`"]);
-    }
-
-    #[test]
-    fn what_one_suite_leaves_out_another_one_runs() {
-        let cargo = "[[suite]]\nname = 'cargo'\ncargo = ['--skip', 'fifty']\nmake = 'test'\n";
-        let by_command = "[[suite]]\nname = 'fifty'\nrun = 'cargo test fifty'\nnightly = 'seeds'\n";
-        let says_so = |text: &str| found(text).iter().any(|finding| finding.contains("leaves out"));
-        assert!(!says_so(&format!("{cargo}{by_command}")));
-        assert!(says_so(&format!("{cargo}{}", by_command.replace("test fifty", "test -- --skip fifty"))));
-        let fifty = "[[suite]]\nname = 'fifty'\ncargo = ['--test', 'seeds', 'fifty']\nnightly = 'seeds'\n";
-        assert_eq!(found(&format!("{LINT}{SIM}{cargo}")), ["cargo: it leaves out fifty, which no other suite runs"]);
-        assert_eq!(found(&format!("{LINT}{SIM}{cargo}{fifty}")), [""; 0]);
+        assert_eq!(found(&format!("{LINT}{nobody}")), ["sim: it has neither a stage nor a nightly part"]);
     }
 }

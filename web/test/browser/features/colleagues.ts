@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from '../cluster.ts';
-import { canMention, field, hears, type People, PHONE } from '../people.ts';
+import { field, hears, type People, PHONE } from '../people.ts';
 
 const PHOTO = 'test/pictures/room-dark.png';
 
@@ -81,7 +81,6 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     await ulla.getByRole('dialog').waitFor({ state: 'detached' });
     await button(ulla, '2 members').click();
     await field(veit).waitFor();
-    await canMention(ulla);
     for (const typed of ['@kayak', ':kayak_']) {
       await field(ulla).pressSequentially(typed);
       await ulla.getByRole('option', { name: /kayak[-_]/ }).click();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from '../cluster.ts';
-import { canMention, field, hears, type People, write } from '../people.ts';
+import { field, hears, type People, write } from '../people.ts';
 import { button } from '../sidebar.ts';
 
 export function mentions(world: () => { cluster: Cluster; people: People }): void {
@@ -13,7 +13,6 @@ export function mentions(world: () => { cluster: Cluster; people: People }): voi
     await cluster.call('quentin', 'PersonService/SetProfile', { name: 'Quentin Marsh' });
     const mika = await people.sit('mika', { path: `/rooms/${room}` });
     const question = mika.getByRole('dialog');
-    await canMention(mika);
     await button(mika, 'Formatting').waitFor();
     await field(mika).pressSequentially('```\nls -l\n```\n');
     await hears(mika, 'ls -l');

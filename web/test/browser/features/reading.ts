@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { faultsOf } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { canMention, field, hears, type People, PHONE } from '../people.ts';
+import { field, hears, type People, PHONE } from '../people.ts';
 import { button } from '../sidebar.ts';
 import { choose } from '../touch.ts';
 
@@ -85,7 +85,6 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     await runa.goBack();
     await runa.getByRole('dialog').waitFor({ state: 'detached' });
 
-    await canMention(runa);
     await runa
       .locator('.message .said')
       .last()

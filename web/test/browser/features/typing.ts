@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { faultsOf } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { canMention, field, hears, type People, write } from '../people.ts';
+import { field, hears, type People, write } from '../people.ts';
 import { button } from '../sidebar.ts';
 
 export function typing(world: () => { cluster: Cluster; people: People }): void {
@@ -16,7 +16,6 @@ export function typing(world: () => { cluster: Cluster; people: People }): void 
     const yard = await cluster.room('yard works', ['ty1']);
     const tyra = await people.sit('tyra', { path: `/rooms/${room}` });
     const question = tyra.getByRole('dialog');
-    await canMention(tyra);
     await tyra.getByText('tyra added Yara Holt, Yves Amann, and Yves Brandt').waitFor();
     await write(tyra, '@yara, lunch?');
     await hears(tyra, '@Yara Holt, lunch?');

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { faultsOf } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { canMention, field, hears, type People, PHONE, untilKept, write } from '../people.ts';
+import { field, hears, type People, PHONE, untilKept, write } from '../people.ts';
 import { choose } from '../touch.ts';
 
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
@@ -226,7 +226,6 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     const room = await cluster.room('later', ['wanda', 'wim']);
     const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
     await options(wanda).waitFor();
-    await canMention(wanda);
     await field(wanda).pressSequentially('Morning @wi');
     await wanda.getByRole('option', { name: 'wim' }).click();
     await options(wanda).press('Enter');

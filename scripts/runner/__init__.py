@@ -1,0 +1,1 @@
+"""The test runner behind scripts/suites.py. docs/testing.md describes its behaviour."""
