@@ -38,7 +38,7 @@ up: build ## Build, and run a cluster of 3 nodes and 2 routers under ./data unti
 test: deps-test ## Run the unit, simulation, cluster and browser tests, as any user; WITH="lint faults" adds those stages
 	@$(ENV) && exec scripts/suites.py make test $(WITH)
 
-faults: deps-faults ## Run the fault tests that CI runs, as root
+faults: deps-faults deps-test ## Run the fault tests that CI runs, as root
 	@$(ENV) && exec scripts/suites.py make faults
 
 nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record it in tests/nightly.tsv: PART=name or all, SEED=
@@ -80,10 +80,10 @@ upgrade: deps ## Upgrade a cluster of an earlier release, and go back, while peo
 packages: $(if $(HANSARD),,dist) ## Make the Debian package and the container image, and try both on a bare Debian, as root: HANSARD=program that was built, else `make dist` is first; INSTALL=1 tries `cargo install` from git too
 	@$(ENV) && scripts/deps.sh packages && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages
 
-lint: deps-test ## Check formatting, types, lints, licences, generated files and manifests
+lint: deps-test ## Check formatting, types, lints, licences, manifests and the built web client
 	@$(ENV) && exec scripts/suites.py make lint
 
-terms: ## Record the counts of non-standard terms after they have fallen
+terms: deps ## Record the counts of non-standard terms after they have fallen
 	@$(ENV) && scripts/cargo.sh build --bin xtask && "$(PROGRAMS)/xtask" terms
 
 gen: deps ## Generate anew the code of the .proto files, the tables of docs/protocol-reference.md, docs/settings.md, and the Helm chart

@@ -117,17 +117,20 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
     let room = operator.create_room("levels", "", Visibility::Private).await.expect("a room").id;
     let seq = operator.send(&room, "shipped").await.expect("sent").seq;
     let use_next_level = async || match level {
-        1 => operator.react(&room, seq, "🎉", false).await.map(drop),
-        2 => operator.rebalance_shard("0").await.map(drop),
+        1 => Some(operator.react(&room, seq, "🎉", false).await.map(drop)),
+        2 => Some(operator.rebalance_shard("0").await.map(drop)),
+        // No call requires level 4.
+        3 => None,
         _ => panic!("no release has level {level}"),
     };
-    let early = use_next_level().await.expect_err("the level has not risen yet");
-    assert_eq!(early.reason(), Some("LEVEL_TOO_LOW"));
+    if let Some(early) = use_next_level().await {
+        assert_eq!(early.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
+    }
 
     operator.upgrade_cluster().await.expect("all nodes can serve the next level");
     let status = mixed.status().await;
     assert!(status.level > level && status.level_since.is_some() && status.upgrade_waits_for.is_empty(), "{status:?}");
-    use_next_level().await.expect("the level has risen");
+    use_next_level().await.transpose().expect("the level has risen");
     talk.goes_on(20).await;
 
     mixed.end("node2").await;

@@ -121,8 +121,6 @@ fn tell(target: &Target, seed: u64, found: &Found) {
     println!("FAILURE {}: {}", target.name, found.trouble);
     println!("  input {hex}");
     println!("  replay it: make fuzz TARGET={} INPUT={hex}", target.name);
-    println!(
-        "  as it was drawn, before it was made smaller: make fuzz TARGET={} SEED={seed} FIRST={}",
-        target.name, found.number
-    );
+    // This command generates the input again as it was before shrinking. The test runner records it.
+    println!("FAILED: make fuzz TARGET={} SEED={seed} FIRST={}", target.name, found.number);
 }
