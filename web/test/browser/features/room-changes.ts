@@ -91,8 +91,6 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await rudi.locator('.page-head').getByRole('link', { name: 'https://example.com/fair' }).waitFor();
     await rosa.getByLabel('Only owners post').check();
     await field(rudi).waitFor({ state: 'detached' });
-    await rosa.getByLabel('Only owners post').uncheck();
-    await field(rudi).waitFor();
     await cluster.room('autumn fair', ['rudi']);
     await button(rosa, 'Rename').tap();
     await rosa.getByRole('textbox', { name: 'Name' }).fill('Autumn Fair');
@@ -102,6 +100,10 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await button(rosa, 'Save').tap();
     await linkTo(rudi, room).getByText('spring fair').waitFor();
     await rudi.getByText('rosa named this room spring fair').waitFor();
+    // Once her own page has the new name, it also has the earlier restriction, whose arrival would reset the checkbox.
+    await linkTo(rosa, room).getByText('spring fair').waitFor({ state: 'attached' });
+    await rosa.getByLabel('Only owners post').uncheck();
+    await field(rudi).waitFor();
     await button(rudi, '2 members').click();
     await button(rudi, 'Leave this room').waitFor();
     assert.equal(await button(rudi, 'Rename').count(), 0, 'it is for owners');
