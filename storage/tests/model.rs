@@ -234,7 +234,7 @@ fn run(steps: Vec<Step>, seed: u64) {
             Step::Cut { tear, dice } => {
                 if tear {
                     let faults =
-                        hansard_storage::disk::SimDiskFaults { sync_error_after: Some(dice % 2), ..Default::default() };
+                        hansard_storage::disk::SimDiskFaults { sync_error_after: Some(dice % 5), ..Default::default() };
                     rig.disk.set_faults(faults);
                     store.pump();
                 }
@@ -276,6 +276,18 @@ fn check(store: &Store, models: &mut BTreeMap<u8, Model>) {
         assert!(votes.contains(&log.vote));
         let (term, promised) = (model.term, model.promised);
         *model = Model { states: vec![log], applied, term, promised, ..Model::default() };
+    }
+}
+
+#[test]
+fn power_failure_during_rotation_keeps_a_log_without_live_entries() {
+    // Votes fill segments without leaving live entries. One of these lengths ends at a rotation.
+    for votes in 0..40 {
+        for dice in 0..10 {
+            let mut steps: Vec<Step> = (0..votes).flat_map(|_| [Step::Vote { shard: 1 }, Step::Pump]).collect();
+            steps.extend([Step::Vote { shard: 1 }, Step::Cut { tear: true, dice }]);
+            run(steps, dice);
+        }
     }
 }
 

@@ -82,9 +82,12 @@ impl Record {
         }
     }
 
-    /// Whether it can make other entries needless.
+    /// Whether it can make earlier records unnecessary.
     pub(crate) fn frees(&self) -> bool {
-        matches!(self, Self::Purge { .. } | Self::Truncate(_) | Self::Remove | Self::Relocated(_))
+        matches!(
+            self,
+            Self::Purge { .. } | Self::Truncate(_) | Self::Remove | Self::Relocated(_) | Self::Checkpoint { .. }
+        )
     }
 
     /// The body; shares the frame of an entry.

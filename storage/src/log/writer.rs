@@ -320,7 +320,10 @@ impl Writer {
         }
     }
 
-    /// Goes on in the next segment. That there is one is durable before it gets a record.
+    /// Switches to the next segment. Its existence is durable before it gets a record.
+    ///
+    /// Earlier segments are not released here: until the new segment has a durable checkpoint, only they hold the
+    /// shards' votes and positions.
     fn rotate(&mut self) -> io::Result<()> {
         let (header, file) = self.shared.segments.take(self.next_header())?;
         self.header.next = true;
@@ -332,7 +335,7 @@ impl Writer {
         self.file = file;
         self.offset = DATA_START;
         self.shared.segments.want(self.next_header());
-        self.release()
+        Ok(())
     }
 
     /// Gives up segments at the front of the log in which nothing is live. The mark says so first.
