@@ -73,6 +73,9 @@ pub(crate) struct RunArgs {
     /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
     #[arg(long, value_name = "TOML")]
     router_setting: Vec<String>,
+    /// Add a line to the nodes' settings, such as 'block_cache_bytes = 8388608'; may be repeated.
+    #[arg(long, value_name = "TOML")]
+    node_setting: Vec<String>,
     /// Run without the push worker, which calls the push services of browsers that switch notifications on.
     #[arg(long, conflicts_with = "push_setting")]
     no_push: bool,

@@ -37,6 +37,8 @@ pub(crate) struct Options {
     pub(crate) shards: usize,
     /// Further lines of the routers' settings.
     pub(crate) router_settings: Vec<String>,
+    /// Further lines of the nodes' settings.
+    pub(crate) node_settings: Vec<String>,
     pub(crate) for_load_tests: bool,
     /// The first node keeps an index for searches.
     pub(crate) search: bool,
@@ -212,6 +214,7 @@ fn node_settings(layout: &Layout, node: &Server, nodes: &[String], options: &Opt
     if layout.cluster_key().exists() {
         put(&mut text, "cluster_key", &path(&layout.cluster_key()));
     }
+    text.extend(options.node_settings.iter().flat_map(|line| [line, "\n"]));
     text
 }
 
@@ -283,6 +286,7 @@ mod tests {
         let options = Options {
             shards: 12,
             router_settings: Vec::new(),
+            node_settings: Vec::new(),
             for_load_tests: false,
             search: true,
             scan: Some("none".to_owned()),

@@ -58,6 +58,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     let options = Options {
         shards: args.shards.into(),
         router_settings: args.router_setting.clone(),
+        node_settings: args.node_setting.clone(),
         for_load_tests: args.for_load_tests,
         search: !args.no_search,
         scan: (!args.no_files).then_some(scan),

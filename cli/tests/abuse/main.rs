@@ -33,6 +33,9 @@ const SERVED: usize = 25;
 /// How much more a process may have at the end than at the beginning: caches that fill, queues at their bounds, and what
 /// the allocator keeps of them.
 const GROWTH: u64 = 64 << 20;
+/// Committed messages fill a node's caches, which hold over 512 MiB by default. These sizes fit within [`GROWTH`], so
+/// that the bound holds for a run of any length.
+const SMALL_CACHES: &str = "block_cache_bytes = 8388608\nwrite_buffer_bytes = 12582912\nlog_cache_bytes = 1048576";
 /// How much more it may have for a moment: the most that a pattern here can fill are the bodies of a router's unary calls,
 /// 4,096 of 64 KiB (docs/performance.md, Memory).
 const PEAK: u64 = 256 << 20;
@@ -108,7 +111,7 @@ async fn abuse_harms_nobody_and_costs_bounded_memory() {
         "clients' TLS: wrong names, garbage" => client_tls::wrong_words,
     };
     // An index that is built meanwhile takes memory of its own.
-    let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--no-search"]);
+    let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--no-search", "--node-setting", SMALL_CACHES]);
     let honest = Honest::start(&cluster).await;
     let tls = TlsRouter::start(&cluster);
     let target = Target::new(&cluster, &honest, &tls);
