@@ -55,10 +55,12 @@ class Parser:
             self.in_suite = event["event"] == "started"
             return None
         name = self.prefix + event["name"]
-        if event["event"] not in STATES:
+        if event["event"] not in (*STATES, "ended"):
             self.running.add(name)
             return None
         self.running.discard(name)
+        if event["event"] == "ended":
+            return None
         test = Test(name, STATES[event["event"]], event.get("exec_time", 0), event.get("stdout", ""))
         if test.state == "passed" and (skipped := SKIPPED.search(test.detail)):
             test.state, test.detail = "skipped", skipped[1]

@@ -13,6 +13,12 @@ export const begin = () => print({ type: 'suite', event: 'started' });
 export const started = name => print({ type: 'test', event: 'started', name });
 
 /**
+ * Reports that a group or a filtered test has ended. Neither has a result.
+ * @param {string} name
+ */
+export const ended = name => print({ type: 'test', event: 'ended', name });
+
+/**
  * @param {string} name
  * @param {'ok' | 'failed' | 'ignored'} outcome
  * @param {string} detail The error, or the reason for a skip.

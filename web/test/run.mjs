@@ -9,7 +9,7 @@ import { run } from 'node:test';
 import { inspect } from 'node:util';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { build } from 'vite';
-import { begin, end, finished, started } from './report.mjs';
+import { begin, end, ended, finished, started } from './report.mjs';
 
 const BUILT = 'node_modules/.tests';
 const FIRST_VISIT = 100_000;
@@ -111,8 +111,8 @@ end();
 function reportResult({ name, skip, details: { type, error, duration_ms } }) {
   // A group counts only if it fails by itself, for example in a hook.
   const isGroup = error ? error.failureType === 'subtestsFailed' : type === 'suite';
-  if (isGroup || skip === 'test name does not match pattern') return;
-  if (error) finished(name, 'failed', inspect(error.cause ?? error), duration_ms);
+  if (isGroup || skip === 'test name does not match pattern') ended(name);
+  else if (error) finished(name, 'failed', inspect(error.cause ?? error), duration_ms);
   else if (skip) finished(name, process.env.REQUIRE_BROWSERS ? 'failed' : 'ignored', String(skip));
   else finished(name, 'ok', '', duration_ms);
 }
