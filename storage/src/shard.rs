@@ -229,7 +229,8 @@ impl ShardLog {
         durable
     }
 
-    /// Drops the entries after `last`; all of them if `None`.
+    /// Drops the entries after `last`; all of them if `None`. Wait for the result before applying the entries that
+    /// replace them. Otherwise a power failure can leave rows that contradict the log.
     ///
     /// # Panics
     /// If `last` was purged.

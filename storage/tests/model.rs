@@ -67,6 +67,8 @@ struct Model {
     /// How many of `states` are acked: counted by callbacks.
     acked: Arc<Mutex<usize>>,
     applied: u64,
+    /// The number of the state after the last truncation.
+    truncated: usize,
     term: u64,
     /// The shard was removed, and not made again yet.
     gone: bool,
@@ -162,6 +164,7 @@ fn submit(store: &Store, models: &mut BTreeMap<u8, Model>, step: &Step) {
                 model.promised = None;
             }
             log.entries.split_off(&(keep + 1));
+            model.truncated = model.states.len();
             drop(model.push(log));
             let _ = store.shard(id(shard)).unwrap().log().truncate_after(Some(keep));
         }
@@ -218,6 +221,8 @@ fn run(steps: Vec<Step>, seed: u64) {
             }
             Step::Flush => store.flush().unwrap(),
             Step::Mark => store.sync_mark(),
+            // See `truncate_after`: callers wait for a truncation before they apply.
+            Step::Apply { shard, .. } if *models[&shard].acked.lock().unwrap() < models[&shard].truncated => {}
             Step::Apply { shard, count } => {
                 let model = models.get_mut(&shard).unwrap();
                 let upto = (model.applied + count).min(model.last());
