@@ -5,7 +5,7 @@ use clap_complete::Shell;
 use hansard_loadtest::LoadCommand;
 
 use crate::audit::AuditCommand;
-use crate::backup::{BackupCommand, RecoverArgs};
+use crate::backup::{BackupCommand, RecoverArgs, RecoverOfficeArgs};
 use crate::client::ClientCommand;
 use crate::dev::DevArgs;
 use crate::exit;
@@ -50,6 +50,11 @@ pub(crate) enum Command {
     /// Says what is left and what will be missing, and does nothing before that is accepted. Run it where the new cluster's first node is
     /// to run, with that node's own settings and an empty data directory.
     Recover(Box<RecoverArgs>),
+    /// After a failover, bring back the lost messages from the office's disks.
+    ///
+    /// Run it on the machine of a running node, with that node's settings (--config). It also replays deletions, removals
+    /// and revocations. You can run it again: nothing is duplicated. It exits with 3 if it could not recover everything.
+    RecoverOffice(Box<RecoverOfficeArgs>),
     /// Run a whole cluster on this machine, for development.
     ///
     /// Starts nodes and routers as processes on loopback, with certificates and tokens of their own, and stays in the

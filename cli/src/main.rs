@@ -56,6 +56,7 @@ fn run(command: Command) -> Result<Exit> {
         Command::Router(args) => runtime(serve::router::run(*args)),
         Command::Backup(command) => runtime(backup::run(command)),
         Command::Recover(args) => runtime(backup::recover(*args)),
+        Command::RecoverOffice(args) => runtime(backup::recover_office(*args)),
         Command::Dev(args) => runtime(dev::run(args)),
         Command::Worker(command) => runtime(worker::run(command)),
         Command::Token(command) => runtime(token::run(command)),

@@ -18,6 +18,7 @@ use tokio::{
 
 use crate::{
     ClientError, Config, Draft, Follow, RequestId, Start,
+    change::Change,
     core::Core,
     driver::Driver,
     error::Detail,
@@ -26,7 +27,7 @@ use crate::{
     rooms::required,
 };
 
-/// A committed message: fsynced on a quorum and applied.
+/// A committed message: fsynced on a quorum and applied. In an office, see also [`Client::is_provisional`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Receipt {
     /// The id that the intent was sent with.
@@ -64,6 +65,17 @@ struct Handle {
     config: Config,
 }
 
+impl Handle {
+    fn new(core: &Arc<Core>, config: &Config) -> Arc<Self> {
+        Arc::new(Self {
+            core: core.clone(),
+            unused: Mutex::default(),
+            deadline: config.deadline,
+            config: config.clone(),
+        })
+    }
+}
+
 impl Drop for Handle {
     fn drop(&mut self) {
         self.core.end(ClientError::Closed);
@@ -98,15 +110,16 @@ impl Client {
         let (connected, standing) = oneshot::channel();
         let last_error = Arc::new(Mutex::new("none answered".to_owned()));
         let deadline = config.connect_deadline;
-        let handle = Arc::new(Handle {
-            core: core.clone(),
-            unused: Mutex::default(),
-            deadline: config.deadline,
-            config: config.clone(),
+        let client = Self { handle: Handle::new(&core, &config), request: None };
+        // The task has a handle of its own, so that the session still ends with the program's last clone.
+        let keeper = Self { handle: Handle::new(&core, &config), request: None };
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = keeper.core().keep_deadlines() => {}
+                () = keeper.settle_provisional() => {}
+            }
         });
-        let client = Self { handle, request: None };
-        let keeper = core.clone();
-        tokio::spawn(async move { keeper.keep_deadlines().await });
         tokio::spawn(Driver::new(core.clone(), config, connected, last_error.clone()).run());
         match tokio::time::timeout(deadline, standing).await {
             Ok(Ok(())) => Ok(client),
@@ -169,15 +182,20 @@ impl Client {
         let request = draft.request(id, room);
         let response: SendMessageResponse =
             self.call("hansard.v1.MessageService/SendMessage", &request, Some(&request.request_id)).await?;
-        let Commit { room, seq, time } = required(response.commit, "commit")?;
+        let Commit { room, seq, time, .. } = required(response.commit, "commit")?;
         Ok(Receipt { request_id: id, room, seq, time, attempts: 1 })
     }
 
     async fn send_frame(&self, id: RequestId, frame: Bytes, deadline: Instant) -> Result<Receipt, ClientError> {
-        let submit = |core: &Core| core.submit(id, frame, deadline);
+        let submit = |core: &Core| core.submit(id, frame.clone(), deadline);
         let (answer, attempts) = self.settle(&self.core().sends, deadline, submit).await?;
         match answer {
-            Answer::Ack { room, seq, time } => Ok(Receipt { request_id: id, room, seq, time, attempts }),
+            Answer::Ack { room, seq, time, provisional } => {
+                if provisional && let Some(change) = Change::of_frame(&frame) {
+                    self.core().provisional.keep(&room, seq, change);
+                }
+                Ok(Receipt { request_id: id, room, seq, time, attempts })
+            }
             Answer::Reply(_) => Err(ClientError::Protocol("a send was answered by a reply".into())),
         }
     }
@@ -199,8 +217,14 @@ impl Client {
     }
 
     /// The part of [`Self::call`] that does not depend on the message types, so that it is compiled only once.
-    async fn call_packed(&self, method: &str, body: Any, request_id: Option<&str>) -> Result<Any, ClientError> {
+    pub(crate) async fn call_packed(
+        &self,
+        method: &str,
+        body: Any,
+        request_id: Option<&str>,
+    ) -> Result<Any, ClientError> {
         let deadline = Instant::now() + self.handle.deadline;
+        let change = Change::of_call(method, &body);
         let (method, body) = (method.to_owned(), Some(body));
         let frame = |id| connect_request::Frame::Call(Call { id, method, body });
         let is_new = request_id.is_none_or(|id| self.unused().is_some_and(|unused| unused.to_string() == id));
@@ -214,7 +238,14 @@ impl Client {
             answer => answer,
         };
         match answer?.0 {
-            Answer::Reply(body) => Ok(body),
+            Answer::Reply(body) => {
+                if let Some(change) = change
+                    && let Some(commit) = Change::commit_in(&body).filter(|commit| commit.provisional)
+                {
+                    self.core().provisional.keep(&commit.room, commit.seq, change);
+                }
+                Ok(body)
+            }
             Answer::Ack { .. } => Err(ClientError::Protocol("a call was answered by an ack".into())),
         }
     }
@@ -291,7 +322,7 @@ impl Client {
         &self.handle.config
     }
 
-    fn core(&self) -> &Core {
+    pub(crate) fn core(&self) -> &Core {
         &self.handle.core
     }
 }

@@ -2,10 +2,11 @@
 
 use hansard_proto::v1::{
     Act, DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
-    JoinNodeRequest, JoinNodeResponse, MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest,
-    MoveReplicaResponse, Office, RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest,
-    RescueOfficeResponse, RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse,
-    TransferLeaderRequest, TransferLeaderResponse, UpgradeClusterRequest, UpgradeClusterResponse,
+    JoinNodeRequest, JoinNodeResponse, ListUnreachedOfficesRequest, ListUnreachedOfficesResponse,
+    MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest, MoveReplicaResponse, Office,
+    RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest, RescueOfficeResponse,
+    RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse, TransferLeaderRequest,
+    TransferLeaderResponse, UnreachedOffice, UpgradeClusterRequest, UpgradeClusterResponse,
     revoke_token_request::Target,
 };
 
@@ -65,8 +66,24 @@ impl Client {
 
     /// Asks for an office to be set, with all that it says. Another operator says yes by [`Client::confirm_act`].
     pub async fn set_office(&self, office: Office) -> Result<SetOfficeResponse, ClientError> {
-        let request = SetOfficeRequest { request_id: self.request_id().to_string(), office: Some(office) };
+        self.set_office_with(office, None).await
+    }
+
+    /// Like [`Client::set_office`], and turns strict mode on or off. `None` keeps the mode.
+    pub async fn set_office_with(
+        &self,
+        office: Office,
+        strict: Option<bool>,
+    ) -> Result<SetOfficeResponse, ClientError> {
+        let request = SetOfficeRequest { request_id: self.request_id().to_string(), office: Some(office), strict };
         self.call("hansard.v1.ClusterService/SetOffice", &request, Some(&request.request_id)).await
+    }
+
+    /// The offices that have not received recent changes to accounts, tokens and policy. Call it after taking access away.
+    pub async fn unreached_offices(&self) -> Result<Vec<UnreachedOffice>, ClientError> {
+        let response: ListUnreachedOfficesResponse =
+            self.call("hansard.v1.ClusterService/ListUnreachedOffices", &ListUnreachedOfficesRequest {}, None).await?;
+        Ok(response.offices)
     }
 
     /// For operators: asks that the shards of an office that is lost go on from their copies outside; with `gone`,

@@ -24,6 +24,7 @@ use crate::{
     ClientError, Config, Item, RequestId, Start,
     follow::Shared,
     follows::{Counts, Ended, Follows},
+    provisional::Provisional,
     requests::{Answer, Key, Outcome, Requests},
 };
 
@@ -85,6 +86,7 @@ pub(crate) struct Core {
     pub(crate) signals: broadcast::Sender<connect_response::Frame>,
     /// The nonce of the newest pong.
     pub(crate) pongs: watch::Sender<u64>,
+    pub(crate) provisional: Provisional,
     max_follows: usize,
     follow_buffer: usize,
 }
@@ -99,6 +101,7 @@ impl Core {
             deadlines: Notify::new(),
             signals: broadcast::channel(SIGNALS).0,
             pongs: watch::Sender::default(),
+            provisional: Provisional::new(),
             max_follows: config.max_follows,
             follow_buffer: config.follow_buffer.max(4),
         })
@@ -349,7 +352,7 @@ impl Core {
     pub(crate) fn acked(&self, ack: &AckFrame<'_>) {
         let AckFrame { request, room, seq, time } = *ack;
         let key = Key::Frame(RequestId::of_bytes(request.as_bytes()));
-        let answer = Answer::Ack { room: room.to_owned(), seq, time: Some(time) };
+        let answer = Answer::Ack { room: room.to_owned(), seq, time: Some(time), provisional: false };
         self.lock().requests.settle(key, answer);
     }
 
@@ -358,8 +361,8 @@ impl Core {
         use connect_response::Frame;
         let mut state = self.lock();
         match frame {
-            Frame::Ack(Ack { request_id, room, seq, time, .. }) => match request_id.parse::<RequestId>() {
-                Ok(id) => state.requests.settle(Key::Frame(id), Answer::Ack { room, seq, time }),
+            Frame::Ack(Ack { request_id, room, seq, time, provisional, .. }) => match request_id.parse::<RequestId>() {
+                Ok(id) => state.requests.settle(Key::Frame(id), Answer::Ack { room, seq, time, provisional }),
                 Err(_) => return Some(Control::Broken("an ack without a request id")),
             },
             Frame::Refusal(refusal) => {

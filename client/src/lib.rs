@@ -2,6 +2,8 @@
 //!
 //! - [`Client::send`] and every mutating call keep one request id until the outcome is known or the deadline passes, so a
 //!   retry never doubles anything. An outcome is committed, refused, or unknown; see [`ClientError`].
+//! - An isolated office gives provisional acks. The client keeps such messages, and sends them again if a failover loses
+//!   them: see [`Client::settled`].
 //! - [`Client::follow`] hands out a room's events and gaps in order, each once, across reconnects; a hole is reported.
 //! - Where routers stand at several sites, the session moves to the one that answers soonest.
 //! - Everything is bounded; a slow follower holds up neither other follows nor sends.
@@ -14,6 +16,7 @@ mod as_of;
 mod audit;
 mod backoff;
 mod calls;
+mod change;
 mod checkpoints;
 mod client;
 mod cluster;
@@ -36,6 +39,7 @@ mod operators;
 mod outgoing;
 mod people;
 mod policy;
+mod provisional;
 mod pulse;
 mod requests;
 mod rooms;
@@ -65,3 +69,4 @@ pub use id::RequestId;
 pub use look::{accept_notice, look_at_cluster, read_notice};
 /// What generic callers of [`Client::call`] need to name.
 pub use prost::{Message, Name};
+pub use provisional::{Settled, Settlement};

@@ -30,7 +30,7 @@ pub(crate) enum Key {
 /// What a server answered.
 #[derive(Debug)]
 pub(crate) enum Answer {
-    Ack { room: String, seq: u64, time: Option<Timestamp> },
+    Ack { room: String, seq: u64, time: Option<Timestamp>, provisional: bool },
     Reply(Any),
 }
 
@@ -273,7 +273,7 @@ mod tests {
     #[tokio::test]
     async fn a_late_answer_is_not_taken_for_that_to_another_request_with_the_id() {
         let (mut requests, id, now) = (Requests::default(), Key::Frame(RequestId::fresh()), Instant::now());
-        let ack = || Answer::Ack { room: "r".to_owned(), seq: 16, time: None };
+        let ack = || Answer::Ack { room: "r".to_owned(), seq: 16, time: None, provisional: false };
         let ask = |requests: &mut Requests, text: &'static str| {
             let answer = requests.insert(id, Bytes::from_static(text.as_bytes()), None, now)?;
             requests.render(id).expect("it is wanted");

@@ -1,12 +1,15 @@
 //! Calls about messages that are sent later.
 
 use hansard_proto::v1::{
-    CancelScheduledRequest, CancelScheduledResponse, Commit, ListScheduledRequest, ListScheduledResponse,
-    ScheduleMessageRequest, ScheduleMessageResponse,
+    CancelScheduledRequest, CancelScheduledResponse, Commit, Event, ListScheduledRequest, ListScheduledResponse,
+    ScheduleMessageRequest, ScheduleMessageResponse, ScheduledMessage,
 };
 use prost_types::Timestamp;
 
-use crate::{Client, ClientError, Draft, rooms::required};
+use crate::{Client, ClientError, Draft, RequestId, rooms::required};
+
+/// The upper half of the request id that confirms a held message; the lower half is its seq. The web client uses the same.
+const CONFIRMATION: u128 = 0xc0f1 << 64;
 
 impl Client {
     /// Has a message sent later, by the rules of that moment. The seq of the answer names it until then.
@@ -32,6 +35,20 @@ impl Client {
         let response: ScheduleMessageResponse =
             self.call("hansard.v1.MessageService/ScheduleMessage", &request, Some(&request.request_id)).await?;
         required(response.commit, "commit")
+    }
+
+    /// Confirms a message that a failover put on hold (`SCHEDULE_UNCONFIRMED`). It is scheduled again for its time, or sent
+    /// now if that has passed. Repeating the call sends no second message.
+    pub async fn confirm_scheduled(&self, held: &ScheduledMessage) -> Result<Commit, ClientError> {
+        let erased = || ClientError::Invalid("the text of this message was erased; write it again".into());
+        let Event { text, thread_seq, mentions, mention_all, mention_groups, .. } =
+            held.event.clone().ok_or_else(erased)?;
+        // The author answered any content rule's question when they scheduled it.
+        let draft = Draft { thread_seq, mentions, mention_all, mention_groups, ..Draft::new(text).confirmed() };
+        let id = RequestId::of_bytes(&(CONFIRMATION | u128::from(held.seq)).to_be_bytes());
+        let commit = self.with_request_id(id).schedule(&held.room, &draft, held.send_at.unwrap_or_default()).await?;
+        self.cancel_scheduled(&held.room, held.seq).await?;
+        Ok(commit)
     }
 
     /// Takes a scheduled message back, or takes one off the list that was refused.

@@ -38,6 +38,17 @@ pub struct EditMessageRequest {
     pub text: String,
 }
 
+/// Asks for an office to be set, and keeps its strict mode as it is.
+#[derive(Clone, PartialEq, Eq, Hash, Message)]
+pub struct SetOfficeRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: String,
+    /// The settings.
+    #[prost(message, optional, tag = "2")]
+    pub office: Option<Office>,
+}
+
 /// Creates a room.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct CreateRoomRequest {
@@ -145,7 +156,7 @@ macro_rules! named_as_ever {
 
 named_as_ever! {
     SendMessageRequest EditMessageRequest CreateRoomRequest SetRoomTopicRequest ListSentRequest AllowContactRequest
-    AskScopeRequest
+    AskScopeRequest SetOfficeRequest
 }
 
 #[cfg(test)]

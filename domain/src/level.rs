@@ -40,7 +40,10 @@ pub const LEVELS: &[Level] = &[
         release: Release { major: 0, minor: 3 },
         brings: "read marks that leave no request behind; a time that the cluster believes, by which contents expire; least times of retention; room for new nodes in the place of those that are gone; entries of accounts that name who has them; second people for what reads as somebody else or ends a case; approved contacts that hold in rooms; leaders and replicas that stay where operators put them; scopes for reviews or figures alone; accounts that end; clusters that are founded for load tests; offices that go on alone; group talks; rooms that are renamed, archived or made private; scheduled messages; confirmations; followed threads; calls",
     },
-    Level { release: Release { major: 0, minor: 4 }, brings: "no new formats or rules" },
+    Level {
+        release: Release { major: 0, minor: 4 },
+        brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks",
+    },
     // The next level goes here. What it brings says `since 5` in its table, or asks for the level in force.
 ];
 
@@ -110,6 +113,12 @@ pub const OFFICES: u64 = 3;
 
 /// The level from which on a reply reaches all who have written in its thread.
 pub const INBOX: u64 = 3;
+
+/// The first level with strict mode for offices.
+pub const STRICT_OFFICES: u64 = 4;
+
+/// The first level at which a failover reports the period of its loss and holds scheduled messages.
+pub const FAILOVER_REPORTS: u64 = 4;
 
 /// The newest level that this program can serve.
 pub const NEWEST: u64 = LEVELS.len() as u64;

@@ -7,7 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
-use hansard_runtime::Job;
+use hansard_runtime::{Job, net::RELAY_PERIOD};
 use tokio::task::JoinHandle;
 
 use crate::{
@@ -93,6 +93,12 @@ const TABLE: &[Row] = &[
         purpose: "asks the other nodes how far their replicas have applied",
         period: |_| Some(replica_reports::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { replica_reports::run(&node.member).await })),
+    },
+    Row {
+        name: "relays",
+        purpose: "routes connections through a third site while a direct link has failed",
+        period: |_| Some(RELAY_PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { node.member.maintain_relays().await })),
     },
     Row {
         name: "placement-controller",

@@ -22,7 +22,7 @@ use hansard_runtime::{
     DrainTrigger, Health, Metrics,
     drain::drain,
     health::HealthListener,
-    net::{Listener, Tls},
+    net::{Listener, Relayed, Tls},
     serve_health,
 };
 use hansard_storage::{FreshIdentity, Options, RocksOptions, SealedWith, Store, set_aside};
@@ -203,7 +203,8 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
     rebuild::refuse_a_half(&config.data)?;
     put_aside(&config)?;
-    let calls = PeerClients::new(seams.transport.clone(), tls.clone());
+    let relays = Relayed::new(seams.transport.clone(), tls.clone());
+    let calls = PeerClients::new(relays.clone(), tls.clone());
     incarnations::ask_before_opening(&config, &calls).await?;
     let store = open(&config, &seams)?;
     let listener = listen(&seams, &config.listen).await?;
@@ -213,7 +214,7 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     if let Some(tls) = &tls {
         metrics.watch_certificates("internal", tls);
     }
-    let node = assemble(config, seams, store, calls, tls.clone(), &addr, &metrics)?;
+    let node = assemble(config, seams, store, (calls, relays), tls.clone(), &addr, &metrics)?;
     metrics::register_state(&metrics, &node);
     let inspector = Inspector::new(&node, metrics.clone());
     node.member.lifecycle.health.set_jobs(jobs(&node.member.config));
@@ -328,7 +329,7 @@ fn assemble(
     config: NodeConfig,
     seams: Seams,
     store: Store,
-    calls: PeerClients,
+    (calls, relays): (PeerClients, Arc<Relayed>),
     tls: Option<Arc<Tls>>,
     addr: &str,
     metrics: &Metrics,
@@ -340,7 +341,7 @@ fn assemble(
         address: config.advertise.clone().unwrap_or_else(|| addr.to_owned()),
     };
     let handshake = Handshake::default();
-    let dial = Dial { transport: seams.transport.clone(), tls, handshake: handshake.clone() };
+    let dial = Dial { transport: relays.clone(), tls, handshake: handshake.clone() };
     let tuning = config.tuning();
     let peers = Peers::new(local.clone(), dial, tuning.silence);
     let fanout = Arc::new(Fanout::default());
@@ -382,6 +383,7 @@ fn assemble(
         host,
         peers,
         peer_clients: calls,
+        relays,
         binding,
         registry,
         disk_pressure: DiskPressure::default(),

@@ -51,6 +51,7 @@ macro_rules! with_methods {
             SaveMessageRequest: Chat, Small, Router;
             ListSavedRequest: Chat, Page, NewestFirst(messages by saved), texts;
             ReadAsOfRequest: Chat, Page, Router;
+            CheckCommitsRequest: Chat, Small, Room;
             ListReactionsRequest: Chat, Page, Room, texts;
             MarkUnreadRequest: Chat, Small, Router;
             ListInboxRequest: Chat, Page, NewestFirst(mentions by time), texts;
@@ -141,6 +142,7 @@ macro_rules! with_methods {
             RebalanceShardRequest: Any, Small, Router;
             RescueOfficeRequest: Any, Small, Router;
             SetOfficeRequest: Any, Small, Router;
+            ListUnreachedOfficesRequest: Any, List, Meta;
             UpgradeClusterRequest: Any, Small, Router;
             RevokeTokenRequest: Any, Small, Router;
             MeasureClusterRequest: Any, Small, Router;

@@ -82,6 +82,8 @@ pub const LEASE_OVER: &str = "LEASE_OVER";
 pub const META_UNHEARD: &str = "META_UNHEARD";
 /// The room's shard was rescued and does not have its voters yet; nothing was done.
 pub const RESCUE_UNDER_WAY: &str = "RESCUE_UNDER_WAY";
+/// The room's office is isolated and in strict mode. Nothing was done; retry with the same request id.
+pub const NO_OFF_SITE_COPY: &str = "NO_OFF_SITE_COPY";
 /// Nothing was done: no room begins under this id since its shard was rescued. Routers ask again with the next one.
 pub const ROOM_ID_RETIRED: &str = "ROOM_ID_RETIRED";
 /// A node cannot serve the next feature level yet; the text says which, and what to do.

@@ -164,9 +164,10 @@ impl From<tonic::Status> for Status {
 }
 
 /// What a call is told that needs more than an office has which is cut off. An earlier try may have been done.
-pub fn office_alone() -> Status {
-    let text = "this office is cut off from the rest of the company, and this needs what is out of its reach: this try did \
-                nothing; ask again when the line is back";
+pub fn office_alone(site: &str) -> Status {
+    let text = format!(
+        "the office {site} is isolated, and this request needs another office; this attempt did nothing, so try again when the link is back"
+    );
     retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(1))
 }
 

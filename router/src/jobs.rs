@@ -48,6 +48,12 @@ const JOBS: &[Row] = &[
         start: keep_links,
     },
     Row {
+        name: "relays",
+        purpose: "routes links through a third site while a direct link has failed",
+        period: Some(hansard_runtime::net::RELAY_PERIOD),
+        start: maintain_relays,
+    },
+    Row {
         name: "feeds",
         purpose: "subscribes to the followed rooms that have no feed",
         period: None,
@@ -129,6 +135,11 @@ fn serve_http(inputs: &mut JobInputs) -> JobFuture {
 
 fn keep_links(inputs: &mut JobInputs) -> JobFuture {
     Box::pin(links::keep(inputs.edge.clone(), inputs.seeds.clone()))
+}
+
+fn maintain_relays(inputs: &mut JobInputs) -> JobFuture {
+    let edge = inputs.edge.clone();
+    Box::pin(async move { edge.upstream.maintain_relays().await })
 }
 
 fn keep_feeds(inputs: &mut JobInputs) -> JobFuture {

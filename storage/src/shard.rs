@@ -229,6 +229,13 @@ impl ShardLog {
         durable
     }
 
+    /// Completes once all earlier operations are durable.
+    pub fn barrier(&self) -> Durable {
+        let (done, durable) = Durable::new(&self.log);
+        self.log.barrier(self.front(), done);
+        durable
+    }
+
     /// Drops the entries after `last`; all of them if `None`. Wait for the result before applying the entries that
     /// replace them. Otherwise a power failure can leave rows that contradict the log.
     ///

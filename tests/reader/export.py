@@ -25,7 +25,7 @@ META = "0" * 32
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 VALUES = {"text": 1, "name": 2, "topic": 3, "reason": 4, "reaction": 5, "mentions": 6, "groups": 7, "all": 8, "automatic": 9, "gone": 13,
           "files": 14, "verdict": 15, "confirmed": 16, "written": 17, "reviewer": 18, "rules": 19, "through": 20,
-          "origin": 24, "branch": 25, "due": 26, "call": 27}
+          "origin": 24, "branch": 25, "due": 26, "call": 27, "recovered": 28, "lost_office": 29, "lost_since": 30}
 ROLES = {"owner": 1, "member": 2, "guest": 3}
 VISIBILITIES = {"public": 1, "private": 2, "direct": 3, "group": 4}
 FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rule", "room", "seq", "person", "target_seq", "role", "visibility", "refused", "node",

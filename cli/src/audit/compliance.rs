@@ -16,6 +16,7 @@ use super::show::{self, Show};
 use super::{collect, confirmations, cuts, exports, forget, quarantine, queue, retention};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Exit;
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::person_id;
 
 /// What a page asks for.
@@ -54,6 +55,7 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
         ComplianceCommand::Confirm(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             let act = client.confirm_act(&with.what.act).await?;
+            warn_of_unreached(&client).await;
             Show::new(&client, &with.options).act(Some(act))?;
         }
         ComplianceCommand::Case(with) => {

@@ -8,6 +8,7 @@ use hansard_client::v1::SentInRoom;
 
 use super::busiest::{self, BusiestArgs};
 use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 use crate::parse::duration;
@@ -114,6 +115,7 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
             let (client, person) = who.find().await?;
             client.cut_person(&person, &reason).await?;
             eprintln!("{} is cut off. `hansard operator readmit` lets them in again.", who.person);
+            warn_of_unreached(&client).await;
             warn_of_bots(&client, &person).await?;
             let action = if redact { SentAction::Redact(&reason) } else { SentAction::List(&reason) };
             match show(&client, &who.options, &person, since.time(), action).await {
@@ -152,7 +154,9 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
         }
         AbuseCommand::Reach { who, talks } => {
             let (client, person) = who.find().await?;
-            Ok(client.set_reach(&person, talks).await?)
+            client.set_reach(&person, talks).await?;
+            warn_of_unreached(&client).await;
+            Ok(())
         }
     }
 }

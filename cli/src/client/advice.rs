@@ -31,6 +31,7 @@ fn of_reason(name: &str) -> Option<&'static str> {
         }
         reason::STORAGE_FULL => "the cluster's disks are nearly full: tell its operators",
         reason::LEASE_OVER | reason::META_UNHEARD => "an office is cut off: see `hansard cluster status`",
+        reason::NO_OFF_SITE_COPY => "the office is isolated and in strict mode: see `hansard cluster status`",
         reason::RESCUE_UNDER_WAY => "a lost office is being rescued: see `hansard cluster status`",
         _ => return None,
     })

@@ -214,7 +214,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         &["shard", "leader", "voters", "learners", "applied", "record", "behind", "ordered", "home"],
         shards,
     )?;
-    Ok(())
+    super::links::show(status)
 }
 
 /// How far a clock is ahead, to a tenth of a second; nothing is neither ahead nor behind.

@@ -13,6 +13,7 @@ use super::rooms::show_commit;
 use super::{files, pages};
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::print::{self, ReaderGone};
@@ -68,7 +69,12 @@ pub(super) async fn say(
     }
     let what = "the room's shard to commit the message; it is repeated meanwhile, and will be said at most once";
     let receipt = waiting_for(what, client.send_draft(room, draft)).await?;
-    show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time })
+    let provisional = client.is_provisional(&receipt);
+    show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time, provisional })?;
+    if provisional {
+        eprintln!("note: if that office is lost, repeat the command with --request-id {}", receipt.request_id);
+    }
+    Ok(())
 }
 
 /// Puts a new text in the place of a message.
@@ -83,6 +89,7 @@ pub(crate) async fn edit(args: &EditArgs) -> anyhow::Result<()> {
 pub(crate) async fn redact(args: &RedactArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.redact(&room_id(&client, &args.room).await?, args.seq, &args.reason).await?;
+    warn_of_unreached(&client).await;
     show_commit(&args.options, &commit)
 }
 

@@ -15,6 +15,7 @@ mod followed;
 mod forecast;
 mod groups;
 mod history;
+mod links;
 mod messages;
 mod offices;
 mod operator;

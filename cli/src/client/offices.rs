@@ -9,7 +9,8 @@ use hansard_proto::convert::duration;
 
 use super::{cut_off, operator};
 use crate::connect::ConnectArgs;
-use crate::output::{Output, render};
+use crate::exit::Failure;
+use crate::output::{Output, print, render};
 
 /// The lease of a new office, unless another is given: a working day.
 const LEASE: Duration = Duration::from_secs(8 * 3_600);
@@ -42,6 +43,9 @@ pub(crate) struct SetArgs {
     /// Whether a writer's ack waits for a copy outside the office [default: true].
     #[arg(long, value_name = "BOOL")]
     beyond: Option<bool>,
+    /// Never ack without an off-site copy. The office's rooms are then read-only while it is isolated [default: false].
+    #[arg(long, value_name = "BOOL")]
+    strict: Option<bool>,
     /// Whether the office has a replica of every shard [default: true].
     #[arg(long, value_name = "BOOL")]
     copies: Option<bool>,
@@ -63,8 +67,30 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeC
         eprintln!("warning: {warning}");
     }
     let known = status.offices.into_iter().find(|office| office.site == args.site);
-    let act = client.set_office(changed(known.unwrap_or_default(), args)).await?.act;
-    operator::show(client, options, act.as_slice()).await
+    let (strict, was_strict) = (args.strict, status.strict_offices.contains(&args.site));
+    let office = changed(known.unwrap_or_default(), args);
+    if office.ack_at_home && strict == Some(true) {
+        return Err(Failure::usage("strict mode needs acks that wait for an off-site copy: use --beyond true").into());
+    }
+    let risks = (office.shards > 0).then(|| risks(&office, strict.unwrap_or(was_strict)));
+    let act = client.set_office_with(office, strict).await?.act;
+    operator::show(client, options, act.as_slice()).await?;
+    risks.inspect(|risks| eprintln!("{risks}"));
+    Ok(())
+}
+
+/// Says what each mode puts at risk, and marks the chosen one.
+fn risks(office: &Office, strict: bool) -> String {
+    let [strict, standard, local] = [strict && !office.ack_at_home, !strict && !office.ack_at_home, office.ack_at_home]
+        .map(|is_chosen| if is_chosen { '*' } else { ' ' });
+    let lease = span(office.alone);
+    format!(
+        "What the loss of this office puts at risk (* is your choice):\n\
+         {strict} --strict true   No acknowledged message. Its rooms are read-only while it is isolated.\n\
+         {standard} --strict false  Messages acknowledged while it is isolated, for up to {lease}.\n\
+         {local} --beyond false  Those, and the last moments' messages even while its link is up.\n\
+         A message at risk gets a provisional ack. It survives if the office's disks or the sender's device do."
+    )
 }
 
 fn changed(before: Office, args: SetArgs) -> Office {
@@ -92,7 +118,11 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         eprintln!("{line}");
     }
     if output == Output::Json {
-        return status.offices.iter().try_for_each(render::message);
+        return status.offices.iter().try_for_each(|office| {
+            let mut object = render::object(office)?;
+            object.insert("strict".to_owned(), status.strict_offices.contains(&office.site).into());
+            print::line(&serde_json::to_string(&object)?)
+        });
     }
     let rows = status.offices.iter().map(|office| {
         let own = || status.shards.iter().filter(|shard| shard.home == office.site);
@@ -108,9 +138,10 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             span(office.sign_in),
             said(!office.ack_at_home),
             said(!office.no_copies),
+            said(status.strict_offices.contains(&office.site)),
         ]
     });
-    render::table(&["office", "shards", "form", "at home", "alone", "sign-in", "beyond", "copies"], rows)
+    render::table(&["office", "shards", "form", "at home", "alone", "sign-in", "beyond", "copies", "strict"], rows)
 }
 
 /// Whether a shard has the voters of its form at home, its leader too, and a copy outside.
@@ -127,10 +158,15 @@ pub(super) fn home(shard: &Shard) -> String {
 }
 
 /// What an act asks for, in words.
-pub(super) fn words(office: &Office) -> String {
+pub(super) fn words(office: &Office, strict: Option<bool>) -> String {
     let Office { site, shards, .. } = office;
     let (form, alone, sign_in) = (form(office.form()), span(office.alone), span(office.sign_in));
-    let acks = if office.ack_at_home { "NO copy outside before acks" } else { "acks wait for a copy outside" };
+    let acks = match strict {
+        _ if office.ack_at_home => "acks do NOT wait for an off-site copy",
+        Some(true) => "strict mode ON",
+        Some(false) => "strict mode OFF",
+        None => "acks wait for an off-site copy",
+    };
     let copies = if office.no_copies { "no copies of other shards" } else { "copies of all shards" };
     format!(
         "office {site}: {shards} shards at home ({form}), alone for {alone}, sign-in for {sign_in}, {acks}, {copies}"

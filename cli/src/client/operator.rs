@@ -12,6 +12,7 @@ use crate::audit;
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::local_node::requests;
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 
@@ -126,6 +127,9 @@ pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
             (&args.options, client, act)
         }
     };
+    if matches!(command, OperatorCommand::Confirm(_)) && act.rescue.is_none() && act.set_office.is_none() {
+        warn_of_unreached(&client).await;
+    }
     show(&client, options, &[act]).await
 }
 
@@ -166,6 +170,7 @@ fn went_by_mail(act: &Act) -> bool {
 }
 
 pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs, acts: &[Act]) -> anyhow::Result<()> {
+    super::rescue::warn_of_loss(client, acts).await;
     if options.output == Output::Json {
         return acts.iter().try_for_each(render::message);
     }
@@ -203,7 +208,9 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
             }
             None => match &act.rescue {
                 Some(rescue) => super::rescue::words(rescue),
-                None => act.set_office.as_ref().map(super::offices::words).unwrap_or_default(),
+                None => {
+                    act.set_office.as_ref().map(|office| super::offices::words(office, act.strict)).unwrap_or_default()
+                }
             },
         };
         let (asked, alone_at) = (act.asked.as_ref(), act.alone_at.as_ref().map(|at| at.seconds));

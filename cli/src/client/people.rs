@@ -10,6 +10,7 @@ use hansard_client::{
 use prost_types::Timestamp;
 
 use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print, render};
 use crate::parse::timestamp::time;
@@ -155,6 +156,15 @@ pub(crate) async fn run(
     command: Option<PeopleCommand>,
 ) -> anyhow::Result<()> {
     let client = repeat.with(options.connect().await?);
+    let may_revoke = matches!(
+        command,
+        Some(
+            PeopleCommand::Lock { .. }
+                | PeopleCommand::Until { .. }
+                | PeopleCommand::Zone { .. }
+                | PeopleCommand::Owner { .. }
+        )
+    );
     let person = match command {
         None => {
             let page =
@@ -209,6 +219,9 @@ pub(crate) async fn run(
         }
         Some(PeopleCommand::Bot { name }) => client.create_bot(&name).await?,
     };
+    if may_revoke {
+        warn_of_unreached(&client).await;
+    }
     show(options, vec![person])
 }
 

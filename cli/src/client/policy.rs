@@ -12,6 +12,7 @@ use hansard_runtime::text;
 use super::{operator, rehearse};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 use crate::settings::worker::WorkerArgs;
@@ -310,7 +311,9 @@ pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
                 (None, Some(room)) => room,
                 (None, None) => String::new(),
             };
-            Ok(client.end_contact(&person, &other).await?)
+            client.end_contact(&person, &other).await?;
+            warn_of_unreached(&client).await;
+            Ok(())
         }
     }
 }

@@ -2,11 +2,14 @@
 
 use clap::Args;
 use hansard_client::Client;
-use hansard_client::v1::{Rescue, RescueStatus};
+use hansard_client::v1::{Act, ActState, Rescue, RescueStatus};
 
 use super::operator;
 use crate::connect::ConnectArgs;
 use crate::output::render;
+
+/// For how long after its confirmation a failover is shown with its warning, in seconds.
+const JUST_CONFIRMED_S: i64 = 60;
 
 /// Which office is lost.
 #[derive(Debug, Args)]
@@ -22,6 +25,27 @@ pub(crate) struct RescueArgs {
 pub(super) async fn run(client: &Client, options: &ConnectArgs, args: RescueArgs) -> anyhow::Result<()> {
     let act = client.ask_to_rescue(&args.office, args.gone).await?;
     operator::show(client, options, &[act]).await
+}
+
+/// Tells the operators who request, list or confirm a failover what it may lose.
+pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
+    let now_s = chrono::Utc::now().timestamp();
+    let is_current = |act: &&Act| match act.state() {
+        ActState::Open => true,
+        ActState::Done => act.ended.is_some_and(|ended| now_s - ended.seconds < JUST_CONFIRMED_S),
+        _ => false,
+    };
+    for rescue in acts.iter().filter(is_current).filter_map(|act| act.rescue.as_ref()) {
+        let nodes = client.cluster_status().await.map(|status| status.nodes).unwrap_or_default();
+        let heard = nodes.iter().filter(|node| node.site == rescue.office).filter_map(|node| node.last_heard);
+        let since = heard.map(|at| at.seconds).max().map_or("the failure of its link".to_owned(), render::zoned_time);
+        let until = if rescue.gone { render::zoned_time(now_s) } else { "the end of its lease".to_owned() };
+        eprintln!(
+            "warning: {}, and so may removals, deletions and revocations. Senders' devices resend what they still \
+             have. If the office's disks survive, run `hansard recover-office` after the failover.",
+            render::may_be_lost(&rescue.office, &since, &until)
+        );
+    }
 }
 
 /// What an act asks for, in words.

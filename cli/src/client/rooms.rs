@@ -13,6 +13,7 @@ use serde_json::Value;
 use super::args::DmArgs;
 use super::room_args::{NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{NameCache, new_person_id, person_id, person_ids};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
@@ -44,6 +45,13 @@ impl From<NotifyName> for RoomNotify {
 /// Runs a room command.
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: RoomCommand) -> anyhow::Result<()> {
     let client = repeat.with(options.connect().await?);
+    let may_revoke = matches!(
+        command,
+        RoomCommand::Remove { .. }
+            | RoomCommand::Role { .. }
+            | RoomCommand::Close { .. }
+            | RoomCommand::MakePrivate { .. }
+    );
     let commit = match command {
         RoomCommand::Create { name, public, topic, office, company } => {
             let visibility = if public { Visibility::Public } else { Visibility::Private };
@@ -104,6 +112,9 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
             client.name_owner(&room, &person, &reason).await
         }
     };
+    if may_revoke && commit.is_ok() {
+        warn_of_unreached(&client).await;
+    }
     show_commit(options, &commit?)
 }
 
@@ -135,6 +146,9 @@ async fn show_made(client: &Client, options: &ConnectArgs, room: Room) -> anyhow
 
 /// Prints where and when something was committed.
 pub(crate) fn show_commit(options: &ConnectArgs, commit: &Commit) -> anyhow::Result<()> {
+    if commit.provisional {
+        eprintln!("note: this is provisional: it is saved in the room's office, and has no off-site copy yet");
+    }
     if options.output == Output::Json {
         return render::message(commit);
     }

@@ -65,6 +65,13 @@ pub(crate) struct ScheduledArgs {
 
 #[derive(Debug, Subcommand)]
 enum ScheduledCommand {
+    /// Confirm a message that a failover put on hold. It is sent at its time, or now if that has passed.
+    Confirm {
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
+        /// The seq that `hansard scheduled` shows.
+        seq: u64,
+    },
     /// Take a scheduled message back, or take one off the list that was refused.
     Cancel {
         /// The room: its id, or its name if only one of your rooms has it.
@@ -86,6 +93,12 @@ pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
         Ok((page.messages, page.next_page_token))
     })
     .await?;
+    if let Some(ScheduledCommand::Confirm { room, seq }) = &args.command {
+        let room = room_id(&client, room).await?;
+        let held = messages.iter().find(|it| it.room == room && it.seq == *seq && it.refusal == "SCHEDULE_UNCONFIRMED");
+        let unknown = || Failure::not_found("no such message waits for your confirmation; see `hansard scheduled`");
+        return show_commit(&args.options, &client.confirm_scheduled(held.ok_or_else(unknown)?).await?);
+    }
     messages.sort_by_key(|message| message.send_at.map(|at| at.seconds));
     if args.options.output == Output::Json {
         return messages.iter().try_for_each(render::message);

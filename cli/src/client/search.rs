@@ -24,15 +24,20 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
         utc_offset_minutes: Local::now().offset().local_minus_utc() / 60,
         ..SearchMessagesRequest::default()
     };
+    let mut incomplete = false;
     let searched = loop {
         request.page_size = PAGE.min(most - hits.len()) as i32;
         let page = client.search(&request).await?;
+        incomplete |= page.incomplete;
         hits.extend(page.hits);
         request.page_token = page.next_page_token;
         if request.page_token.is_empty() || hits.len() >= most {
             break page.searched_until;
         }
     };
+    if incomplete {
+        eprintln!("note: the results are incomplete, because some rooms are unreachable");
+    }
     if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
         eprintln!("note: what was said after {} can't be found yet", render::local_time(until.seconds));
     }

@@ -98,7 +98,7 @@ impl Printer {
                 GapReason::BeforeMembership => "before you were a member",
                 GapReason::Retention => "no longer kept",
                 GapReason::Erased => "erased",
-                GapReason::Lost => "lost: the record was restored",
+                GapReason::Lost => "skipped by a restore or a failover",
                 GapReason::Unspecified => "not shown",
             };
             return print::line(&format!("-- {} to {}: {why}", gap.from_seq, gap.to_seq));

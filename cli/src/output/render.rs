@@ -95,8 +95,9 @@ pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
 
 /// Like [`event`], with `time` formatting the timestamps.
 pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
-    let held =
-        event.written.map_or_else(String::new, |at| format!(" (written {}, and held for review)", time(at.seconds)));
+    let why = if event.recovered { "recovered after a failover" } else { "held for review" };
+    let held = event.written.map_or_else(String::new, |at| format!(" (written {}, and {why})", time(at.seconds)));
+    let lost_since = event.lost_since.map_or_else(String::new, |at| time(at.seconds));
     let due = event.due.map_or_else(String::new, |at| time(at.seconds));
     let time = event.time.as_ref().map_or_else(String::new, |at| time(at.seconds));
     let sender = bold(&printable(sender));
@@ -128,6 +129,10 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
             "opened a group talk".to_owned()
         }
         "room_created" => format!("created the room {}", event.name),
+        "room_restored" if !event.lost_office.is_empty() => format!(
+            "failover: {}. Owners: check the members, and repeat removals and deletions from that period",
+            may_be_lost(&event.lost_office, &lost_since, &time)
+        ),
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),
         "invited" => format!("invited {person}"),
@@ -154,6 +159,11 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         other => format!("{other} (entry {})", event.seq),
     };
     format!("{:>SEQ$} {time} {sender} {}{held}", event.seq, printable(&what))
+}
+
+/// The sentence with which every command reports a failover's loss.
+pub(crate) fn may_be_lost(office: &str, since: &str, until: &str) -> String {
+    format!("messages written in the office {} between {since} and {until} may be lost", printable(office))
 }
 
 /// The beginning of a message, and the names of its files.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Args;
 use hansard_node::{Memory, NodeConfig};
+use hansard_runtime::net::Transport;
 use hansard_storage::{KeyFile, KeySource, Keyring};
 
 use super::table::{Flags, settings};
@@ -70,6 +71,11 @@ impl OfflineNodeArgs {
     /// The configuration with which the node would start.
     pub(crate) fn config(&self) -> Result<NodeConfig> {
         config(&mut settings::load(self.config.as_deref(), &self.flags)?)
+    }
+
+    /// The transport by which the node reaches the others.
+    pub(crate) fn transport(&self) -> Result<Arc<dyn Transport>> {
+        settings::transport(&settings::load::<NodeSettings>(self.config.as_deref(), &self.flags)?.reach)
     }
 }
 

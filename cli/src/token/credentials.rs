@@ -7,6 +7,7 @@ use clap::Args;
 use hansard_client::v1::CredentialKind;
 
 use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
@@ -99,6 +100,7 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
 pub(super) async fn end(args: EndArgs) -> Result<()> {
     let client = args.repeat.with(args.connect.connect().await?);
     client.end_credential(&args.id).await?;
+    warn_of_unreached(&client).await;
     match args.connect.output {
         Output::Table => print::line(&format!("ended {}", args.id)),
         Output::Json => print::line("{}"),

@@ -12,6 +12,7 @@ use hansard_proto::convert::timestamp;
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
+use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{new_person_id, person_id};
 use crate::output::{Output, print};
 use crate::parse::duration;
@@ -29,7 +30,8 @@ pub(crate) enum TokenCommand {
         #[arg(value_name = "FILE")]
         key: PathBuf,
     },
-    /// Revoke a token, or all tokens that a person was issued until now. Live sessions end within a second.
+    /// Revoke a token, or all tokens that a person was issued until now. Live sessions end within a second, except in
+    /// an isolated office, which the command names.
     ///
     /// Clocks differ, so tokens of the next few seconds are revoked too: who comes with one is told from when on new
     /// ones are good.
@@ -40,7 +42,7 @@ pub(crate) enum TokenCommand {
     Create(credentials::CreateArgs),
     /// List by what you come in: browsers, tokens, passkeys, invitations.
     List(credentials::ListArgs),
-    /// End one of them. Live sessions that came by it end within a second.
+    /// End one of them. Live sessions that came by it end within a second, except in an isolated office.
     End(credentials::EndArgs),
 }
 
@@ -171,7 +173,9 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
         }
     };
     let act = client.revoke(target).await?.act;
-    if !act.is_empty() {
+    if act.is_empty() {
+        warn_of_unreached(&client).await;
+    } else {
         eprintln!(
             "Their tokens were ended within the last day, and they are an operator, too: ending them again waits for \
              another operator's yes: hansard operator confirm {act}"

@@ -239,6 +239,7 @@ impl Record<'_> {
         match restored::statement(&leaf.header, &content) {
             Some(statement) => {
                 self.report.signed.push(restored::describe(self.shard, &statement));
+                self.report.losses.extend(restored::loss(&leaf.header, &leaf.body));
                 self.restored.push(statement);
             }
             None => {

@@ -155,6 +155,7 @@ impl Export<'_> {
             visit: &mut visit,
         })?;
         self.report.entries += checked.entries;
+        self.report.losses.extend(checked.losses.iter().cloned());
         self.report.until_us = self.report.until_us.max(checked.last_us);
         self.report.signed.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
         match &signed {

@@ -46,6 +46,8 @@ pub(super) struct FileFindings {
     pub(super) met: Vec<(Checkpoint, bool)>,
     /// Where it goes on after restores.
     pub(super) restored: Vec<Statement>,
+    /// What failovers may have lost.
+    pub(super) losses: std::collections::BTreeSet<String>,
 }
 
 struct Pass<'a, 'b> {
@@ -149,6 +151,7 @@ impl Pass<'_, '_> {
             }
             *next = seq + 1;
         }
+        self.checked.losses.extend(restored::loss(header, &parsed.body));
         if header.kind == Kind::Restored {
             let content =
                 if let Body::Kept { content, .. } = &parsed.body { content.open() } else { Default::default() };

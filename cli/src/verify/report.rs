@@ -35,6 +35,8 @@ pub(super) struct Report {
     pub(super) keys: BTreeSet<String>,
     /// Lines about what was verified, such as signatures and restores.
     pub(super) signed: Vec<String>,
+    /// What failovers may have lost.
+    pub(super) losses: BTreeSet<String>,
     /// Keys that have signed it, if the user named no keys to compare them with.
     pub(super) unnamed_keys: BTreeSet<String>,
 }
@@ -82,7 +84,9 @@ impl Report {
         let Self { entries, records, rooms, choice, until_us, blackened, .. } = self;
         let until = until_us.map_or_else(String::new, |until_us| format!(", until {}", render::utc_time(until_us)));
         let counted = format!("{entries} entries of {rooms} rooms in {records} records{until}");
+        let losses: String = self.losses.iter().map(|loss| format!(". After a failover, {loss}")).collect();
         match choice {
+            None if !losses.is_empty() => format!("is unaltered, but may be incomplete: {counted}{losses}"),
             None => format!("is whole: {counted}"),
             Some(choice) => {
                 let but = match blackened.len() {
@@ -93,7 +97,7 @@ impl Report {
                 };
                 format!(
                     "is a choice, and not everything: {choice}; {counted}. What is there was recorded so{but}. That nothing else was said, changed or \
-                     deleted it does not show"
+                     deleted it does not show{losses}"
                 )
             }
         }

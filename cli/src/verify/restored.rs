@@ -3,10 +3,11 @@
 use chrono::DateTime;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::restored::Statement;
-use hansard_domain::{Content, Header, Kind, ShardId};
+use hansard_domain::{Body, Content, Header, Kind, ShardId};
 use hansard_evidence::{Checkpoint, node_name};
 
 use super::trusted::TrustedState;
+use crate::output::render;
 
 /// What an entry says of a restore, if it is one of a record that goes on.
 pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
@@ -31,6 +32,19 @@ pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
         "shard {shard} was restored: it goes on from {size} entries of cluster {cluster}, from {source}; nothing is missing until {until}; by \
          {one} and {other}"
     )
+}
+
+/// Says what the failover that this entry records may have lost. Each shard and each room has such an entry.
+pub(super) fn loss(header: &Header, body: &Body) -> Option<String> {
+    let (Kind::Restored | Kind::RoomRestored, Body::Kept { content, .. }) = (header.kind, body) else { return None };
+    let (office, since_us) = match statement(header, &content.open()) {
+        Some(statement) => (statement.lost_office()?.to_owned(), statement.until_us),
+        None => {
+            let content = Content::decode(&content.open()).ok()?;
+            (content.lost_office?, content.lost_since?.parse().ok()?)
+        }
+    };
+    Some(render::may_be_lost(&office, &render::utc_time(since_us), &render::utc_time(header.time_us)))
 }
 
 /// The restore or rescue that ended the branch of the record which a trusted checkpoint is of, if one did. After a

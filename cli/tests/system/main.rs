@@ -25,6 +25,7 @@ mod dev;
 mod digest;
 mod evidence;
 mod examples;
+mod failover;
 mod faults;
 mod files;
 mod full_disk;

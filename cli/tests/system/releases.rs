@@ -117,20 +117,21 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
     let room = operator.create_room("levels", "", Visibility::Private).await.expect("a room").id;
     let seq = operator.send(&room, "shipped").await.expect("sent").seq;
     let use_next_level = async || match level {
-        1 => Some(operator.react(&room, seq, "🎉", false).await.map(drop)),
-        2 => Some(operator.rebalance_shard("0").await.map(drop)),
-        // No call requires level 4.
-        3 => None,
+        1 => operator.react(&room, seq, "🎉", false).await.map(drop),
+        2 => operator.rebalance_shard("0").await.map(drop),
+        3 => {
+            let alone = Some(prost_types::Duration { seconds: 3_600, nanos: 0 });
+            let office = hansard_client::v1::Office { site: "boston".into(), alone, ..Default::default() };
+            operator.set_office_with(office, Some(true)).await.map(drop)
+        }
         _ => panic!("no release has level {level}"),
     };
-    if let Some(early) = use_next_level().await {
-        assert_eq!(early.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
-    }
+    assert_eq!(use_next_level().await.expect_err("the level has not risen yet").reason(), Some("LEVEL_TOO_LOW"));
 
     operator.upgrade_cluster().await.expect("all nodes can serve the next level");
     let status = mixed.status().await;
     assert!(status.level > level && status.level_since.is_some() && status.upgrade_waits_for.is_empty(), "{status:?}");
-    use_next_level().await.transpose().expect("the level has risen");
+    use_next_level().await.expect("the level has risen");
     talk.goes_on(20).await;
 
     mixed.end("node2").await;
@@ -146,4 +147,27 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
     mixed.exchanged.push(("node2".to_owned(), child));
     talk.goes_on(20).await;
     assert!(talk.finish().await.acked > 200);
+}
+
+// Promise rolling-upgrades.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_with_offices_is_upgraded_under_load() {
+    let has_offices =
+        |program: &PathBuf| Command::new(program).args(["dev", "cut", "--help"]).output().unwrap().status.success();
+    let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from).filter(has_offices) else {
+        println!("SKIPPED: RELEASED_HANSARD does not name a release with offices; see `make upgrade`");
+        return;
+    };
+    let cluster = Cluster::start_by(Command::new(released), &["--offices", "--no-search", "--no-files", "--no-push"]);
+    let mut mixed = Mixed { cluster, exchanged: Vec::new() };
+    let talk = Talk::start(&mixed.cluster, 4).await;
+    for name in ["router1", "node1", "node2", "node3", "router3", "node4", "node5", "node6", "router2"] {
+        mixed.exchange(name, &this()).await;
+        talk.goes_on(20).await;
+    }
+    client(&mixed.cluster, "operator1").await.upgrade_cluster().await.expect("all nodes can serve the next level");
+    talk.goes_on(20).await;
+    let status = mixed.status().await;
+    assert_eq!((status.level, status.offices.len()), (4, 3));
+    assert!(talk.finish().await.acked >= 200);
 }

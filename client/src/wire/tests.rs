@@ -45,7 +45,7 @@ fn events_and_acks_are_read_in_place_whatever_else_they_have() {
         assert_eq!(Frame(event.0.slice(..len)).view(), View::Other);
     }
     let (request_id, request_id_as_sent) = (format!("{:032x}", u128::MAX - 1), "another form".into());
-    let ack = v1::Ack { request_id, room: room.clone(), seq: 7, time, request_id_as_sent };
+    let ack = v1::Ack { request_id, room: room.clone(), seq: 7, time, request_id_as_sent, provisional: false };
     let view = AckView { request: u128::MAX - 1, room: &room, seq: 7, time_us: 5_000_006 };
     assert_eq!(frame(connect_response::Frame::Ack(ack)).view(), View::Ack(view));
     let pong = connect_response::Frame::Pong(v1::Pong { nonce: 1, alone: None });

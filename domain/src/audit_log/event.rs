@@ -8,6 +8,7 @@ use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
+use crate::model::content::Content;
 use crate::model::entry::{Entry, GapReason};
 use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
@@ -141,6 +142,12 @@ impl EventRow {
             Body::Kept { salt, .. } => salt.commit(&command.content.bytes) == self.commitment(),
             Body::Erased(_) => true,
         }
+    }
+
+    /// Whether its text was recovered after a failover.
+    pub(crate) fn is_recovered(&self) -> bool {
+        let Body::Kept { content, .. } = &self.body else { return false };
+        Content::decode(&content.open()).is_ok_and(|content| content.recovered.is_some())
     }
 
     /// Its header in the record of `shard`.

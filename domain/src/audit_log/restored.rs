@@ -68,6 +68,11 @@ pub fn rescue_source(office: &str, gone: bool, lost: &[NodeId]) -> String {
 }
 
 impl Statement {
+    /// The office that was lost, if this is the statement of a failover.
+    pub fn lost_office(&self) -> Option<&str> {
+        Some(self.source.strip_prefix(RESCUE)?.split_once("] of ")?.1.rsplit_once(", ")?.0)
+    }
+
     /// The voters that were lost, if this is the statement of a rescue. Both branches of the record are of one cluster
     /// then, and only their signatures tell a checkpoint of what was given up from a later one.
     pub fn lost_voters(&self) -> Option<Vec<NodeId>> {

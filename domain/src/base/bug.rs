@@ -118,6 +118,12 @@ bugs! {
     RescueKeepsIds = "rescue-keeps-ids";
     /// A rescued shard acks while its heir is its only voter.
     HeirAcksAlone = "heir-acks-alone";
+    /// Acks skip the off-site copy until the audit log says `office_back`, although the link is up.
+    FlappingSkipsCopy = "flapping-skips-copy";
+    /// An ack without an off-site copy is not marked as provisional.
+    ProvisionalUnmarked = "provisional-unmarked";
+    /// An isolated office ignores strict mode.
+    StrictIgnored = "strict-ignored";
 }
 
 /// Whether this bug is planted.

@@ -163,6 +163,12 @@ impl RequestId {
         Self(digest(b"hansard release", &[&decision.0]))
     }
 
+    /// The id under which a lost request is replayed if this one has been refused since the failover.
+    #[must_use]
+    pub fn for_replay(self) -> Self {
+        Self(digest(b"hansard replay", &[&self.0]))
+    }
+
     /// The id of the answer that somebody gives during an absence, which these parts tell from others.
     pub fn derive_answer(absence: &[&[u8]]) -> Self {
         let mut hash = Sha256::new();

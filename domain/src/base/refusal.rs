@@ -278,6 +278,8 @@ refusals! {
     ScheduleErased = 178, "SCHEDULE_ERASED", FailedPrecondition, "the text was erased, or its retention ended, before it was to be sent: write it again";
     /// Whoever had a revoked token may have scheduled it.
     ScheduleRevoked = 179, "SCHEDULE_REVOKED", FailedPrecondition, "your sign-ins were ended after this was scheduled: if you wrote it, schedule it again";
+    /// The lost office may have sent or cancelled it.
+    ScheduleUnconfirmed = 204, "SCHEDULE_UNCONFIRMED", FailedPrecondition, "the room's office was lost, and this message may have been sent or cancelled there: confirm it if you still want to send it";
     /// Each request for confirmations leads to e-mails, so they are bounded.
     TooManyAsked = 180, "TOO_MANY_ASKED", ResourceExhausted, "you have asked for confirmations 50 times today: ask again tomorrow";
     /// An owner has restricted posting.

@@ -3,13 +3,28 @@
 //! lost.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole};
+use crate::audit_log::restored::Statement;
 use crate::base::kind::Kind;
 use crate::dedup::Fingerprint;
+use crate::level::FAILOVER_REPORTS;
+use crate::model::content::Content;
 use crate::proposal::outcome::Outcome;
+use crate::read::office::{Cut, CutEnd};
 use crate::stage::{RoomAt, Stage};
+use crate::store::rows::Table;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
+    let index = stage.warm.head.size;
     let (time_us, commitment) = add_whole(stage, allowed.command, Kind::Restored, |header| header.rule = allowed.rule);
+    let reason = Content::decode(&allowed.command.content.open()).ok().and_then(|content| content.reason);
+    if let Some(statement) = reason.and_then(|reason| reason.parse::<Statement>().ok())
+        && statement.lost_office().is_some()
+        && allowed.command.level >= FAILOVER_REPORTS
+    {
+        let back = Some(CutEnd { index, time_us });
+        let lost = Cut { index, noted_us: time_us, since_us: statement.until_us, revision: 0, back };
+        stage.put(Table::Cut, &index.to_be_bytes(), Some(lost.encode()));
+    }
     let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
     Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }

@@ -98,15 +98,15 @@ impl DedupRow {
         command: &Command,
         event: impl FnOnce(u64) -> Result<Option<EventRow>, E>,
     ) -> Result<Outcome, E> {
-        let same_content = match &self.fingerprint {
-            _ if !self.same_action(command) => false,
-            _ if bug::is(Bug::DedupIgnoresContent) => true,
-            Fingerprint::Nothing => true,
-            Fingerprint::Salted(salt, commitment) => salt.commit(&command.content.bytes) == *commitment,
-            Fingerprint::Event => match self.outcome {
-                Outcome::Committed { seq, .. } => event(seq)?.is_some_and(|row| row.has_content(command)),
-                Outcome::Refused(_) => false,
-            },
+        let is_same = |same_content| self.same_action(command) && (same_content || bug::is(Bug::DedupIgnoresContent));
+        let same_content = match (&self.fingerprint, self.outcome) {
+            (Fingerprint::Nothing, _) => is_same(true),
+            (Fingerprint::Salted(salt, commitment), _) => is_same(salt.commit(&command.content.bytes) == *commitment),
+            // A recovered text differs from its original by its mark, and by the seq that it refers to.
+            (Fingerprint::Event, Outcome::Committed { seq, .. }) => {
+                event(seq)?.is_some_and(|row| is_same(row.has_content(command)) || row.is_recovered())
+            }
+            (Fingerprint::Event, Outcome::Refused(_)) => is_same(false),
         };
         Ok(match self.outcome {
             _ if !same_content => Outcome::Refused(Refusal::RequestReused),

@@ -46,7 +46,8 @@ pub(super) fn set(stage: &mut Stage<'_>, view: &mut MetaView, plan: &OfficePlan,
     let site = plan.site.as_str();
     let OfficePlan { alone_s, sign_in_s, beyond, copies, .. } = *plan;
     let longer = view.offices.get(site).and_then(|before| former_lease(before, alone_s, time_us));
-    let office = Office { alone_s, sign_in_s, beyond, copies, longer };
+    let strict = beyond && plan.strict.unwrap_or(view.offices.get(site).is_some_and(|before| before.strict));
+    let office = Office { alone_s, sign_in_s, beyond, strict, copies, longer };
     stage.put(Table::Office, site.as_bytes(), Some(office.encode()));
     view.offices.insert(site.to_owned(), office);
     let chosen = choose(view, site, plan.shards.into());

@@ -17,6 +17,8 @@ pub struct Office {
     pub sign_in_s: u64,
     /// Whether a writer's ack waits for a copy outside the office, as long as one can be had.
     pub beyond: bool,
+    /// Whether it never acks without an off-site copy, even while it is isolated. Implies `beyond`.
+    pub strict: bool,
     /// Whether it has a replica of every shard.
     pub copies: bool,
     /// A longer lease of before, which it still believes in if it was cut off when that was shortened.
@@ -35,7 +37,7 @@ pub struct FormerLease {
 impl Office {
     /// An office with this lease, and all else as it is by default.
     pub const fn new(alone_s: u64) -> Self {
-        Self { alone_s, sign_in_s: alone_s, beyond: true, copies: true, longer: None }
+        Self { alone_s, sign_in_s: alone_s, beyond: true, strict: false, copies: true, longer: None }
     }
 
     /// The longest lease that the office may go by at this time, in seconds: a rescue waits for that.
@@ -47,7 +49,7 @@ impl Office {
         let mut out = vec![VERSION];
         self.alone_s.put(&mut out);
         self.sign_in_s.put(&mut out);
-        self.beyond.put(&mut out);
+        put_acks(self.beyond, self.strict.then_some(true), &mut out);
         self.copies.put(&mut out);
         self.longer.put(&mut out);
         out
@@ -57,9 +59,32 @@ impl Office {
         let r = &mut Reader::new(bytes, "office row");
         r.version(VERSION)?;
         let (alone_s, sign_in_s) = (Field::read(r)?, Field::read(r)?);
-        let (beyond, copies, longer) = (Field::read(r)?, Field::read(r)?, Field::read(r)?);
+        let ((beyond, strict), copies, longer) = (read_acks(r)?, Field::read(r)?, Field::read(r)?);
+        if strict == Some(false) {
+            return Err(r.malformed());
+        }
         r.end()?;
-        Ok(Self { alone_s, sign_in_s, beyond, copies, longer })
+        Ok(Self { alone_s, sign_in_s, beyond, strict: strict.is_some(), copies, longer })
+    }
+}
+
+/// Writes `beyond` and `strict` as one byte. Feature level 3 has only the values 0 and 1.
+fn put_acks(beyond: bool, strict: Option<bool>, out: &mut Vec<u8>) {
+    out.put_u8(match (beyond, strict) {
+        (false, _) => 0,
+        (true, None) => 1,
+        (true, Some(true)) => 2,
+        (true, Some(false)) => 3,
+    });
+}
+
+fn read_acks(r: &mut Reader<'_>) -> Result<(bool, Option<bool>), CodecError> {
+    match r.u8()? {
+        0 => Ok((false, None)),
+        1 => Ok((true, None)),
+        2 => Ok((true, Some(true))),
+        3 => Ok((true, Some(false))),
+        _ => Err(r.malformed()),
     }
 }
 
@@ -199,6 +224,8 @@ pub struct OfficePlan {
     pub sign_in_s: u64,
     /// See [`Office::beyond`].
     pub beyond: bool,
+    /// See [`Office::strict`]. `None` keeps the setting, as far as `beyond` allows.
+    pub strict: Option<bool>,
     /// See [`Office::copies`].
     pub copies: bool,
 }
@@ -218,6 +245,7 @@ impl Field for OfficePlan {
         alone_s: 8,
         sign_in_s: 7,
         beyond: true,
+        strict: None,
         copies: true,
     };
 
@@ -227,13 +255,13 @@ impl Field for OfficePlan {
         self.form.put(out);
         self.alone_s.put(out);
         self.sign_in_s.put(out);
-        self.beyond.put(out);
+        put_acks(self.beyond, self.strict, out);
         self.copies.put(out);
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let (site, shards, form) = (Field::read(r)?, Field::read(r)?, Field::read(r)?);
-        let (alone_s, sign_in_s, beyond, copies) = (Field::read(r)?, Field::read(r)?, Field::read(r)?, Field::read(r)?);
-        Ok(Self { site, shards, form, alone_s, sign_in_s, beyond, copies })
+        let (alone_s, sign_in_s, (beyond, strict)) = (Field::read(r)?, Field::read(r)?, read_acks(r)?);
+        Ok(Self { site, shards, form, alone_s, sign_in_s, beyond, strict, copies: Field::read(r)? })
     }
 }

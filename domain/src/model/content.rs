@@ -10,8 +10,8 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
 use crate::limits::{
     ID_TEXT_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_GONE, MAX_GONE_BYTES, MAX_MENTION_GROUPS_BYTES,
-    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES, MAX_TIME_BYTES,
-    MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
+    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_OFFICE_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES,
+    MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
 };
 use crate::model::file::{self, Verdict as FileVerdict};
 
@@ -182,6 +182,12 @@ values! {
     due: Due = 26, MAX_TIME_BYTES bytes, Time, since 3;
     /// The message starts a call, and its text is the meeting's link.
     call: Call = 27, NO_BYTES bytes, Flag, since 3;
+    /// Of a text that was recovered after a failover: when it was written, microseconds UTC.
+    recovered: Recovered = 28, MAX_TIME_BYTES bytes, Time, since 4;
+    /// The office that a failover lost.
+    lost_office: LostOffice = 29, MAX_OFFICE_BYTES bytes, Filled, since 4;
+    /// Since when changes made in that office may be lost, microseconds UTC.
+    lost_since: LostSince = 30, MAX_TIME_BYTES bytes, Time, since 4;
 }
 
 /// The values that an action takes.
@@ -305,6 +311,11 @@ impl Content {
     /// Whether it says who has let it pass: only the cluster says that.
     pub fn is_released(&self) -> bool {
         self.written.is_some() || self.reviewer.is_some()
+    }
+
+    /// Whether it has a value that only the cluster may set.
+    pub fn is_privileged(&self) -> bool {
+        self.is_released() || self.recovered.is_some()
     }
 
     /// The people whom it mentions by name.

@@ -28,7 +28,7 @@ fn node(id: u64) -> NodeInfo {
 
 fn plan(site: &str, shards: u16, alone_s: u64) -> OfficePlan {
     let site = SiteName::new(site).expect("a name");
-    OfficePlan { site, shards, form: Form::Near, alone_s, sign_in_s: 4, beyond: true, copies: true }
+    OfficePlan { site, shards, form: Form::Near, alone_s, sign_in_s: 4, beyond: true, strict: None, copies: true }
 }
 
 impl Fixture {
@@ -47,7 +47,8 @@ impl Fixture {
     fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
         let (n, name) = (self.lines.len() as u8 + 1, format!("{:?}", action.kind()));
         let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
-        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level: 3, rule: 18, salt, action }];
+        let level = if let MetaAction::Account(action) = &action { action.since().max(3) } else { 3 };
+        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level, rule: 18, salt, action }];
         let batch = MetaBatch { commands };
         assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
         self.lines.push((name, batch.encode().to_vec()));
@@ -124,4 +125,16 @@ fn offices_observers_and_claims_of_slots_keep_their_formats() {
     world.apply(commands);
     lines.extend(rows_of(&world.rows));
     golden("level3_homes.hex", &lines);
+}
+
+#[test]
+fn strict_mode_stays_until_a_plan_turns_it_off() {
+    let mut company = Fixture::new();
+    let steps = [(true, Some(true), true), (true, None, true), (true, Some(false), false), (true, Some(true), true)];
+    for (beyond, strict, expected) in steps.into_iter().chain([(false, None, false), (true, Some(true), true)]) {
+        assert_eq!(company.set(OfficePlan { beyond, strict, ..plan("bangalore", 1, 8) }), Ok(()));
+        assert_eq!(company.meta.view().offices["bangalore"].strict, expected);
+    }
+    company.lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Office")));
+    golden("level4_strict.hex", &company.lines);
 }

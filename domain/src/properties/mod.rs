@@ -7,6 +7,7 @@ mod determinism;
 pub(crate) mod golden;
 mod homes;
 mod messaging;
+mod replay;
 mod requests;
 mod rescue;
 mod rules;

@@ -50,8 +50,16 @@ impl Fixture {
     fn with_leases(leases: &[u64]) -> Self {
         let (mut company, site) = (Self::new(), site("bangalore"));
         for &alone_s in leases {
-            let plan =
-                OfficePlan { site, shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond: true, copies: false };
+            let plan = OfficePlan {
+                site,
+                shards: 1,
+                form: Form::Near,
+                alone_s,
+                sign_in_s: 0,
+                beyond: true,
+                strict: None,
+                copies: false,
+            };
             assert_eq!(company.act(Deed::SetOffice(plan)), Ok(()));
         }
         company

@@ -9,7 +9,7 @@ use self::numbers::{
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
-    DUE, EDITED, ERASED, EXPIRED, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
+    DUE, EDITED, ERASED, EXPIRED, LOSS, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
     NEW_NAME, NOTHING, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
 };
 use crate::base::ids::{PersonId, RoomId, ShardId};
@@ -452,7 +452,7 @@ actions! {
         kept: u64,
         /// The seq that it goes on with.
         seq: u64,
-    } makes RoomRestored, takes NOTHING, since 2;
+    } makes RoomRestored, takes LOSS, since 2;
 }
 
 impl Action {

@@ -83,6 +83,11 @@ impl OfficeState {
 }
 
 impl Cut {
+    /// Whether this is the period that a failover lost. One `restored` entry is both its start and its end.
+    pub fn is_failover(&self) -> bool {
+        self.back.is_some_and(|back| back.index == self.index)
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_varint(self.index);

@@ -1,6 +1,7 @@
 //! This node as a member of its cluster: its identity, its replicas, and what it knows of the other nodes.
 
 mod binding;
+mod connectivity;
 mod disk_pressure;
 pub(crate) mod leader_contact;
 mod peer_clients;
@@ -20,7 +21,7 @@ use std::sync::{
 
 use bytes::Bytes;
 use hansard_domain::meta::{MetaView, Node as NodeRow, NodeInfo as Listed, NodeState};
-use hansard_runtime::Health;
+use hansard_runtime::{Health, net::Relayed};
 use hansard_storage::Store;
 use tokio::{sync::watch, time::Instant};
 
@@ -43,6 +44,8 @@ pub(crate) struct ClusterMember {
     pub(crate) peers: Arc<Peers>,
     /// Clients for all other calls to them.
     pub(crate) peer_clients: PeerClients,
+    /// The transport under both, which routes around failed links.
+    pub(crate) relays: Arc<Relayed>,
     pub(crate) binding: Binding,
     pub(crate) registry: NodeRegistry,
     pub(crate) disk_pressure: DiskPressure,

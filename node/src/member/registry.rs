@@ -7,6 +7,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use hansard_domain::ShardId;
+use hansard_proto::v1::FailedLink;
 use tokio::time::Instant;
 
 use super::reports::{LeadershipReport, LevelSupport, ReplicaReport};
@@ -37,6 +38,7 @@ struct NodeEntry {
     leadership: LeadershipReport,
     replicas: Option<(Instant, BTreeMap<ShardId, ReplicaReport>)>,
     disk_free: Option<u64>,
+    failed_links: Vec<FailedLink>,
     serves: Option<LevelSupport>,
     round_trip: Option<Duration>,
 }
@@ -119,6 +121,19 @@ impl NodeRegistry {
         }
     }
 
+    /// Records which nodes a node does not reach directly.
+    pub(crate) fn note_failed_links(&self, id: u64, links: Vec<FailedLink>) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.failed_links = links;
+        }
+    }
+
+    /// The failed links that reachable nodes have reported.
+    pub(crate) fn failed_links(&self) -> Vec<FailedLink> {
+        let is_heard = |one: &&NodeEntry| one.heard.is_some_and(|heard| heard.elapsed() <= self.silence);
+        self.nodes.lock().values().filter(is_heard).flat_map(|one| one.failed_links.clone()).collect()
+    }
+
     /// Free bytes of a node's disk, if it said so within that time.
     pub(crate) fn disk_free(&self, id: u64, within: Duration) -> Option<u64> {
         let nodes = self.nodes.lock();
@@ -197,6 +212,7 @@ fn entry<'a>(nodes: &'a mut BTreeMap<u64, NodeEntry>, node: &NodeInfo) -> Option
         serves: None,
         replicas: None,
         disk_free: None,
+        failed_links: Vec::new(),
         round_trip: None,
     }))
 }

@@ -114,8 +114,8 @@ impl Outbox {
     /// A proposal was committed; see [`Outbox::reply`].
     pub(crate) fn proposed(&self, id: u64, proposed: Proposed, permit: Permit) {
         self.change(|state| {
-            let Proposed { seq, time_us, repeated } = proposed;
-            if repeated || !state.lists {
+            let Proposed { seq, time_us, repeated, provisional } = proposed;
+            if repeated || provisional || !state.lists {
                 let outcome = Some(Outcome::Proposed(proposed));
                 state.replies.push_back((NodeReply { id, outcome }, Some(permit)));
                 return;
@@ -431,7 +431,7 @@ mod tests {
 
     #[tokio::test]
     async fn commits_go_in_lists_to_those_who_read_them() {
-        let proposed = |repeated| Proposed { seq: 3, time_us: 4, repeated };
+        let proposed = |repeated| Proposed { seq: 3, time_us: 4, repeated, provisional: false };
         let link = std::sync::Arc::new(tokio::sync::Semaphore::new(3));
         for (protocol, in_lists) in [(LISTS, 2), (LISTS - 1, 0)] {
             let outbox = Outbox::default();

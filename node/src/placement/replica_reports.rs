@@ -57,6 +57,7 @@ async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) 
         Some((shard, ReplicaReport { applied, size, root, lacks }))
     });
     node.registry.note_replicas(other, held.collect(), answer.disk_free);
+    node.registry.note_failed_links(other, answer.failed_links);
 }
 
 /// What this node has of a shard.
@@ -78,7 +79,11 @@ pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
         let ReplicaReport { applied, size, root, .. } = local_report(&replica);
         wire::ReplicaState { shard: bytes(replica.id()), applied_index: applied, record_size: size, record_root: root }
     };
-    wire::ReplicasResponse { replicas: replicas.map(state).collect(), disk_free: disk_free(node, node.local.id) }
+    wire::ReplicasResponse {
+        replicas: replicas.map(state).collect(),
+        disk_free: disk_free(node, node.local.id),
+        failed_links: node.failed_links(),
+    }
 }
 
 /// What each other node has of a shard, as far as it has said so lately.

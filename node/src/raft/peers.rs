@@ -128,6 +128,12 @@ impl Peers {
             || self.peers.lock().expect("no holder panics").get(&node).is_some_and(|p| p.link().is_some())
     }
 
+    /// Whether this node needs a consensus stream to the node, and has none that works.
+    pub fn is_failing(&self, node: u64) -> bool {
+        let peer = self.peers.lock().expect("no holder panics").get(&node).cloned();
+        peer.is_some_and(|peer| peer.link().is_none() || self.detector.lost(node))
+    }
+
     /// A channel to a node for the other calls of its services; it connects when it is used.
     pub fn channel(&self, node: &NodeInfo) -> std::io::Result<Channel> {
         channel(self.dial.transport.clone(), &node.address, self.dial.tls.clone(), Role::Node)

@@ -66,7 +66,9 @@ pub(super) fn to_append(append: wire::Append) -> Result<AppendEntriesRequest<Typ
         let stored = LogEntry::decode(Bytes::copy_from_slice(&frame)).map_err(|error| WireError(error.to_string()))?;
         let entry = Entry::from_stored(stored).map_err(|error| WireError(error.to_string()))?;
         let before = entries.last().map(Entry::position).or(previous);
-        let follows = before.is_none_or(|before| before.index.checked_add(1) == Some(entry.position().index));
+        // A log starts at 0 or 1. A leader that purges while it reads can send a later entry without a predecessor.
+        let index = entry.position().index;
+        let follows = before.map_or(index <= 1, |before| before.index.checked_add(1) == Some(index));
         if !follows {
             return Err(WireError("entries are not in sequence".to_owned()));
         }

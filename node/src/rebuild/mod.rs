@@ -17,6 +17,7 @@
 //! All of it blocks.
 
 mod finalize;
+mod lost_office;
 mod overlay;
 mod precautions;
 mod remains;
@@ -36,6 +37,7 @@ use hansard_storage::{
 };
 
 pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
+pub use lost_office::{LostChange, OfficeRecovery};
 pub use remains::{Left, Remains};
 pub use replay::{Replay, Rows};
 

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::meta::{Meta, MetaView};
-use hansard_domain::{ClusterId, NodeId, ShardId};
+use hansard_domain::{ClusterId, NodeId, Shard, ShardId};
 use hansard_storage::{
-    AppliedMark, FreshIdentity, Keyring, LogEntry, LogPosition, Options, Preview, RealDisk, RocksOptions, ShardStore,
-    Store,
+    AppliedMark, FreshIdentity, Keyring, LogEntry, LogPosition, Options, Preview, RealDisk, RocksOptions, ShardRows,
+    ShardStore, Store,
 };
 
 use super::{Rebuild, RebuildError, overlay::RowOverlay, replay::stamp_of, space};
@@ -137,6 +137,22 @@ impl Remains {
         Ok(bytes)
     }
 
+    /// The rows of a shard of rooms after the last entry of its best copy. Nothing is written.
+    pub(super) fn newest_rows(&self, shard: ShardId) -> Result<RowOverlay<ShardRows>, RebuildError> {
+        let left = &self.shards[&shard];
+        let store = self.stores[left.at].shard(shard)?;
+        let mut rows = RowOverlay::new(store.rows());
+        let mut machine = Shard::load(shard, &rows)?;
+        each_unapplied(&store, left.newest.1, &mut |batch| {
+            if let Decoded::Room(batch) = batch {
+                let applied = machine.apply(&rows, &[&*batch])?;
+                rows.take(applied.changes);
+            }
+            Ok(())
+        })?;
+        Ok(rows)
+    }
+
     /// Copies a shard.
     ///
     /// # Errors
@@ -261,15 +277,25 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
     Ok(Some((newest, voters)))
 }
 
-/// Computes meta's state including log entries that may not have been applied. Nothing is written.
-fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
+/// Reads the batches that are in a shard's log and not in its rows.
+fn each_unapplied(
+    store: &ShardStore,
+    newest: u64,
+    visit: &mut dyn FnMut(Decoded) -> Result<(), RebuildError>,
+) -> Result<(), RebuildError> {
     let shard = store.id();
-    let mut rows = RowOverlay::new(store.rows());
-    let mut meta = Meta::load(&rows)?;
     each_entry(store, begins(store).unwrap_or(0), newest, &mut |entry| {
         let payload = decode_payload(entry.payload.clone()).map_err(|error| RebuildError::log(shard, &error))?;
         let Payload::Normal(proposal) = payload else { return Ok(()) };
-        let batch = Decoded::read(shard, &proposal.payload).map_err(|error| RebuildError::machine(shard, error))?;
+        visit(Decoded::read(shard, &proposal.payload).map_err(|error| RebuildError::machine(shard, error))?)
+    })
+}
+
+/// Computes meta's state including log entries that may not have been applied. Nothing is written.
+fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
+    let mut rows = RowOverlay::new(store.rows());
+    let mut meta = Meta::load(&rows)?;
+    each_unapplied(store, newest, &mut |batch| {
         if let Decoded::Meta(batch) = batch {
             let applied = meta.apply(&rows, &[&*batch])?;
             rows.take(applied.changes);

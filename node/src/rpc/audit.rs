@@ -179,7 +179,7 @@ fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
 
 async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Result<i64, Status> {
     if meta::is_alone(&node.member) {
-        return Err(status::office_alone());
+        return Err(status::office_alone(&node.member.local.site));
     }
     let (person, rule) = (permit.actor(), permit.rule().number());
     let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };

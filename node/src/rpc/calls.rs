@@ -136,10 +136,14 @@ impl BatchContext {
 }
 
 /// The answer to a proposal.
-pub(super) fn proposed(node: &Node, outcome: Result<hansard_domain::Outcome, ProposeError>) -> Result<Outcome, Status> {
+pub(super) fn proposed(
+    node: &Node,
+    outcome: Result<hansard_domain::Outcome, ProposeError>,
+    provisional: bool,
+) -> Result<Outcome, Status> {
     let proposed = convert::proposed(outcome.map_err(reply::proposing)?)?;
     node.counters.committed();
-    Ok(Outcome::Proposed(proposed))
+    Ok(Outcome::Proposed(wire::Proposed { provisional, ..proposed }))
 }
 
 /// Answers any call that is not a proposal.
@@ -148,7 +152,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     match dispatch(node, call).await {
         // This is the right node to ask, so the leader that is missing is meta's.
         Err(why) if status::has_reason(&why, reason::NOT_LEADER) && serves_alone(node, shard) => {
-            Err(status::office_alone())
+            Err(status::office_alone(&node.member.local.site))
         }
         answer => answer,
     }

@@ -36,5 +36,5 @@ pub(super) async fn claim(
         // That router would derive a second room from the request.
         return Err(status::unknown_outcome("this request was begun at a router that knows offices: repeat it there"));
     }
-    proposed(node, answer)
+    proposed(node, answer, shard.uncopied().any())
 }

@@ -34,7 +34,7 @@ pub(super) async fn take(
     let trial = meta.read_applied(move |rows| deferred::trial(rows, &known, &waiting.commands, &tried));
     let signs_in = matches!(command.action, MetaAction::Account(AccountAction::MakeCredential { .. }));
     let (time_us, repeated) = match trial.await.map_err(reply::reading)? {
-        Trial::NeedsMeta => return Err(status::office_alone()),
+        Trial::NeedsMeta => return Err(status::office_alone(&node.member.local.site)),
         Trial::Repeated(time_us) => (time_us, true),
         Trial::Refused(refusal) => {
             first.note_refusal(command.actor, None, refusal).await.map_err(reply::proposing)?;

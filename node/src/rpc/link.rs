@@ -227,8 +227,9 @@ impl PendingCall {
             Ok(proposal) => proposal,
             Err(status) => return self.reply(Err(status)),
         };
-        let answer = |outcome| {
-            let answer = calls::proposed(&self.node, outcome);
+        let uncopied = shard.uncopied();
+        let answer = move |outcome| {
+            let answer = calls::proposed(&self.node, outcome, uncopied.any());
             self.reply(answer);
         };
         // Fast path: submit from the cache. If the shard must read its rows first, continue asynchronously.

@@ -34,6 +34,8 @@ mod reads;
 mod record;
 mod refusals;
 mod rehearsal;
+mod relay;
+mod replay;
 mod reply;
 mod reviews;
 mod search;

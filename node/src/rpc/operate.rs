@@ -45,7 +45,7 @@ pub(super) async fn operate(
         // If `meta` has done this request before the cut, the repetition must say the same to get the first answer.
         let said = move |rows: &ShardRows| domain::not_before(rows, principal.person, request, i64::MAX);
         let not_before_s = super::people::replica(node)?.read_applied(said).await.map_err(reply::reading)?;
-        let command = meta::command(&node.member, principal.person, request, revocation(wanted, not_before_s)?);
+        let command = meta::command(&node.member, principal.person, request, revocation(node, wanted, not_before_s)?);
         return deferrals::take(node, office, command).await.map(|_| wire::Done::default());
     }
     let replica = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
@@ -108,7 +108,7 @@ pub(super) async fn operate(
 }
 
 /// The commands of operators that an office takes while it is alone.
-fn revocation(wanted: &wire::Operate, not_before_s: i64) -> Result<MetaAction, Status> {
+fn revocation(node: &Node, wanted: &wire::Operate, not_before_s: i64) -> Result<MetaAction, Status> {
     match &wanted.command {
         Some(Command::RevokeToken(token)) => {
             Ok(MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s })
@@ -116,7 +116,7 @@ fn revocation(wanted: &wire::Operate, not_before_s: i64) -> Result<MetaAction, S
         Some(Command::RevokePerson(person)) => {
             Ok(MetaAction::RevokePerson { person: id_of_bytes("revoke_person", person)?, not_before_s })
         }
-        _ => Err(status::office_alone()),
+        _ => Err(status::office_alone(&node.member.local.site)),
     }
 }
 

@@ -13,7 +13,7 @@ use hansard_proto::{
 use hansard_runtime::net::Role;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{handshake, refusals, reply};
+use super::{handshake, refusals, replay, reply};
 use crate::{
     branches::origins,
     checkpoints,
@@ -238,6 +238,16 @@ impl PeerService for Peer {
         self.admit(&request)?;
         self.0.member.binding.admit(&request.into_inner().cluster)?;
         Ok(Response::new(replica_reports::answer(&self.0.member)))
+    }
+
+    async fn replay_lost(
+        &self,
+        request: Request<wire::ReplayLostRequest>,
+    ) -> Result<Response<wire::ReplayLostResponse>, Status> {
+        self.admit(&request)?;
+        let request = request.into_inner();
+        self.0.member.binding.admit(&request.cluster)?;
+        replay::replay(&self.0, shard_id(&request.shard)?, request).await.map(Response::new)
     }
 
     async fn note_refusal(

@@ -51,6 +51,9 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         ProposeError::LeaseOver => {
             status::retryable(Code::ResourceExhausted, reason::LEASE_OVER, error.to_string(), CUT_RETRY)
         }
+        ProposeError::NoOffSiteCopy { .. } => {
+            status::retryable(Code::ResourceExhausted, reason::NO_OFF_SITE_COPY, error.to_string(), CUT_RETRY)
+        }
         ProposeError::MetaUnheard => {
             status::retryable(Code::ResourceExhausted, reason::META_UNHEARD, error.to_string(), CUT_RETRY)
         }

@@ -89,7 +89,10 @@ pub(super) async fn decide(
     };
     match outcome.map_err(reply::proposing)? {
         Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
-        done => Ok(wire::ReviewPage { released: Some(convert::proposed(done)?), ..wire::ReviewPage::default() }),
+        done => {
+            let released = wire::Proposed { provisional: shard.uncopied().any(), ..convert::proposed(done)? };
+            Ok(wire::ReviewPage { released: Some(released), ..wire::ReviewPage::default() })
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use hansard_runtime::{
 use tokio::task::JoinHandle;
 use tonic::{Request, service::InterceptorLayer, transport::Server};
 
-use super::{Backup, Edge, Peer, Record, drain_io::break_on_drain};
+use super::{Backup, Edge, Peer, Record, drain_io::break_on_drain, relay::Relay};
 use crate::state::Node;
 
 /// Largest message either way, bytes: an append or a snapshot chunk of 1 MiB and what wraps them, or a batch of calls.
@@ -74,6 +74,7 @@ pub(crate) fn serve(
         .add_service(peer)
         .add_service(record)
         .add_service(backup)
+        .add_service(Relay::new(node.clone()))
         .add_service(edge);
     let connections = break_on_drain(incoming(listener, tls), drain.clone());
     tokio::spawn(async move {

@@ -49,10 +49,15 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
     let is_shown = |row: &&NodeRow| {
         !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.member.reachable(row.info.id)
     };
+    let last_heard_us = |id| {
+        let silent_for = node.member.registry.silent_for(id).filter(|_| !node.member.reachable(id));
+        silent_for.map_or(0, |time| node.member.seams.clock.now_us() - time.as_micros() as i64)
+    };
     let nodes = view.nodes.values().filter(is_shown).map(|row| wire::NodeStatus {
         node: Some(node.member.lookup(row.info.id).unwrap_or_else(|| info_of(row)).into()),
         state: row.state as u32,
         reachable: node.member.reachable(row.info.id),
+        last_heard_us: last_heard_us(row.info.id),
         clock_ahead_us: clocks.get(&row.info.id).copied(),
         disk_free: replica_reports::disk_free(&node.member, row.info.id),
         ..serves(node, row.info.id)
@@ -69,6 +74,8 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         for_load_tests: view.for_load_tests,
         rescues: node.placement.rescues.status(&node.member, view),
         offices: office::all(view),
+        strict_offices: view.offices.iter().filter(|(_, office)| office.strict).map(|(site, _)| site.clone()).collect(),
+        failed_links: [node.member.failed_links(), node.member.registry.failed_links()].concat(),
         cut_off: cut_off::offices(&node.member, view),
         upgrade_waits_for: levels::waits_for(&node.member, view),
         doubted_time: node.member.clocks.disbelieved().map(|found| wire::DoubtedTime {

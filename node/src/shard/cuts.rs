@@ -1,6 +1,7 @@
 //! The leader of a shard with a home records when its office is alone and when it is back, and notes for later leaders
 //! when `meta` was last heard.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -31,14 +32,19 @@ struct CopyLag {
     awaited: (u64, Moment),
     /// The last moment of which they have everything; `None` before the first of this term.
     complete: Option<Moment>,
+    /// Their index, and the last moment at which they advanced, had everything, or were unreachable.
+    moved: (u64, Moment),
 }
 
 impl CopyLag {
     fn new(term: u64, applied: u64, now: Moment) -> Self {
-        Self { term, awaited: (applied, now), complete: None }
+        Self { term, awaited: (applied, now), complete: None, moved: (0, now) }
     }
 
     fn look(&mut self, outside: Outside, applied: u64, now: Moment) {
+        if !outside.is_heard || outside.index > self.moved.0 || outside.index >= applied {
+            self.moved = (outside.index, now);
+        }
         if outside.is_heard && outside.index >= self.awaited.0 {
             (self.complete, self.awaited) = (Some(self.awaited.1), (applied, now));
         }
@@ -123,9 +129,15 @@ impl ShardHandle {
             let terms = if leads.serving { self.guard.terms() } else { Ok(None) };
             let pause = if matches!(terms, Ok(Some(_))) { PERIOD } else { WITHOUT_HOME };
             copies.take_if(|copies: &mut CopyLag| copies.term != leads.term || pause != PERIOD);
+            if copies.is_none() {
+                self.guard.copy_is_stuck.store(false, Ordering::Relaxed);
+                self.guard.is_blocked.store(false, Ordering::Relaxed);
+            }
             let due = match terms {
-                Ok(Some(terms)) if self.guard.may_propose().is_ok() => {
-                    due(&terms, self.signs(&terms, leads.term, &mut copies))
+                Ok(Some(terms)) => {
+                    let signs = self.signs(&terms, leads.term, &mut copies);
+                    let may_propose = self.guard.may_propose().is_ok() && !self.has_wrong_clock();
+                    if may_propose { due(&terms, signs) } else { Vec::new() }
                 }
                 Ok(None) if leads.serving && !self.guard.is_bare() => {
                     due_without_home(self.guard.state().unwrap_or_default(), self.guard.lease.view().revision)
@@ -147,7 +159,11 @@ impl ShardHandle {
         let (lease, applied) = (&self.guard.lease, self.progress().applied().borrow().1);
         let now = Moment::now(lease.clock());
         let copies = copies.get_or_insert_with(|| CopyLag::new(term, applied, now));
-        copies.look(self.guard.outside(&terms.site).unwrap_or_default(), applied, now);
+        let outside = self.guard.outside(&terms.site).unwrap_or_default();
+        copies.look(outside, applied, now);
+        let is_stuck = copies.moved.1.uptime_elapsed(lease.clock()) >= silence(terms.alone_s);
+        self.guard.copy_is_stuck.store(is_stuck, Ordering::Relaxed);
+        self.guard.is_blocked.store(terms.strict && self.guard.is_isolated(terms, outside), Ordering::Relaxed);
         Signs {
             // Before the age, so that a pause between the two makes the confirmation older, never newer.
             now_us: self.now_us(),
@@ -159,7 +175,7 @@ impl ShardHandle {
 
     async fn say(&self, (action, reason): (Action, Option<String>)) {
         match (&action, &reason) {
-            (_, Some(reason)) => tracing::warn!(shard = %self.id(), reason, "acks count the office's quorum"),
+            (_, Some(reason)) => tracing::warn!(shard = %self.id(), reason, "the office is isolated"),
             (Action::OfficeBack { .. }, _) => tracing::info!(shard = %self.id(), "the office is back"),
             _ => {}
         }
@@ -203,7 +219,7 @@ mod tests {
         OfficeState { heard_us: NOW - 20 * SECOND, alone_s: 3_600, revision: 7, last_back_us: 0, cut: None };
 
     fn actions(beyond: bool, state: OfficeState, signs: Signs) -> Vec<Action> {
-        let terms = Terms { site: "bangalore".into(), alone_s: 3_600, beyond, revision: 7, state };
+        let terms = Terms { site: "bangalore".into(), alone_s: 3_600, beyond, strict: false, revision: 7, state };
         due(&terms, signs).into_iter().map(|(action, _)| action).collect()
     }
 

@@ -33,6 +33,14 @@ pub enum ProposeError {
     /// Nothing was done: the shard's office has not heard `meta` for as long as its lease runs. Come back when it does.
     #[error("the room's office has been cut off for longer than it may go on alone; it takes nothing until it is back")]
     LeaseOver,
+    /// Nothing was done: the shard's office is isolated and in strict mode.
+    #[error(
+        "the office {office} is isolated and in strict mode, so its rooms accept no changes until the link is back"
+    )]
+    NoOffSiteCopy {
+        /// The office's site.
+        office: String,
+    },
     /// Nothing was done: a hold may have been placed that this node has not heard of. Come back when it hears `meta`.
     #[error("nothing is erased while the room's office is cut off, since a hold may have been placed elsewhere")]
     MetaUnheard,

@@ -129,10 +129,20 @@ impl ShardHandle {
             return self.first_answer_or(&request, error).await;
         }
         self.refuse_retired_id(&request)?;
-        let content = Content::decode(&request.content).ok().filter(|content| !content.is_released());
+        let content = Content::decode(&request.content).ok().filter(|content| !content.is_privileged());
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
+        let action = self.without_lost_thread(request.action)?;
+        self.submit_admitted(ProposeRequest { action, ..request }, content).await
+    }
+
+    /// The part of [`ShardHandle::submit`] that applies the policy and proposes.
+    pub(super) async fn submit_admitted(
+        &self,
+        request: ProposeRequest,
+        content: Content,
+    ) -> Result<Outcome, ProposeError> {
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
         if let Some(permit) = self.cached_permit(epoch, &request) {
             return self.propose_and_learn(epoch, permitted(&permit, request)).await;
@@ -200,6 +210,10 @@ impl ShardHandle {
         self.seams.now_us()
     }
 
+    pub(super) fn has_wrong_clock(&self) -> bool {
+        self.seams.clocks.wrong().is_some()
+    }
+
     /// The trusted time, for irreversible expiry. `None` until it is known.
     pub(super) fn trusted_us(&self) -> Option<i64> {
         self.seams.clocks.trusted_us()
@@ -217,7 +231,7 @@ impl ShardHandle {
         let content = Content::decode(&request.content)
             .ok()
             .filter(|content| !content.mentions_somebody() && content.files.is_none())?;
-        if content.is_released() || self.is_remarkable(request, &content) {
+        if content.is_privileged() || self.is_remarkable(request, &content) {
             return None;
         }
         decide(request.actor, &request.action, &content, &self.now(epoch, request, &facts)).ok()

@@ -10,7 +10,7 @@ use hansard_domain::office::{self, OfficeState};
 use hansard_domain::read;
 use openraft::async_runtime::watch::WatchReceiver;
 
-use super::beyond::PendingAnswers;
+use super::beyond::{CopyProgress, PendingAnswers, Uncopied};
 use super::error::ProposeError;
 use super::office_lease::{Inherited, OfficeLease, Standing};
 use super::replica::Replica;
@@ -25,6 +25,11 @@ pub(super) struct HomeGuard {
     pub(super) replica: Replica,
     pub(super) lease: Arc<OfficeLease>,
     pub(super) pending: PendingAnswers,
+    pub(super) uncopied: Arc<Uncopied>,
+    /// The off-site replicas are reachable, but have accepted nothing for too long, as when their disks are full.
+    pub(super) copy_is_stuck: AtomicBool,
+    /// The office is isolated and in strict mode. Atomic because every send reads it.
+    pub(super) is_blocked: AtomicBool,
     detector: Arc<Detector>,
     /// The term in which this replica, as leader, has found nothing of a home in its rows; only a leader puts it there.
     bare_in: AtomicU64,
@@ -38,6 +43,7 @@ pub(super) struct Terms {
     pub(super) site: String,
     pub(super) alone_s: u64,
     pub(super) beyond: bool,
+    pub(super) strict: bool,
     /// The revision of `meta` by which that is so.
     pub(super) revision: u64,
     pub(super) state: OfficeState,
@@ -54,8 +60,19 @@ pub(super) struct Outside {
 
 impl HomeGuard {
     pub(super) fn new(replica: Replica, lease: Arc<OfficeLease>, detector: Arc<Detector>) -> Arc<Self> {
-        let (pending, bare_in, has_home, inherited) = Default::default();
-        Arc::new(Self { replica, lease, pending, detector, bare_in, has_home, inherited })
+        let (pending, uncopied, copy_is_stuck, is_blocked, bare_in, has_home, inherited) = Default::default();
+        Arc::new(Self {
+            replica,
+            lease,
+            pending,
+            uncopied,
+            copy_is_stuck,
+            is_blocked,
+            detector,
+            bare_in,
+            has_home,
+            inherited,
+        })
     }
 
     /// The shard's terms; `None` if it has no home.
@@ -89,6 +106,7 @@ impl HomeGuard {
             site: home.map_or(self.lease.site(), |home| home.site.as_str()).to_owned(),
             alone_s,
             beyond: office.is_none_or(|office| office.beyond),
+            strict: office.is_some_and(|office| office.strict) && !bug::is(Bug::StrictIgnored),
             revision,
             state,
         }))
@@ -141,20 +159,36 @@ impl HomeGuard {
         if !self.has_home.load(Ordering::Relaxed) {
             return Ok(());
         }
+        if self.is_blocked.load(Ordering::Relaxed) {
+            return Err(ProposeError::NoOffSiteCopy { office: self.lease.site().to_owned() });
+        }
         if self.pending.is_full() {
             return Err(BEHIND);
         }
         if self.lease.hears_meta() { Ok(()) } else { self.may_propose() }
     }
 
-    /// Up to which index of the log writers may be answered; `None` if this replica can't tell any more.
-    pub(super) fn copied_index(&self) -> Option<u64> {
-        match self.terms().ok()? {
-            // A repeated request is answered from the rows, which the heir alone may have.
-            _ if self.awaits_voters() => Some(0),
-            Some(terms) if terms.beyond && !terms.state.is_alone() => Some(self.outside(&terms.site)?.index),
-            _ => Some(u64::MAX),
-        }
+    /// How far the log has the copy that a final ack needs. `None` if this replica can no longer tell.
+    pub(super) fn copy_progress(&self) -> Option<CopyProgress> {
+        let progress = match self.terms().ok()? {
+            // A repeated request is answered from the rows, which may exist on this node only.
+            _ if self.awaits_voters() => CopyProgress { index: 0, may_skip: false },
+            Some(terms) => {
+                let outside = self.outside(&terms.site)?;
+                let may_skip = !terms.beyond || (!terms.strict && self.is_isolated(&terms, outside));
+                CopyProgress { index: outside.index, may_skip }
+            }
+            None => CopyProgress { index: u64::MAX, may_skip: false },
+        };
+        self.uncopied.clear_through(progress.index);
+        Some(progress)
+    }
+
+    /// Whether no off-site copy can be made now. The audit log must say so first. It records the end of an isolation at
+    /// most once a minute, so the link itself decides when acks wait again.
+    pub(super) fn is_isolated(&self, terms: &Terms, outside: Outside) -> bool {
+        let can_copy = outside.is_heard && !self.copy_is_stuck.load(Ordering::Relaxed);
+        terms.state.is_alone() && (!can_copy || bug::is(Bug::FlappingSkipsCopy))
     }
 
     /// Looks at the members outside a site, voters or not, this one included. `None` if this replica does not lead.

@@ -70,7 +70,7 @@ pub struct ShardHost {
     /// One start or stop at a time: each opens or closes a store.
     pub(super) changing: tokio::sync::Mutex<()>,
     /// For each shard that ran here, a channel that closes when its state machine has ended.
-    pub(super) machines: Mutex<BTreeMap<ShardId, watch::Receiver<Arc<MetaView>>>>,
+    machines: Mutex<BTreeMap<ShardId, watch::Receiver<Arc<MetaView>>>>,
     changed: watch::Sender<u64>,
     stopping: watch::Sender<bool>,
 }
@@ -415,10 +415,16 @@ impl ShardHost {
     }
 
     async fn end(&self, shard: ShardId, hosted: Option<Hosted>) {
-        let Some(hosted) = hosted else { return };
-        self.changed.send_modify(|count| *count += 1);
-        if hosted.replica().inner.group.shutdown().await.is_err() {
-            tracing::warn!(%shard, "the shard's group ended before it was stopped");
+        if let Some(hosted) = hosted {
+            self.changed.send_modify(|count| *count += 1);
+            if hosted.replica().inner.group.shutdown().await.is_err() {
+                tracing::warn!(%shard, "the shard's group ended before it was stopped");
+            }
+        }
+        // The state machine outlives its group for a moment, and must not write to a store that is removed or reopened.
+        let machine = self.machines.lock().expect("no holder panics").get(&shard).cloned();
+        if let Some(mut machine) = machine {
+            while machine.changed().await.is_ok() {}
         }
     }
 }

@@ -6,12 +6,12 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, InitializeError, RaftError};
 use openraft::raft::ClientWriteResponse;
-use openraft::{ChangeMembers, RaftMetrics};
+use openraft::{ChangeMembers, Precondition, RaftMetrics};
 
 use super::error::MembershipError;
 use super::lag;
 use super::replica::Replica;
-use crate::raft::types::{Types, parts};
+use crate::raft::types::{Types, log_id, parts};
 use crate::raft::{Member, NodeInfo};
 
 /// How often `objection` is polled while a new replica catches up.
@@ -165,7 +165,14 @@ impl Replica {
         what: &'static str,
         change: ChangeMembers<u64, Member>,
     ) -> Result<(), MembershipError> {
-        self.published(what, self.inner.group.change_membership(change, false)).await
+        self.published(what, self.inner.group.change_membership_if(change, false, [self.committed_in_term()])).await
+    }
+
+    /// Requires that the leader has committed an entry in its own term. Without that, successive leaders can leave a
+    /// joint configuration with disjoint quorums.
+    pub(super) fn committed_in_term(&self) -> Precondition<Types> {
+        let (term, index) = *self.progress().applied().borrow();
+        Precondition::CommittedLeaderId { committed_leader_id: log_id(term, index).leader_id }
     }
 
     /// Waits for a change of the membership, and then until the metrics show it. openraft answers before it updates
@@ -243,6 +250,7 @@ pub(super) fn membership_error(error: WriteError) -> MembershipError {
         RaftError::APIError(ClientWriteError::ChangeMembershipError(
             ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_),
         )) => MembershipError::InProgress,
+        RaftError::APIError(ClientWriteError::PreconditionFailed(_)) => MembershipError::NotLeader { leader: None },
         RaftError::APIError(other) => MembershipError::Refused(other.to_string()),
     }
 }

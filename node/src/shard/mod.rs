@@ -42,6 +42,7 @@ mod read_marks;
 mod readers;
 mod reads;
 pub mod refusals;
+mod replay;
 mod replica;
 mod request;
 mod responder;

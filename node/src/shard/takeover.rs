@@ -9,12 +9,14 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use hansard_domain::level::FAILOVER_REPORTS;
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::meta::MetaView;
 use hansard_domain::meta::rescue::RescuedShard;
+use hansard_domain::read::scheduled::{due_timers, sending};
 use hansard_domain::restored::{Statement, rescue_source};
-use hansard_domain::{Action, Content, PersonId, RequestId, RuleId, Shard, ShardId};
-use hansard_storage::{LogEntry, LogPosition, ShardStore, Vote};
+use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, RuleId, Shard, ShardId, Task, Timer};
+use hansard_storage::{LogEntry, LogPosition, ShardRows, ShardStore, StoreError, Vote};
 use openraft::storage::{RaftLogReader, RaftStateMachine};
 use tokio::sync::{oneshot, watch};
 
@@ -50,11 +52,6 @@ impl ShardHost {
             return Err(HostError::Rescue { shard, why: "this node has not caught up with meta yet".to_owned() });
         }
         self.close(shard).await;
-        // Apply outlives its group for a moment, and must not write beside that of an heir.
-        let machine = self.machines.lock().expect("no holder panics").get(&shard).cloned();
-        if let Some(mut machine) = machine {
-            while machine.changed().await.is_ok() {}
-        }
         let failed = |source| HostError::Store { shard, source };
         // It is meta's rows that keep the replica closed after a restart.
         blocking(|| self.seams.store.flush()).map_err(failed)?;
@@ -63,10 +60,7 @@ impl ShardHost {
         }
         let store = self.seams.store.shard(shard).map_err(failed)?;
         let vote = store.log().vote();
-        if let Some(vote) = vote {
-            // The log's operations are durable in their order, so this waits for the entries before it.
-            store.log().save_vote(vote).await.map_err(|error| HostError::Rescue { shard, why: error.to_string() })?;
-        }
+        store.log().barrier().await.map_err(|error| HostError::Rescue { shard, why: error.to_string() })?;
         Ok(last_entry(&store).map(|last| LogEnd { last, term: last.0.max(vote.map_or(0, |vote| vote.term)) }))
     }
 
@@ -147,16 +141,36 @@ impl ShardHost {
         let mut actions =
             vec![(Action::Restore {}, Content { reason: Some(statement.to_string()), ..Content::default() })];
         let rooms = resumes(&rows, now_us, until_us, seams.entropy.next_u64()).map_err(io::Error::other)?;
-        actions.extend(rooms.into_iter().map(|action| (action, Content::default())));
+        let (mut loss, mut held) = (Content::default(), Vec::new());
+        if view.level() >= FAILOVER_REPORTS {
+            (loss.lost_office, loss.lost_since) = (Some(rescued.site.as_str().to_owned()), Some(until_us.to_string()));
+            held = hold_scheduled(&rows).map_err(io::Error::other)?;
+        }
+        actions.extend(rooms.into_iter().map(|action| (action, loss.clone())).chain(held));
         let permitted = |(action, content): &(Action, Content)| {
             let (actor, request) = (PersonId::SYSTEM, RequestId::from_bytes(seams.entropy.id()));
             let request =
                 ProposeRequest { actor, request, action: *action, content: content.encode(), operator: false };
             Permitted::new(request, view.level(), RuleId::OperatorsRestore.number())
         };
-        let batches = actions.chunks(MAX_BATCH_COMMANDS).map(|actions| actions.iter().map(permitted).collect());
+        // Half the usual number of commands keeps a batch within its bound in bytes, whatever the office is called.
+        let batches = actions.chunks(MAX_BATCH_COMMANDS / 2).map(|actions| actions.iter().map(permitted).collect());
         Ok(batches.map(|batch| Permitted::entry(batch, now_us, &seams).payload).collect())
     }
+}
+
+/// The commands that stop all scheduled messages until their authors confirm them.
+fn hold_scheduled(rows: &ShardRows) -> Result<Vec<(Action, Content)>, StoreError> {
+    let (refusal, mut held) = (Refusal::ScheduleUnconfirmed, Vec::new());
+    for Timer { task, room, seq, .. } in due_timers(rows, i64::MAX, usize::MAX)? {
+        if task == Task::Send
+            && let Some(message) = sending(rows, room, seq)?
+        {
+            let action = Action::SettleScheduled { room, person: message.author, seq, refusal: refusal.number() };
+            held.push((action, Content { reason: Some(refusal.reason().to_owned()), ..Content::default() }));
+        }
+    }
+    Ok(held)
 }
 
 /// The last entry that a replica has, in its log or in a snapshot that it has just installed.

@@ -68,7 +68,16 @@ impl Company {
         it.officer = it.enroll_operator("ann").await;
         let (site, alone_s) = (SiteName::new("boston").unwrap(), LEASE_S as u64);
         let sign_in_s = alone_s / 4;
-        let plan = OfficePlan { site, shards: 1, form: Form::Near, alone_s, sign_in_s, beyond: true, copies: false };
+        let plan = OfficePlan {
+            site,
+            shards: 1,
+            form: Form::Near,
+            alone_s,
+            sign_in_s,
+            beyond: true,
+            strict: None,
+            copies: false,
+        };
         let asked = it.change(AccountAction::AskAct(Deed::SetOffice(plan))).await;
         change(&it.router, operator(second), &AccountAction::ConfirmAct(asked.act)).await.unwrap();
         let home = HOME.map(|at| it.cluster.id(at));

@@ -38,7 +38,8 @@ async fn change(router: &Router, who: Option<wire::Principal>, action: AccountAc
 /// Ann asks, and Ben says yes.
 async fn set_boston(router: &Router, shards: u16) {
     let (site, form) = (SiteName::new("boston").unwrap(), Form::Inside);
-    let plan = OfficePlan { site, shards, form, alone_s: 3_600, sign_in_s: 3_600, beyond: true, copies: true };
+    let plan =
+        OfficePlan { site, shards, form, alone_s: 3_600, sign_in_s: 3_600, beyond: true, strict: None, copies: true };
     // Her role has ended the first epoch of her sessions; any later one is good.
     let ann = operator(ANN).map(|ann| wire::Principal { epoch: 9, ..ann });
     let act = change(router, ann, AccountAction::AskAct(Deed::SetOffice(plan))).await;

@@ -87,7 +87,7 @@ impl Link {
                 let wire::Committed { calls, seqs, times_us } = response.committed.unwrap_or_default();
                 assert_eq!((calls.len(), calls.len()), (seqs.len(), times_us.len()), "lists of one length");
                 let committed = calls.into_iter().zip(seqs).zip(times_us).map(|((id, seq), time_us)| {
-                    let proposed = wire::Proposed { seq, time_us, repeated: false };
+                    let proposed = wire::Proposed { seq, time_us, ..Default::default() };
                     wire::NodeReply { id, outcome: Some(Outcome::Proposed(proposed)) }
                 });
                 for reply in committed.chain(response.replies) {

@@ -71,8 +71,16 @@ impl Company {
         let router = Router::new(&cluster);
         let operators = [enroll_operator(&router, "ann").await, enroll_operator(&router, "ben").await];
         let mut company = Self { cluster, router, operators, shard: ShardId::META, room: RoomId::from_bytes([0; 16]) };
-        let plan =
-            OfficePlan { site: denver(), shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond, copies: true };
+        let plan = OfficePlan {
+            site: denver(),
+            shards: 1,
+            form: Form::Near,
+            alone_s,
+            sign_in_s: 0,
+            beyond,
+            strict: None,
+            copies: true,
+        };
         company.act(Deed::SetOffice(plan)).await.unwrap();
         let home = DENVER.map(|at| company.cluster.id(at));
         let is_home =

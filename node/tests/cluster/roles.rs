@@ -64,6 +64,22 @@ async fn roles_are_told_by_certificates() {
     let refused = Link::open_with(&addresses[0], "r", Some(node.clone())).await.err().unwrap();
     assert_eq!(status::reason_of(&refused).unwrap(), "WRONG_ROLE");
 
+    // A node relays only for nodes and routers, and only to the cluster's nodes.
+    let relay = async |tls: Arc<Tls>, target: &str| {
+        let channel = channel(Arc::new(TcpTransport), &addresses[0], Some(tls), Role::Node).unwrap();
+        let request =
+            tonic::codegen::http::Request::post("/hansard.cluster.v1.Relay/Open").header("hansard-relay-to", target);
+        let response = tower::ServiceExt::oneshot(channel, request.body(tonic::body::Body::empty()).unwrap()).await;
+        tonic::Status::from_header_map(response.unwrap().headers()).map(|status| status.code())
+    };
+    let denied = Some(tonic::Code::PermissionDenied);
+    assert_eq!(relay(router.clone(), &addresses[1]).await, None);
+    assert_eq!(relay(router.clone(), &nodes[1].metrics_addr).await, denied);
+    assert_eq!(relay(load("worker", Role::Worker), &addresses[1]).await, denied);
+    let as_router = channel(Arc::new(TcpTransport), &addresses[0], Some(router.clone()), Role::Node).unwrap();
+    let replayed = PeerServiceClient::new(as_router).replay_lost(wire::ReplayLostRequest::default()).await;
+    assert_eq!(replayed.err().map(|status| status.code()), denied);
+
     let greet = async |tls: Arc<Tls>| {
         let channel = channel(Arc::new(TcpTransport), &addresses[0], Some(tls), Role::Node).unwrap();
         PeerServiceClient::new(channel).greet(wire::GreetRequest::default()).await

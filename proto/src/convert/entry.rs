@@ -151,7 +151,10 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     event.automatic = content.automatic.is_some();
     event.call = content.call.is_some();
     event.released_by = content.reviewer.unwrap_or_default();
-    event.written = content.written.and_then(|time_us| time_us.parse().ok()).map(timestamp);
+    event.recovered = content.recovered.is_some();
+    event.lost_office = content.lost_office.unwrap_or_default();
+    event.lost_since = content.lost_since.and_then(|time_us| time_us.parse().ok()).map(timestamp);
+    event.written = content.recovered.or(content.written).and_then(|time_us| time_us.parse().ok()).map(timestamp);
     event.gone_seqs = content.gone.as_deref().and_then(seqs).unwrap_or_default();
     event.file_verdict = content.verdict.as_deref().and_then(Verdict::read).map(file_verdict);
     Ok(event)

@@ -19,7 +19,7 @@ pub fn all(view: &MetaView) -> Vec<v1::Office> {
 
 /// What an act would set.
 pub fn planned(plan: &OfficePlan) -> v1::Office {
-    let OfficePlan { site, shards, form, alone_s, sign_in_s, beyond, copies } = *plan;
+    let OfficePlan { site, shards, form, alone_s, sign_in_s, beyond, copies, .. } = *plan;
     shown(site.as_str(), shards.into(), Some(form), &Office { sign_in_s, beyond, copies, ..Office::new(alone_s) })
 }
 
@@ -27,7 +27,7 @@ pub fn planned(plan: &OfficePlan) -> v1::Office {
 ///
 /// # Errors
 /// A field is missing, or out of its bounds.
-pub fn plan_of(office: &v1::Office) -> Result<OfficePlan, ConvertError> {
+pub fn plan_of(office: &v1::Office, strict: Option<bool>) -> Result<OfficePlan, ConvertError> {
     let unfit = || format!("must be the site of some nodes: 1 to {MAX_OFFICE_BYTES} bytes, and not `*`");
     let site = SiteName::new(&office.site).ok_or_else(|| ConvertError::new("office.site", unfit()))?;
     let shards = u16::try_from(office.shards).ok().filter(|shards| usize::from(*shards) < MAX_SHARDS);
@@ -43,7 +43,11 @@ pub fn plan_of(office: &v1::Office) -> Result<OfficePlan, ConvertError> {
     let alone_s = alone_s.ok_or_else(|| ConvertError::new("office.alone", unbounded()))?;
     let sign_in_s = office.sign_in.map_or(Some(alone_s), seconds).filter(|sign_in_s| *sign_in_s <= alone_s);
     let sign_in_s = sign_in_s.ok_or_else(|| ConvertError::new("office.sign_in", "must be no longer than the lease"))?;
-    Ok(OfficePlan { site, shards, form, alone_s, sign_in_s, beyond: !office.ack_at_home, copies: !office.no_copies })
+    if office.ack_at_home && strict == Some(true) {
+        return Err(ConvertError::new("strict", "requires acks to wait for an off-site copy; turn `ack_at_home` off"));
+    }
+    let (beyond, strict) = (!office.ack_at_home, strict.filter(|_| !office.ack_at_home));
+    Ok(OfficePlan { site, shards, form, alone_s, sign_in_s, beyond, strict, copies: !office.no_copies })
 }
 
 fn shown(site: &str, shards: usize, form: Option<Form>, office: &Office) -> v1::Office {
@@ -66,9 +70,9 @@ mod tests {
     fn a_plan_comes_back_and_what_is_wrong_with_one_is_named() {
         let span = |seconds| Some(prost_types::Duration { seconds, nanos: 0 });
         let good = || v1::Office { site: "bangalore".into(), shards: 3, alone: span(60), ..v1::Office::default() };
-        let plan = plan_of(&good()).unwrap();
+        let plan = plan_of(&good(), None).unwrap();
         assert_eq!((plan.form, plan.sign_in_s, plan.beyond, plan.copies), (Form::Near, 60, true, true));
-        assert_eq!(plan_of(&planned(&plan)), Ok(plan));
+        assert_eq!(plan_of(&planned(&plan), None), Ok(plan));
         for (wrong, field) in [
             (v1::Office { site: "*".into(), ..good() }, "office.site"),
             (v1::Office { site: "x".repeat(64), ..good() }, "office.site"),
@@ -77,8 +81,9 @@ mod tests {
             (v1::Office { alone: None, ..good() }, "office.alone"),
             (v1::Office { alone: span(-60), ..good() }, "office.alone"),
             (v1::Office { sign_in: span(61), ..good() }, "office.sign_in"),
+            (v1::Office { ack_at_home: true, ..good() }, "strict"),
         ] {
-            assert_eq!(plan_of(&wrong).unwrap_err().field, field);
+            assert_eq!(plan_of(&wrong, Some(true)).unwrap_err().field, field);
         }
     }
 }

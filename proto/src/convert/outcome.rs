@@ -7,7 +7,7 @@ use crate::{cluster::v1::Proposed, rpc::Status, status};
 /// What a node answers: the commit, or why there is none.
 pub fn proposed(outcome: Outcome) -> Result<Proposed, Status> {
     match outcome {
-        Outcome::Committed { seq, time_us, repeated } => Ok(Proposed { seq, time_us, repeated }),
+        Outcome::Committed { seq, time_us, repeated } => Ok(Proposed { seq, time_us, repeated, provisional: false }),
         Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
     }
 }

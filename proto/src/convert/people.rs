@@ -158,6 +158,7 @@ pub fn act(number: u64, act: Act) -> v1::Act {
         id: number.to_string(),
         what: Some(v1::Deed { deed: deed(act.deed) }),
         set_office: if let Deed::SetOffice(plan) = &act.deed { Some(super::office::planned(plan)) } else { None },
+        strict: if let Deed::SetOffice(plan) = &act.deed { plan.strict } else { None },
         rescue: match act.deed {
             Deed::Rescue { site, gone } => Some(v1::Rescue { office: site.as_str().to_owned(), gone }),
             _ => None,

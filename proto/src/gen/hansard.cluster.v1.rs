@@ -1183,6 +1183,9 @@ pub struct ReplicasResponse {
     /// Free bytes of its disk.
     #[prost(uint64, optional, tag = "2")]
     pub disk_free: ::core::option::Option<u64>,
+    /// The nodes that the answerer does not reach directly.
+    #[prost(message, repeated, tag = "3")]
+    pub failed_links: ::prost::alloc::vec::Vec<super::super::v1::FailedLink>,
 }
 impl ::prost::Name for ReplicasResponse {
     const NAME: &'static str = "ReplicasResponse";
@@ -1527,6 +1530,107 @@ impl ::prost::Name for SignedRecord {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.SignedRecord".into()
+    }
+}
+/// See ReplayLost.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReplayLostRequest {
+    /// 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// 16 bytes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The node whose disk was read.
+    #[prost(uint64, tag = "3")]
+    pub node: u64,
+    /// Lost entries in their original order, at most 256.
+    #[prost(message, repeated, tag = "4")]
+    pub entries: ::prost::alloc::vec::Vec<LostEntry>,
+    /// Revocations that the office never passed on to `meta`, as rows of deferred commands, at most 256.
+    #[prost(bytes = "bytes", repeated, tag = "5")]
+    pub revocations: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for ReplayLostRequest {
+    const NAME: &'static str = "ReplayLostRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReplayLostRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReplayLostRequest".into()
+    }
+}
+/// An entry of the audit log that a failover lost.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LostEntry {
+    /// The encoded entry.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub entry: ::prost::bytes::Bytes,
+    /// The encoded header of the entry that it refers to; empty if there is none.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub target: ::prost::bytes::Bytes,
+    /// In a branch: the origin's newest seq when the branch was created.
+    #[prost(uint64, tag = "3")]
+    pub branch_since: u64,
+    /// In a branch: the entry's author could read the branch from its start.
+    #[prost(bool, tag = "4")]
+    pub from_start: bool,
+    /// The message that it belongs to was deleted later.
+    #[prost(bool, tag = "5")]
+    pub deleted: bool,
+}
+impl ::prost::Name for LostEntry {
+    const NAME: &'static str = "LostEntry";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LostEntry".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LostEntry".into()
+    }
+}
+/// See ReplayLost.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReplayLostResponse {
+    /// If not empty, nothing was done: ask the leader at this address.
+    #[prost(string, tag = "1")]
+    pub leader: ::prost::alloc::string::String,
+    /// How many entries of the disk's audit log survived. Absent if no failover of this shard lost that node.
+    #[prost(uint64, optional, tag = "2")]
+    pub kept: ::core::option::Option<u64>,
+    /// One result for each entry, and then for each revocation.
+    #[prost(message, repeated, tag = "3")]
+    pub results: ::prost::alloc::vec::Vec<ReplayResult>,
+}
+impl ::prost::Name for ReplayLostResponse {
+    const NAME: &'static str = "ReplayLostResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReplayLostResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReplayLostResponse".into()
+    }
+}
+/// What became of a lost entry. If neither field is set, it was present already.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReplayResult {
+    /// This call replayed it.
+    #[prost(bool, tag = "1")]
+    pub replayed: bool,
+    /// Why it was not replayed.
+    #[prost(string, tag = "2")]
+    pub skipped: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ReplayResult {
+    const NAME: &'static str = "ReplayResult";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReplayResult".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReplayResult".into()
     }
 }
 /// Generated client implementations.
@@ -2083,6 +2187,31 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Replays what a failover lost, as read from the office's disks. Repeating a call has no further effect.
+        pub async fn replay_lost(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReplayLostRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReplayLostResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.PeerService/ReplayLost",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "ReplayLost"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -2243,6 +2372,14 @@ pub mod peer_service_server {
             request: tonic::Request<super::FenceShardsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::FenceShardsResponse>,
+            tonic::Status,
+        >;
+        /// Replays what a failover lost, as read from the office's disks. Repeating a call has no further effect.
+        async fn replay_lost(
+            &self,
+            request: tonic::Request<super::ReplayLostRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReplayLostResponse>,
             tonic::Status,
         >;
     }
@@ -3137,6 +3274,51 @@ pub mod peer_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.cluster.v1.PeerService/ReplayLost" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReplayLostSvc<T: PeerService>(pub Arc<T>);
+                    impl<
+                        T: PeerService,
+                    > tonic::server::UnaryService<super::ReplayLostRequest>
+                    for ReplayLostSvc<T> {
+                        type Response = super::ReplayLostResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReplayLostRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PeerService>::replay_lost(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReplayLostSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -3852,6 +4034,9 @@ pub struct Proposed {
     /// The request had been committed before: this is the first answer.
     #[prost(bool, tag = "3")]
     pub repeated: bool,
+    /// The entry has no off-site copy yet.
+    #[prost(bool, tag = "4")]
+    pub provisional: bool,
 }
 impl ::prost::Name for Proposed {
     const NAME: &'static str = "Proposed";
@@ -4336,6 +4521,9 @@ pub struct Found {
     /// They are what an auditor's scopes show. Workers of earlier releases don't say it, as they don't know of scopes.
     #[prost(bool, tag = "70")]
     pub in_scope: bool,
+    /// Some shards were unreachable, so their messages are missing.
+    #[prost(bool, tag = "4")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for Found {
     const NAME: &'static str = "Found";
@@ -6165,6 +6353,12 @@ pub struct Status {
     /// The rescues that are under way.
     #[prost(message, repeated, tag = "20")]
     pub rescues: ::prost::alloc::vec::Vec<RescueStatus>,
+    /// The sites of the offices in strict mode.
+    #[prost(string, repeated, tag = "21")]
+    pub strict_offices: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The failed links, as reported by each node that the answering node reaches.
+    #[prost(message, repeated, tag = "22")]
+    pub failed_links: ::prost::alloc::vec::Vec<super::super::v1::FailedLink>,
 }
 impl ::prost::Name for Status {
     const NAME: &'static str = "Status";
@@ -6278,6 +6472,9 @@ pub struct NodeStatus {
     /// Free bytes of its disk. Absent if it did not say.
     #[prost(uint64, optional, tag = "9")]
     pub disk_free: ::core::option::Option<u64>,
+    /// If it is unreachable: when it was last heard, microseconds UTC. 0 if that is not known.
+    #[prost(int64, tag = "10")]
+    pub last_heard_us: i64,
 }
 impl ::prost::Name for NodeStatus {
     const NAME: &'static str = "NodeStatus";

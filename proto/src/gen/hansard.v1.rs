@@ -95,6 +95,15 @@ pub struct Event {
     /// message: it has started a call, which JoinCall leads to. `text` is the meeting's link.
     #[prost(bool, tag = "56")]
     pub call: bool,
+    /// message, edit: a failover lost it, and it was recovered from the office's disks. `written` is its original time.
+    #[prost(bool, tag = "57")]
+    pub recovered: bool,
+    /// room_restored, after a failover: the office that was lost.
+    #[prost(string, tag = "58")]
+    pub lost_office: ::prost::alloc::string::String,
+    /// room_restored, after a failover: changes made in that office between this time and `time` may be lost.
+    #[prost(message, optional, tag = "59")]
+    pub lost_since: ::core::option::Option<::prost_types::Timestamp>,
 }
 impl ::prost::Name for Event {
     const NAME: &'static str = "Event";
@@ -659,6 +668,9 @@ pub struct Ack {
     /// The request id as the client wrote it, such as a UUID's text form; absent where that is `request_id`.
     #[prost(string, tag = "21")]
     pub request_id_as_sent: ::prost::alloc::string::String,
+    /// The change has no off-site copy yet, and would be lost with its office. Keep the request until CheckCommits reports it as final.
+    #[prost(bool, tag = "5")]
+    pub provisional: bool,
 }
 impl ::prost::Name for Ack {
     const NAME: &'static str = "Ack";
@@ -1964,6 +1976,9 @@ pub struct Commit {
     /// The entry's time in the record.
     #[prost(message, optional, tag = "3")]
     pub time: ::core::option::Option<::prost_types::Timestamp>,
+    /// The change has no off-site copy yet, and would be lost with its office. Keep the request until CheckCommits reports it as final.
+    #[prost(bool, tag = "4")]
+    pub provisional: bool,
 }
 impl ::prost::Name for Commit {
     const NAME: &'static str = "Commit";
@@ -5221,6 +5236,241 @@ impl ::prost::Name for JoinCallResponse {
         "/hansard.v1.JoinCallResponse".into()
     }
 }
+/// What the company has set for a site.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Office {
+    /// The site, as its nodes and routers name it: 1 to 63 bytes.
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// How many shards are at home there. The cluster chooses them, and one always stays without a home.
+    #[prost(uint32, tag = "2")]
+    pub shards: u32,
+    /// Where their voters are; near if not said.
+    #[prost(enumeration = "HomeForm", tag = "3")]
+    pub form: i32,
+    /// The lease: for how long it goes on while it is cut off. 4 seconds to 30 days.
+    #[prost(message, optional, tag = "4")]
+    pub alone: ::core::option::Option<::prost_types::Duration>,
+    /// For how much of that time people who are known can still sign in there; all of it if not said.
+    #[prost(message, optional, tag = "5")]
+    pub sign_in: ::core::option::Option<::prost_types::Duration>,
+    /// A writer's ack does not wait for a copy outside the office, so a fire there may take what was acknowledged.
+    #[prost(bool, tag = "6")]
+    pub ack_at_home: bool,
+    /// The office does not get a replica of every shard.
+    #[prost(bool, tag = "7")]
+    pub no_copies: bool,
+}
+impl ::prost::Name for Office {
+    const NAME: &'static str = "Office";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Office".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Office".into()
+    }
+}
+/// The rescue of an office that is lost.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Rescue {
+    /// The office's site.
+    #[prost(string, tag = "1")]
+    pub office: ::prost::alloc::string::String,
+    /// Its machines are known to be destroyed or switched off, so nothing waits for the end of its lease.
+    #[prost(bool, tag = "2")]
+    pub gone: bool,
+}
+impl ::prost::Name for Rescue {
+    const NAME: &'static str = "Rescue";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Rescue".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Rescue".into()
+    }
+}
+/// A node that another node does not reach directly.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FailedLink {
+    /// The node that reports the failure.
+    #[prost(uint64, tag = "1")]
+    pub from_node: u64,
+    /// The node that it does not reach directly.
+    #[prost(uint64, tag = "2")]
+    pub to_node: u64,
+    /// The node that relays the traffic; 0 if there is none.
+    #[prost(uint64, tag = "3")]
+    pub relay_node: u64,
+}
+impl ::prost::Name for FailedLink {
+    const NAME: &'static str = "FailedLink";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.FailedLink".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.FailedLink".into()
+    }
+}
+/// See CheckCommits.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckCommitsRequest {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The seqs of the caller's own acknowledged changes, at most 1,000.
+    #[prost(uint64, repeated, tag = "2")]
+    pub seqs: ::prost::alloc::vec::Vec<u64>,
+}
+impl ::prost::Name for CheckCommitsRequest {
+    const NAME: &'static str = "CheckCommitsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CheckCommitsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CheckCommitsRequest".into()
+    }
+}
+/// See CheckCommits.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckCommitsResponse {
+    /// One state for each seq, in the order of the request.
+    #[prost(enumeration = "CommitState", repeated, tag = "1")]
+    pub states: ::prost::alloc::vec::Vec<i32>,
+}
+impl ::prost::Name for CheckCommitsResponse {
+    const NAME: &'static str = "CheckCommitsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CheckCommitsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CheckCommitsResponse".into()
+    }
+}
+/// See ListUnreachedOffices.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListUnreachedOfficesRequest {}
+impl ::prost::Name for ListUnreachedOfficesRequest {
+    const NAME: &'static str = "ListUnreachedOfficesRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListUnreachedOfficesRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListUnreachedOfficesRequest".into()
+    }
+}
+/// See ListUnreachedOffices.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListUnreachedOfficesResponse {
+    /// The offices, by site.
+    #[prost(message, repeated, tag = "1")]
+    pub offices: ::prost::alloc::vec::Vec<UnreachedOffice>,
+}
+impl ::prost::Name for ListUnreachedOfficesResponse {
+    const NAME: &'static str = "ListUnreachedOfficesResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListUnreachedOfficesResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListUnreachedOfficesResponse".into()
+    }
+}
+/// An office that has not received recent changes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnreachedOffice {
+    /// Its site.
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// When it stops admitting users at the latest. Absent if the caller's own office is isolated: the others then continue without a limit.
+    #[prost(message, optional, tag = "2")]
+    pub until: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for UnreachedOffice {
+    const NAME: &'static str = "UnreachedOffice";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.UnreachedOffice".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.UnreachedOffice".into()
+    }
+}
+/// Where the voters of a shard with a home are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum HomeForm {
+    /// Not said; of a shard: it is spread over the sites.
+    Unspecified = 0,
+    /// Two at home and one outside.
+    Near = 1,
+    /// Three at home, and an observer outside.
+    Inside = 2,
+}
+impl HomeForm {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "HOME_FORM_UNSPECIFIED",
+            Self::Near => "HOME_FORM_NEAR",
+            Self::Inside => "HOME_FORM_INSIDE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "HOME_FORM_UNSPECIFIED" => Some(Self::Unspecified),
+            "HOME_FORM_NEAR" => Some(Self::Near),
+            "HOME_FORM_INSIDE" => Some(Self::Inside),
+            _ => None,
+        }
+    }
+}
+/// How durable an acknowledged change is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum CommitState {
+    /// Not set. Treat it as provisional.
+    Unspecified = 0,
+    /// It may have no off-site copy. Ask again later.
+    Provisional = 1,
+    /// It survives the loss of its office.
+    Final = 2,
+    /// The room has no entry by the caller at this seq. Send the request again with the same request id.
+    Lost = 3,
+}
+impl CommitState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "COMMIT_STATE_UNSPECIFIED",
+            Self::Provisional => "COMMIT_STATE_PROVISIONAL",
+            Self::Final => "COMMIT_STATE_FINAL",
+            Self::Lost => "COMMIT_STATE_LOST",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "COMMIT_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "COMMIT_STATE_PROVISIONAL" => Some(Self::Provisional),
+            "COMMIT_STATE_FINAL" => Some(Self::Final),
+            "COMMIT_STATE_LOST" => Some(Self::Lost),
+            _ => None,
+        }
+    }
+}
 /// See ScheduleMessage.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScheduleMessageRequest {
@@ -7119,6 +7369,31 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "ReadAsOf"));
             self.inner.unary(req, path, codec).await
         }
+        /// Reports whether changes with a provisional acknowledgement are final by now, or were lost in a failover.
+        pub async fn check_commits(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CheckCommitsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckCommitsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/CheckCommits",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "CheckCommits"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Who reacts to a message, and with what.
         pub async fn list_reactions(
             &mut self,
@@ -7757,6 +8032,14 @@ pub mod message_service_server {
             request: tonic::Request<super::ReadAsOfRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ReadAsOfResponse>,
+            tonic::Status,
+        >;
+        /// Reports whether changes with a provisional acknowledgement are final by now, or were lost in a failover.
+        async fn check_commits(
+            &self,
+            request: tonic::Request<super::CheckCommitsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckCommitsResponse>,
             tonic::Status,
         >;
         /// Who reacts to a message, and with what.
@@ -8611,6 +8894,51 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReadAsOfSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/CheckCommits" => {
+                    #[allow(non_camel_case_types)]
+                    struct CheckCommitsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::CheckCommitsRequest>
+                    for CheckCommitsSvc<T> {
+                        type Response = super::CheckCommitsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CheckCommitsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::check_commits(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CheckCommitsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -12409,94 +12737,6 @@ pub mod person_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-/// What the company has set for a site.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Office {
-    /// The site, as its nodes and routers name it: 1 to 63 bytes.
-    #[prost(string, tag = "1")]
-    pub site: ::prost::alloc::string::String,
-    /// How many shards are at home there. The cluster chooses them, and one always stays without a home.
-    #[prost(uint32, tag = "2")]
-    pub shards: u32,
-    /// Where their voters are; near if not said.
-    #[prost(enumeration = "HomeForm", tag = "3")]
-    pub form: i32,
-    /// The lease: for how long it goes on while it is cut off. 4 seconds to 30 days.
-    #[prost(message, optional, tag = "4")]
-    pub alone: ::core::option::Option<::prost_types::Duration>,
-    /// For how much of that time people who are known can still sign in there; all of it if not said.
-    #[prost(message, optional, tag = "5")]
-    pub sign_in: ::core::option::Option<::prost_types::Duration>,
-    /// A writer's ack does not wait for a copy outside the office, so a fire there may take what was acknowledged.
-    #[prost(bool, tag = "6")]
-    pub ack_at_home: bool,
-    /// The office does not get a replica of every shard.
-    #[prost(bool, tag = "7")]
-    pub no_copies: bool,
-}
-impl ::prost::Name for Office {
-    const NAME: &'static str = "Office";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.Office".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.Office".into()
-    }
-}
-/// The rescue of an office that is lost.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Rescue {
-    /// The office's site.
-    #[prost(string, tag = "1")]
-    pub office: ::prost::alloc::string::String,
-    /// Its machines are known to be destroyed or switched off, so nothing waits for the end of its lease.
-    #[prost(bool, tag = "2")]
-    pub gone: bool,
-}
-impl ::prost::Name for Rescue {
-    const NAME: &'static str = "Rescue";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.Rescue".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.Rescue".into()
-    }
-}
-/// Where the voters of a shard with a home are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum HomeForm {
-    /// Not said; of a shard: it is spread over the sites.
-    Unspecified = 0,
-    /// Two at home and one outside.
-    Near = 1,
-    /// Three at home, and an observer outside.
-    Inside = 2,
-}
-impl HomeForm {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "HOME_FORM_UNSPECIFIED",
-            Self::Near => "HOME_FORM_NEAR",
-            Self::Inside => "HOME_FORM_INSIDE",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "HOME_FORM_UNSPECIFIED" => Some(Self::Unspecified),
-            "HOME_FORM_NEAR" => Some(Self::Near),
-            "HOME_FORM_INSIDE" => Some(Self::Inside),
-            _ => None,
-        }
-    }
-}
 /// See ListPushSubscriptions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListPushSubscriptionsRequest {}
@@ -13513,6 +13753,9 @@ pub struct Act {
     /// It rescues this office, and `what` says nothing: see ClusterService.RescueOffice.
     #[prost(message, optional, tag = "10")]
     pub rescue: ::core::option::Option<Rescue>,
+    /// With `set_office`: see SetOfficeRequest.
+    #[prost(bool, optional, tag = "11")]
+    pub strict: ::core::option::Option<bool>,
 }
 impl ::prost::Name for Act {
     const NAME: &'static str = "Act";
@@ -15681,6 +15924,9 @@ pub struct SearchMessagesResponse {
     /// All that was said until then has been searched; what is newer may be missing.
     #[prost(message, optional, tag = "3")]
     pub searched_until: ::core::option::Option<::prost_types::Timestamp>,
+    /// Some rooms were unreachable, so their messages are missing from this page.
+    #[prost(bool, tag = "4")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for SearchMessagesResponse {
     const NAME: &'static str = "SearchMessagesResponse";
@@ -18086,6 +18332,9 @@ pub struct Cut {
     /// What `office_alone` says: which office it was, and who did not answer.
     #[prost(string, tag = "7")]
     pub reason: ::prost::alloc::string::String,
+    /// A failover ended this period. Changes made in the office between `since` and `back` may be lost.
+    #[prost(bool, tag = "8")]
+    pub failover: bool,
 }
 impl ::prost::Name for Cut {
     const NAME: &'static str = "Cut";
@@ -23269,6 +23518,9 @@ pub struct Node {
     /// Free bytes of its disk, for operators alone. Absent if that is not known. Below 512 MiB it takes no more messages.
     #[prost(uint64, optional, tag = "13")]
     pub disk_free: ::core::option::Option<u64>,
+    /// If it is unreachable: when the answering node last heard from it. Absent if that is not known.
+    #[prost(message, optional, tag = "14")]
+    pub last_heard: ::core::option::Option<::prost_types::Timestamp>,
 }
 impl ::prost::Name for Node {
     const NAME: &'static str = "Node";
@@ -23415,6 +23667,12 @@ pub struct GetClusterStatusResponse {
     /// The rescues of offices that are under way.
     #[prost(message, repeated, tag = "20")]
     pub rescues: ::prost::alloc::vec::Vec<RescueStatus>,
+    /// The sites of the offices in strict mode.
+    #[prost(string, repeated, tag = "21")]
+    pub strict_offices: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The failed links, as reported by each node that the answering node reaches.
+    #[prost(message, repeated, tag = "22")]
+    pub failed_links: ::prost::alloc::vec::Vec<FailedLink>,
 }
 impl ::prost::Name for GetClusterStatusResponse {
     const NAME: &'static str = "GetClusterStatusResponse";
@@ -23659,6 +23917,10 @@ pub struct SetOfficeRequest {
     /// What shall hold.
     #[prost(message, optional, tag = "2")]
     pub office: ::core::option::Option<Office>,
+    /// In strict mode, the office never acknowledges a change without an off-site copy. If absent, the setting is unchanged, except that
+    /// `ack_at_home` turns it off. Requires feature level 4.
+    #[prost(bool, optional, tag = "3")]
+    pub strict: ::core::option::Option<bool>,
 }
 impl ::prost::Name for SetOfficeRequest {
     const NAME: &'static str = "SetOfficeRequest";
@@ -24499,6 +24761,34 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ClusterService", "RescueOffice"));
             self.inner.unary(req, path, codec).await
         }
+        /// Lists the offices that do not confirm within 3 seconds that they have all changes to accounts, tokens and policy. Call it after taking
+        /// access away.
+        pub async fn list_unreached_offices(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListUnreachedOfficesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListUnreachedOfficesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/ListUnreachedOffices",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.ClusterService", "ListUnreachedOffices"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
         pub async fn measure_cluster(
             &mut self,
@@ -24695,6 +24985,15 @@ pub mod cluster_service_server {
             request: tonic::Request<super::RescueOfficeRequest>,
         ) -> std::result::Result<
             tonic::Response<super::RescueOfficeResponse>,
+            tonic::Status,
+        >;
+        /// Lists the offices that do not confirm within 3 seconds that they have all changes to accounts, tokens and policy. Call it after taking
+        /// access away.
+        async fn list_unreached_offices(
+            &self,
+            request: tonic::Request<super::ListUnreachedOfficesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListUnreachedOfficesResponse>,
             tonic::Status,
         >;
         /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
@@ -25248,6 +25547,55 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RescueOfficeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/ListUnreachedOffices" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListUnreachedOfficesSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::ListUnreachedOfficesRequest>
+                    for ListUnreachedOfficesSvc<T> {
+                        type Response = super::ListUnreachedOfficesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListUnreachedOfficesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::list_unreached_offices(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListUnreachedOfficesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -139,6 +139,10 @@ impl Unary for v1::ReadAsOfRequest {
     type Response = v1::ReadAsOfResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ReadAsOf";
 }
+impl Unary for v1::CheckCommitsRequest {
+    type Response = v1::CheckCommitsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/CheckCommits";
+}
 impl Unary for v1::ListReactionsRequest {
     type Response = v1::ListReactionsResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListReactions";
@@ -610,6 +614,10 @@ impl Unary for v1::RevokeTokenRequest {
 impl Unary for v1::RescueOfficeRequest {
     type Response = v1::RescueOfficeResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/RescueOffice";
+}
+impl Unary for v1::ListUnreachedOfficesRequest {
+    type Response = v1::ListUnreachedOfficesResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/ListUnreachedOffices";
 }
 impl Unary for v1::MeasureClusterRequest {
     type Response = v1::MeasureClusterResponse;

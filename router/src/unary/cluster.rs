@@ -58,6 +58,8 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         for_load_tests: view.for_load_tests,
         rescues: view.rescues.into_iter().map(super::rescue::shown).collect(),
         offices: view.offices,
+        strict_offices: view.strict_offices,
+        failed_links: view.failed_links,
         cut_off: view.cut_off.into_iter().map(shown_cut).collect(),
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
             clocks: Some(wire::timestamp(doubted.said_us)),
@@ -177,7 +179,8 @@ pub(super) async fn rebalance(
 pub(super) async fn set_office(cx: &Cx<'_>, asked: v1::SetOfficeRequest) -> Result<v1::SetOfficeResponse, Fault> {
     cx.only_operators()?;
     let request = fields::request(&asked.request_id)?;
-    let plan = wire::office::plan_of(&asked.office.unwrap_or_default()).map_err(|error| Fault::Here(error.into()))?;
+    let plan = wire::office::plan_of(&asked.office.unwrap_or_default(), asked.strict)
+        .map_err(|error| Fault::Here(error.into()))?;
     let act = super::account::act(cx, request, &AccountAction::AskAct(Deed::SetOffice(plan))).await?;
     Ok(v1::SetOfficeResponse { act })
 }
@@ -269,6 +272,7 @@ fn shown_node(status: &NodeStatus, shards: &[ShardStatus]) -> Option<v1::Node> {
         reachable: status.reachable,
         voters: count(&|shard| shard.voters.contains(&node.id)),
         leaders: count(&|shard| shard.leader == node.id),
+        last_heard: wire::optional_timestamp(status.last_heard_us),
         disk_free: status.disk_free,
         clock_ahead_ms: status.clock_ahead_us.map(|us| us / 1_000),
         release: status.release.clone(),

@@ -217,7 +217,12 @@ impl Cx<'_> {
         }
         let room = proposal.room.to_string();
         let committed = self.edge.upstream.propose(self.who, proposal).await.map_err(Fault::There)?;
-        Ok(Some(v1::Commit { room, seq: committed.seq, time: Some(convert::timestamp(committed.time_us)) }))
+        Ok(Some(v1::Commit {
+            room,
+            seq: committed.seq,
+            time: Some(convert::timestamp(committed.time_us)),
+            provisional: committed.provisional,
+        }))
     }
 }
 

@@ -60,6 +60,7 @@ pub(super) async fn decide(cx: &Cx<'_>, asked: v1::DecideReviewRequest) -> Resul
         room: room.to_string(),
         seq: at.seq,
         time: Some(convert::timestamp(at.time_us)),
+        provisional: at.provisional,
     });
     Ok(v1::DecideReviewResponse { commit })
 }

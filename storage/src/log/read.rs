@@ -76,6 +76,12 @@ impl NodeLog {
         self.pump_inline();
     }
 
+    /// Calls back once all earlier operations are durable.
+    pub(crate) fn barrier(&self, front: &Front, done: Done) {
+        self.shared.submit(Op::new(front.number, Vec::new(), Some(done)));
+        self.pump_inline();
+    }
+
     /// Drops entries after `last`.
     pub(crate) fn truncate_after(&self, front: &Front, last: Option<u64>, done: Done) {
         {

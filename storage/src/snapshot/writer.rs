@@ -45,6 +45,11 @@ impl SnapshotWriter {
         Ok(Self { store, keyspace: row.keyspace, row: Some(row), wrong: false })
     }
 
+    /// The term and index of the last entry that the rows contain, once all of them have arrived.
+    pub fn complete_at(&self) -> Option<(u64, u64)> {
+        self.row.as_ref().filter(|row| row.complete).map(|row| row.mark.position())
+    }
+
     /// The chunks that were taken in so far.
     pub fn taken(&self) -> SnapshotProgress {
         self.row.as_ref().map(|row| row.taken).unwrap_or_default()

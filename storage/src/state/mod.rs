@@ -84,9 +84,10 @@ impl ShardRows {
     /// Makes what was committed up to this position durable, unless it is. Blocks for as long as the disk takes.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// The engine failed; the fatal hook was called. Or the shard was removed, so that no flush covers it.
     pub fn flush_to(&self, position: LogPosition) -> Result<(), StoreError> {
-        self.tables.flush_to(&self.shard, position)
+        self.tables.flush_to(&self.shard, position)?;
+        if self.shard.current().gone { Err(StoreError::ShardGone) } else { Ok(()) }
     }
 
     /// Whether something was erased from the rows of another generation that these still have.

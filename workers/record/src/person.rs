@@ -1,7 +1,6 @@
 //! Reads the part of the record that a person may see. The nodes decide that by the same rules as in rooms.
 
 use bytes::Bytes;
-use futures_util::future::try_join_all;
 use hansard_domain::{Interval, PersonId, RoomId, ShardId, Sight};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
@@ -24,30 +23,26 @@ pub struct VisibleRoom {
 }
 
 impl Record {
-    /// The rooms that a person may read, as replicas nearby know them: these, or (if there are none) all on the person's list. `looking`: as an
-    /// auditor, those in which the scopes show something.
+    /// The shards of rooms, as last known.
+    ///
+    /// # Errors
+    /// As [`Record::shards`].
+    pub async fn room_shards(&self) -> Result<Vec<ShardId>, RecordError> {
+        let known = self.shared.places().shards();
+        let shards = if known.is_empty() { self.shards().await? } else { known };
+        Ok(shards.into_iter().filter(|shard| *shard != ShardId::META).collect())
+    }
+
+    /// The rooms of a shard that a person may read, as a nearby replica knows them. If `rooms` is empty, it checks all
+    /// on the person's list. With `looking`, it returns the rooms in which an auditor's scopes show something.
     ///
     /// # Errors
     /// As [`Record::shards`].
     pub async fn sights(
         &self,
-        person: PersonId,
-        rooms: &[RoomId],
-        looking: Option<&wire::Looking>,
-    ) -> Result<Vec<VisibleRoom>, RecordError> {
-        let known = self.shared.places().shards();
-        let shards = if known.is_empty() { self.shards().await? } else { known };
-        let rooms: Vec<Bytes> = rooms.iter().map(|room| bytes(*room)).collect();
-        let asked = shards.into_iter().filter(|shard| *shard != ShardId::META);
-        let found = try_join_all(asked.map(|shard| self.sights_in(shard, person, &rooms, looking))).await?;
-        Ok(found.into_iter().flatten().collect())
-    }
-
-    async fn sights_in(
-        &self,
         shard: ShardId,
         person: PersonId,
-        rooms: &[Bytes],
+        rooms: &[RoomId],
         looking: Option<&wire::Looking>,
     ) -> Result<Vec<VisibleRoom>, RecordError> {
         let (mut found, mut after) = (Vec::new(), Bytes::new());
@@ -56,7 +51,7 @@ impl Record {
                 shard: bytes(shard),
                 person: bytes(person),
                 after: after.clone(),
-                rooms: rooms.to_vec(),
+                rooms: rooms.iter().copied().map(bytes).collect(),
                 looking: looking.cloned(),
             };
             let read = |mut client: Client| {

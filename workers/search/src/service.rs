@@ -1,7 +1,8 @@
 //! Answers searches: the index supplies candidates, and the record decides which of them are shown.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use hansard_domain::limits::{MAX_FOUND, MAX_FOUND_BYTES};
@@ -10,7 +11,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
 use hansard_proto::rpc::Status;
 use hansard_proto::{reason, status};
-use hansard_record::{Record, SearchHandler};
+use hansard_record::{Record, RecordError, SearchHandler};
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::block_in_place;
 use tonic::Code;
@@ -29,6 +30,39 @@ const ROUNDS: usize = 10;
 
 /// Searches of the index at once: each reads as much memory as it can.
 const AT_ONCE: usize = 2;
+
+/// How long a user's search waits for a shard: longer than an election takes.
+const SHARD_TIMEOUT: Duration = Duration::from_millis(2_500);
+/// The same once a shard has timed out. A router waits 5 seconds for the whole search.
+const LATER_TIMEOUT: Duration = Duration::from_millis(700);
+
+/// The shards that one search could not read.
+struct Unreachable {
+    shards: BTreeSet<ShardId>,
+    /// An auditor's search fails instead, because its results count as complete.
+    is_allowed: bool,
+}
+
+impl Unreachable {
+    /// Runs one read for each shard, and joins the answers that arrive in time.
+    async fn gather<T>(
+        &mut self,
+        reads: Vec<(ShardId, impl Future<Output = Result<Vec<T>, RecordError>>)>,
+    ) -> Result<Vec<T>, Status> {
+        let limit = match (self.is_allowed, self.shards.is_empty()) {
+            (false, _) => Duration::MAX,
+            (true, true) => SHARD_TIMEOUT,
+            (true, false) => LATER_TIMEOUT,
+        };
+        let mut timed = Vec::new();
+        for (shard, read) in reads {
+            timed.push(async move { tokio::time::timeout(limit, read).await.ok().transpose().map(|it| (shard, it)) });
+        }
+        let answers = try_join_all(timed).await.map_err(failed)?;
+        self.shards.extend(answers.iter().filter(|(_, answer)| answer.is_none()).map(|(shard, _)| *shard));
+        Ok(answers.into_iter().filter_map(|(_, answer)| answer).flatten().collect())
+    }
+}
 
 /// Answers searches from the index and the record.
 pub(crate) struct SearchService {
@@ -63,6 +97,7 @@ impl SearchService {
         shards: &HashMap<RoomId, ShardId>,
         found: &[Hit],
         looking: Option<&wire::Looking>,
+        unreachable: &mut Unreachable,
     ) -> Result<HashMap<(RoomId, u64), (wire::Entry, u32)>, Status> {
         let mut by_shard: BTreeMap<ShardId, Vec<(RoomId, u64)>> = BTreeMap::new();
         for one in found {
@@ -70,9 +105,10 @@ impl SearchService {
                 by_shard.entry(*shard).or_default().push((one.room, place(one, looking)));
             }
         }
-        let asked = by_shard.iter().map(|(shard, places)| self.record.messages(*shard, person, places, looking));
-        let answers = try_join_all(asked).await.map_err(failed)?;
-        let shown = answers.into_iter().flatten().filter_map(|message| {
+        let asked =
+            by_shard.iter().map(|(shard, places)| (*shard, self.record.messages(*shard, person, places, looking)));
+        let asked = asked.collect();
+        let shown = unreachable.gather(asked).await?.into_iter().filter_map(|message| {
             let (room, entry) = (id_of_bytes("room", &message.room).ok()?, message.entry?);
             Some(((room, entry.seq), (entry, message.state)))
         });
@@ -98,15 +134,19 @@ impl SearchHandler for SearchService {
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
         // Before the index is asked: what came in between is there as well, and more is not promised.
         let searched_us = self.index.searched_us();
-        let sighted = self.record.sights(person, &rooms, looking).await.map_err(failed)?;
+        let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: looking.is_none() };
+        let all = self.record.room_shards().await.map_err(failed)?.into_iter();
+        let asked = all.map(|shard| (shard, self.record.sights(shard, person, &rooms, looking))).collect();
+        let sighted = unreachable.gather(asked).await?;
         let shards: HashMap<RoomId, ShardId> = sighted.iter().map(|of| (of.room, of.shard)).collect();
-        let audience = Audience::of(sighted.into_iter().map(|of| (of.room, of.sight)).collect());
         let (mut messages, mut weight, mut last) = (Vec::new(), 0, None);
-        for _ in 0..ROUNDS {
+        'rounds: for _ in 0..ROUNDS {
+            let reachable = sighted.iter().filter(|of| !unreachable.shards.contains(&of.shard));
+            let audience = Audience::of(reachable.map(|of| (of.room, of.sight.clone())).collect());
             let left = wanted.limit - messages.len();
             let limit = (left + SPARE).min(MAX_FOUND);
             let found = self.find(&Arc::new(wanted.clone()), &audience, limit).await?;
-            let shown = self.shown(person, &shards, &found, looking).await?;
+            let shown = self.shown(person, &shards, &found, looking, &mut unreachable).await?;
             for one in &found {
                 wanted.after = Some(one.place);
                 // The text that the person sees must be the one that was found. Auditors see each.
@@ -116,28 +156,25 @@ impl SearchHandler for SearchService {
                 if messages.len() == wanted.limit || weight >= MAX_FOUND_BYTES {
                     // Only what can be shown makes another page: of what is hidden nothing is told.
                     wanted.after = last;
-                    return Ok(page(messages, &wanted, searched_us, looking.is_some()));
+                    break 'rounds;
                 }
                 (weight, last) = (weight + entry.content.len(), Some(one.place));
                 messages.push(block_in_place(|| message(one.room, entry, *state, &wanted)));
             }
             if found.len() < limit {
                 wanted.after = None;
-                return Ok(page(messages, &wanted, searched_us, looking.is_some()));
+                break 'rounds;
             }
         }
-        Ok(page(messages, &wanted, searched_us, looking.is_some()))
+        let next = wanted.after.map(|place| place.write().into()).unwrap_or_default();
+        let (in_scope, incomplete) = (looking.is_some(), !unreachable.shards.is_empty());
+        Ok(wire::Found { messages, next, searched_us, in_scope, incomplete })
     }
 }
 
 /// The seq by which a found text is asked for: the message's, or for an auditor that of the entry which has it.
 fn place(found: &Hit, looking: Option<&wire::Looking>) -> u64 {
     if looking.is_some() && found.edit > 0 { found.edit } else { found.seq }
-}
-
-fn page(messages: Vec<wire::FoundMessage>, wanted: &SearchQuery, searched_us: i64, in_scope: bool) -> wire::Found {
-    let next = wanted.after.map(|place| place.write().into()).unwrap_or_default();
-    wire::Found { messages, next, searched_us, in_scope }
 }
 
 fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) -> wire::FoundMessage {

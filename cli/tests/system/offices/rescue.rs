@@ -1,4 +1,4 @@
-//! After the fire two operators rescue the office's shard, and those who followed or watched it go on.
+//! After the fire, two operators force a failover of the office's shard. Its followers and watchers continue.
 
 use std::path::Path;
 
@@ -71,6 +71,7 @@ pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { m
     succeeds(cluster, &["worker", "export", "--name", "after-the-fire", "--folder"], &export);
     let verified = succeeds(cluster, &["audit", "verify", "--known", known.to_str().unwrap()], &export);
     assert!(verified.contains("of bangalore, said to be gone"), "{verified}");
+    assert!(verified.contains("may be incomplete") && verified.trim_end().ends_with("may be lost"), "{verified}");
     let read = reads(&export);
     assert!(read.status.success(), "{read:?}");
 }

@@ -99,7 +99,8 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
         "" => said,
         reason => format!("{said}: {reason}"),
     };
-    let due = || entry.text("due").parse().map_or_else(|_| "a time".to_owned(), |due_us| utc(&line::time(due_us)));
+    let time_of = |value| entry.text(value).parse().ok().map(|time_us| utc(&line::time(time_us)));
+    let due = || time_of("due").unwrap_or_else(|| "a time".to_owned());
     match entry.kind.as_str() {
         "message" => {
             let answers = entry.target_seq.map(|target| format!("[in answer to {target}]"));
@@ -119,6 +120,8 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
                     utc(&entry.time)
                 )
             });
+            let recovered =
+                time_of("recovered").map(|written| format!("[written at {written}, and recovered after a failover]"));
             let scheduled =
                 changes.scheduled(entry).map(|by| format!("[scheduled at {}, in {}]", utc(&by.time), by.seq));
             let told = Some(changes.told(entry, people)).filter(|told| !told.is_empty());
@@ -131,6 +134,7 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
                 .chain(answers)
                 .chain(scheduled)
                 .chain(released)
+                .chain(recovered)
                 .chain(told)
                 .collect::<Vec<_>>()
                 .join("\n")
@@ -166,6 +170,12 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
         "scheduled" => format!("[scheduled for {}; no other member sees this entry] {text}", due()),
         "schedule_cancelled" => format!("[took scheduled message {target} back]"),
         "schedule_failed" => why(format!("[scheduled message {target} was not sent]")),
+        "room_restored" if !entry.text("lost_office").is_empty() => format!(
+            "[messages written in the office {} between {} and {} may be lost]",
+            entry.text("lost_office"),
+            time_of("lost_since").unwrap_or_default(),
+            utc(&entry.time)
+        ),
         "joined" => "[came in]".to_owned(),
         "left" => "[left]".to_owned(),
         "invited" => format!("[invited {}]", whom()),

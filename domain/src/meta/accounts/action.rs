@@ -15,6 +15,7 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
     ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, PUSH, REVIEWS_ALONE, SECOND_PEOPLE, SOCIAL,
+    STRICT_OFFICES,
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
@@ -219,6 +220,7 @@ impl AccountAction {
             {
                 ACCOUNTS_END
             }
+            Self::AskAct(Deed::SetOffice(plan)) if plan.strict.is_some() => STRICT_OFFICES,
             Self::AskAct(Deed::SetOffice(_) | Deed::Rescue { .. }) => OFFICES,
             Self::AskAct(Deed::BelieveTime { .. }) => BELIEVED_TIME,
             Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,

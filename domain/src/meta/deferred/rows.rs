@@ -83,7 +83,8 @@ pub(crate) fn read_content(kind: u16, content: &[u8]) -> Option<MetaAction> {
 }
 
 impl Deferred {
-    pub(crate) fn encode(&self) -> Vec<u8> {
+    /// The row's bytes.
+    pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_varint(self.index);
         out.put_i64(self.time_us);
@@ -98,7 +99,8 @@ impl Deferred {
         out
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+    /// Reads a row.
+    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "deferred command");
         r.version(VERSION)?;
         let (index, time_us) = (r.varint()?, r.i64()?);

@@ -16,11 +16,12 @@ pub(super) const MESSAGE: Takes = Takes::only(
         Value::Confirmed,
         Value::Written,
         Value::Reviewer,
+        Value::Recovered,
     ],
 );
 pub(super) const EDITED: Takes = Takes::only(
     &[Value::Text],
-    &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer],
+    &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer, Value::Recovered],
 );
 pub(super) const NAME_AND_TOPIC: Takes =
     Takes::only(&[Value::Name], &[Value::Topic, Value::Confirmed, Value::Written, Value::Reviewer]);
@@ -41,3 +42,4 @@ pub(super) const NEW_NAME: Takes = Takes::only(&[Value::Name], &[Value::Confirme
 pub(super) const DUE: Takes = Takes::only(&[Value::Due], &[]);
 pub(super) const SCHEDULED: Takes =
     Takes::only(&[Value::Text, Value::Due], &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed]);
+pub(super) const LOSS: Takes = Takes::only(&[], &[Value::LostOffice, Value::LostSince]);

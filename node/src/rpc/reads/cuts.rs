@@ -29,6 +29,12 @@ impl Read for v1::ListCutsRequest {
             let (found, mut cuts) = (office::cuts(rows, after, size)?, Vec::new());
             for cut in found.items {
                 let content = read::record(rows, shard, cut.index, 1, 1)?.pop().and_then(|entry| entry.content());
+                let reason = match read::failover::at(rows, shard, cut.index)? {
+                    Some(statement) => statement.lost_office().map(|office| {
+                        format!("failover: messages written in the office {office} during this period may be lost")
+                    }),
+                    None => content.and_then(|bytes| Content::decode(&bytes).ok()?.reason),
+                };
                 cuts.push(v1::Cut {
                     shard: shard.to_string(),
                     shard_name: shard_name.clone(),
@@ -36,7 +42,8 @@ impl Read for v1::ListCutsRequest {
                     back_index: cut.back.map(|back| back.index.to_string()).unwrap_or_default(),
                     since: Some(timestamp(cut.since_us)),
                     back: cut.back.map(|back| timestamp(back.time_us)),
-                    reason: content.and_then(|bytes| Content::decode(&bytes).ok()?.reason).unwrap_or_default(),
+                    reason: reason.unwrap_or_default(),
+                    failover: cut.is_failover(),
                 });
             }
             let next_page_token = next_token(&cuts, found.more, |cut| cut.alone_index.clone());

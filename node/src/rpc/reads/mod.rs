@@ -9,6 +9,7 @@ mod cuts;
 mod looks;
 mod messages;
 mod name_history;
+mod offices;
 mod operators;
 mod people;
 mod policy;

@@ -443,6 +443,13 @@ impl PeerService for Serves {
         Err(Status::unavailable("tests rescue no office"))
     }
 
+    async fn replay_lost(
+        &self,
+        _: Request<wire::ReplayLostRequest>,
+    ) -> Result<Response<wire::ReplayLostResponse>, Status> {
+        Err(Status::unavailable("these tests have no failover"))
+    }
+
     async fn note_life(&self, _: Request<wire::NoteLifeRequest>) -> Result<Response<wire::NoteLifeResponse>, Status> {
         Err(Status::unavailable("tests restart by hand"))
     }

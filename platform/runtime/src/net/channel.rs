@@ -11,7 +11,7 @@ use tower::service_fn;
 use super::{Role, Tls, Transport, reach};
 
 /// The longest that connecting may take, handshake included.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often an idle connection is asked whether it lives.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
 /// How long the answer may take before the connection is given up.

@@ -133,6 +133,11 @@ impl Directory {
         self.read().shards()
     }
 
+    /// The nodes of the placement.
+    pub(crate) fn nodes(&self) -> Vec<edge::NodeInfo> {
+        self.read().nodes().to_vec()
+    }
+
     /// Addresses of the nodes.
     pub fn addresses(&self) -> Vec<String> {
         self.read().nodes().iter().map(|node| node.address.clone()).collect()

@@ -20,6 +20,8 @@ pub(super) struct RouterList {
     urls: Vec<String>,
     /// Each with whether several routers share it, as behind a load balancer.
     by_site: Vec<(RouterAddress, bool)>,
+    /// See [`RouterList::update`].
+    unreachable: Vec<String>,
 }
 
 impl RouterList {
@@ -39,7 +41,23 @@ impl RouterList {
         if by_site.windows(2).all(|pair| pair[0].0.site == pair[1].0.site) {
             by_site.clear();
         }
-        Self { urls, by_site }
+        Self { urls, by_site, unreachable: Vec::new() }
+    }
+
+    /// Replaces the list. An isolated office sees only its own routers, but its clients need those of other sites to
+    /// resend after a failover. So in a cluster with homes, a list of one site keeps the other sites' last addresses.
+    pub(super) fn update(&mut self, mut newer: Self, has_homes: bool) {
+        if has_homes && newer.by_site.is_empty() {
+            if !self.by_site.is_empty() {
+                let is_listed =
+                    |site: &String| self.by_site.iter().any(|(it, _)| it.site == *site && newer.urls.contains(&it.url));
+                let lost = self.by_site.iter().filter(|(router, _)| !is_listed(&router.site));
+                self.unreachable = lost.map(|(router, _)| router.url.clone()).collect();
+            }
+            newer.unreachable = std::mem::take(&mut self.unreachable);
+            newer.unreachable.retain(|url| !newer.urls.contains(url));
+        }
+        *self = newer;
     }
 
     /// What the router at this site and address tells its clients. Where there are several sites, its own address is
@@ -47,9 +65,10 @@ impl RouterList {
     pub(super) fn alternates(&self, site: &str, own: &str) -> Alternates {
         let find = |url: &str| self.by_site.iter().find(|(router, _)| router.url == url);
         let is_other = |url: &&String| *url != own || find(own).is_some_and(|(_, shared)| *shared);
-        let mut urls: Vec<String> = self.urls.iter().filter(is_other).cloned().collect();
+        let mut urls: Vec<String> = self.urls.iter().chain(&self.unreachable).filter(is_other).cloned().collect();
         if self.by_site.is_empty() {
-            return Alternates { urls, ..Alternates::default() };
+            let site = if self.unreachable.is_empty() { String::new() } else { site.to_owned() };
+            return Alternates { urls, site, ..Alternates::default() };
         }
         let mut by_site: Vec<_> = self.by_site.iter().map(|(router, _)| router.clone()).collect();
         by_site.sort_by_key(|router| router.site != site);
@@ -84,6 +103,17 @@ mod tests {
         assert_eq!(by_site, ["boston b", "boston c", "denver a"]);
         assert_eq!((told.urls, told.site.as_str()), (vec!["c".to_owned(), "a".to_owned()], "boston"));
         assert_eq!(routers.alternates("denver", "a").urls, ["a", "b", "c"], "its neighbour has the same address");
+    }
+
+    #[test]
+    fn an_isolated_office_still_names_the_routers_of_other_sites() {
+        let mut routers = list(&[("denver", "a"), ("boston", "b"), ("boston", "c")]);
+        routers.update(list(&[("boston", "b")]), true);
+        routers.update(list(&[("boston", "b"), ("boston", "d")]), true);
+        assert_eq!(routers.alternates("boston", "b").urls, ["d", "a"]);
+        assert_eq!(routers.alternates("boston", "b").site, "boston");
+        routers.update(list(&[("boston", "b"), ("denver", "e")]), true);
+        assert_eq!(routers.alternates("boston", "b").urls, ["e"]);
     }
 
     #[test]

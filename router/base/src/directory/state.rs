@@ -179,9 +179,9 @@ impl State {
             (self.notice, changes.notice) = (Some(notice), true);
         }
         if !message.routers.is_empty() {
-            let linked = &message.linked_routers;
-            self.routers = RouterList::new(message.routers, linked, |router| &router.client_address);
-            self.ws_routers = RouterList::new(message.ws_routers, linked, |router| &router.client_ws_address);
+            let (linked, has_homes) = (&message.linked_routers, self.has_homes());
+            self.routers.update(RouterList::new(message.routers, linked, |router| &router.client_address), has_homes);
+            self.ws_routers.update(RouterList::new(message.ws_routers, linked, |it| &it.client_ws_address), has_homes);
         }
         self.for_load_tests |= message.for_load_tests;
         self.revision = self.revision.max(message.revision);

@@ -25,6 +25,8 @@ pub struct Committed {
     pub seq: u64,
     /// The entry's time, microseconds UTC.
     pub time_us: i64,
+    /// The entry has no off-site copy yet.
+    pub provisional: bool,
 }
 
 impl Proposal {

@@ -272,12 +272,21 @@ impl Upstream {
             let wait = if hinted { Duration::ZERO } else { self.jittered(pause) };
             if Instant::now() + wait >= deadline {
                 let nothing = nothing.filter(|_| !unknown);
-                return Err(nothing.map_or_else(|| status::unknown_outcome(UNKNOWN), no_leader));
+                let error = nothing.map_or_else(|| status::unknown_outcome(UNKNOWN), no_leader);
+                return Err(self.naming_office(target, error));
             }
             self.metrics.upstream_retries.inc();
             pause_for(wait, &self.led, || self.led_by(target) != tried).await;
             pause = (pause * 2).min(RETRY_PAUSE.1);
         }
+    }
+
+    /// Adds the name of the target's office to an error, if that office is unreachable.
+    fn naming_office(&self, target: Target, mut error: Status) -> Status {
+        if let Some(office) = self.directory.home_site(target).filter(|_| self.has_lost_home_of(target)) {
+            error.message = format!("the office {office} is unreachable: {}", error.message);
+        }
+        error
     }
 
     fn led_by(&self, target: Target) -> Option<NodeId> {
@@ -288,7 +297,7 @@ impl Upstream {
     fn aim(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), Again> {
         let out_of_reach = |_| match bug::is(Bug::AloneRefusesTaken) {
             true => Again::Refused(status::from_refusal(Refusal::NotAllowed)),
-            false => Again::Refused(status::office_alone()),
+            false => Again::Refused(self.naming_office(target, status::office_alone(self.site()))),
         };
         let route = self.directory.route_now(target).map_err(out_of_reach)?;
         let route = route.ok_or_else(|| elsewhere("the placement is not known yet"))?;
@@ -342,7 +351,7 @@ fn elsewhere(text: &str) -> Again {
 
 fn committed(outcome: Outcome) -> Result<Committed, Status> {
     match outcome {
-        Outcome::Proposed(Proposed { seq, time_us, .. }) => Ok(Committed { seq, time_us }),
+        Outcome::Proposed(Proposed { seq, time_us, provisional, .. }) => Ok(Committed { seq, time_us, provisional }),
         _ => Err(refuse::wrong_answer().into_status()),
     }
 }

@@ -29,8 +29,8 @@ impl Answers {
     pub(super) fn committed(&mut self, caller: Caller, committed: Committed) {
         match caller {
             Caller::Call(caller) => {
-                let Committed { seq, time_us } = committed;
-                let proposed = Proposed { seq, time_us, ..Proposed::default() };
+                let Committed { seq, time_us, provisional } = committed;
+                let proposed = Proposed { seq, time_us, provisional, ..Proposed::default() };
                 // The caller may have stopped waiting.
                 drop(caller.send(Ok(Outcome::Proposed(proposed))));
             }
@@ -44,8 +44,8 @@ impl Answers {
             Caller::Call(caller) => drop(caller.send(answer)),
             Caller::Session(inbox, number) => {
                 let answered = match answer {
-                    Ok(Outcome::Proposed(Proposed { seq, time_us, .. })) => {
-                        ProposalOutcome::Committed(Committed { seq, time_us })
+                    Ok(Outcome::Proposed(Proposed { seq, time_us, provisional, .. })) => {
+                        ProposalOutcome::Committed(Committed { seq, time_us, provisional })
                     }
                     answer => ProposalOutcome::Otherwise(Box::new(answer)),
                 };

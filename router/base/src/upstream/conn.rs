@@ -145,7 +145,7 @@ impl Conn {
         let mut state = self.outgoing.lock();
         for (id, (seq, time_us)) in calls.into_iter().zip(seqs.into_iter().zip(times_us)) {
             if let Some(waiting) = state.remove(id) {
-                answers.committed(waiting.caller, Committed { seq, time_us });
+                answers.committed(waiting.caller, Committed { seq, time_us, provisional: false });
             }
         }
         for NodeReply { id, outcome } in others {

@@ -68,8 +68,7 @@ impl Upstream {
     }
 
     async fn handshake(&self, address: &str, outgoing: Arc<Outgoing>) -> Result<OpenLink, LinkError> {
-        let seams = &self.seams;
-        let channel = net::channel(seams.transport.clone(), address, self.tls.clone(), Role::Node)?;
+        let channel = net::channel(self.relays.clone(), address, self.tls.clone(), Role::Node)?;
         let hello = LinkHello { protocol: PROTOCOL, ..self.hello.clone() };
         let opened = open(channel, Writer::new(hello, outgoing.clone()));
         let (welcome, stream) =

@@ -19,7 +19,7 @@ use std::time::Duration;
 use hansard_domain::placement::Births;
 use hansard_domain::{NodeId, PersonId, ShardId};
 use hansard_proto::cluster::v1::{LinkHello, Signal};
-use hansard_runtime::net::Tls;
+use hansard_runtime::net::{Relayed, RemoteNode, Tls};
 use hansard_runtime::shares::Shares;
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
@@ -42,6 +42,8 @@ pub struct Upstream {
     directory: Arc<Directory>,
     seams: Seams,
     tls: Option<Arc<Tls>>,
+    /// The transport of all links, which routes around failed ones.
+    relays: Arc<Relayed>,
     hello: LinkHello,
     metrics: Arc<Metrics>,
     conns: RwLock<HashMap<NodeId, Arc<Conn>>>,
@@ -67,7 +69,19 @@ impl Upstream {
         let (conns, generation) = (RwLock::default(), AtomicU64::new(1));
         let (review, unlinked, led) = (Notify::new(), Notify::new(), Notify::new());
         let pages = Shares::new(PAGES_PER_PERSON);
-        Self { directory, seams, tls, hello, metrics, conns, generation, review, unlinked, led, pages }
+        let relays = Relayed::new(seams.transport.clone(), tls.clone());
+        Self { directory, seams, tls, relays, hello, metrics, conns, generation, review, unlinked, led, pages }
+    }
+
+    /// Keeps the routes around failed links up to date. Never returns.
+    pub async fn maintain_relays(&self) {
+        let nodes = || {
+            let remote = self.directory.nodes().into_iter().filter(|node| node.site != self.hello.site);
+            remote
+                .map(|it| RemoteNode { is_up: self.conn(it.id).is_some(), address: it.address, site: it.site })
+                .collect()
+        };
+        self.relays.maintain(&nodes).await;
     }
 
     /// This router's site.

@@ -86,8 +86,8 @@ impl Codec {
 
     /// Writes an ack.
     pub fn ack(self, tag: Tag, committed: Committed) -> Bytes {
-        let (Tag { request, room, spelling }, Committed { seq, time_us }) = (tag, committed);
-        if self == Self::Proto && spelling.is_plain() {
+        let (Tag { request, room, spelling }, Committed { seq, time_us, provisional }) = (tag, committed);
+        if self == Self::Proto && spelling.is_plain() && !provisional {
             return hot::ack(request, room, seq, time_us).into();
         }
         self.encode(Frame::Ack(Ack {
@@ -95,6 +95,7 @@ impl Codec {
             room: room.to_string(),
             seq,
             time: Some(convert::timestamp(time_us)),
+            provisional,
             request_id_as_sent: spelling.unless_plain(request),
         }))
     }

@@ -46,7 +46,7 @@ fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
     let [Effect::Propose(_, spelling)] = out[..] else { panic!("{out:?}") };
     let tag = Tag { request: REQUEST, room: ROOM, spelling };
     for codec in [Codec::Json, Codec::Proto] {
-        let ack = codec.ack(tag, Committed { seq: 9, time_us: 1 });
+        let ack = codec.ack(tag, Committed { seq: 9, time_us: 1, provisional: false });
         let ack: v1::ConnectResponse = match codec {
             Codec::Json => hansard_proto::json::decode(std::str::from_utf8(&ack).unwrap()).unwrap(),
             Codec::Proto => prost::Message::decode(ack).unwrap(),

@@ -206,11 +206,14 @@ fn sends_are_checked_bounded_and_answered() {
     assert_eq!(refused(&say(&mut session, now, RequestFrame::ReadMark(mark))), "BAD_SEQ");
     let mut out = Vec::new();
     let tag = Tag { request: REQUEST, room: ROOM, spelling: Spelling::default() };
-    session.on_committed(tag, Ok(Committed { seq: 9, time_us: 1 }), &mut out);
+    session.on_committed(tag, Ok(Committed { seq: 9, time_us: 1, provisional: false }), &mut out);
     let [Effect::Ack(tag, committed)] = out[..] else { panic!("{out:?}") };
     assert_eq!(
         (tag, committed),
-        (Tag { request: REQUEST, room: ROOM, spelling: Spelling::default() }, Committed { seq: 9, time_us: 1 })
+        (
+            Tag { request: REQUEST, room: ROOM, spelling: Spelling::default() },
+            Committed { seq: 9, time_us: 1, provisional: false }
+        )
     );
     assert!(matches!(say(&mut session, now, send_frame(&room, "x"))[..], [Effect::Propose(..)]));
 }

@@ -62,6 +62,7 @@ pub(super) async fn messages(
     });
     Ok(v1::SearchMessagesResponse {
         hits: hits.collect(),
+        incomplete: found.incomplete,
         next_page_token: HEXLOWER.encode(&found.next),
         searched_until: (found.searched_us > 0).then(|| convert::timestamp(found.searched_us)),
     })

@@ -70,7 +70,7 @@ impl World {
         self.clock_us += 1_000;
         let time_us = self.clock_us;
         if let Action::MarkRead { seq, .. } = action {
-            return (Outcome::Proposed(Proposed { seq, time_us, repeated: false }), None);
+            return (Outcome::Proposed(Proposed { seq, time_us, ..Proposed::default() }), None);
         }
         let created = matches!(action, Action::CreateRoom { .. });
         if !created && !self.rooms.contains_key(&id) {
@@ -112,7 +112,7 @@ impl World {
             file_states: 0,
         };
         room.entries.push(entry.clone());
-        let done = Proposed { seq, time_us, repeated: false };
+        let done = Proposed { seq, time_us, ..Proposed::default() };
         self.done.insert(key, done);
         (Outcome::Proposed(done), Some((id, entry)))
     }

@@ -1,0 +1,131 @@
+//! An office loses one link, then all links, and then its machines. Its disks and one sender's device survive.
+
+use std::process::Output;
+
+use hansard_client::{Client, Config, Settled, v1::Event};
+use serde_json::Value;
+use tokio::time::timeout;
+
+use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, PATIENCE, eventually, hansard};
+
+/// Both output streams of a command.
+fn printed(output: &Output) -> String {
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+}
+
+/// Runs a command that must succeed. Its words are separated by spaces.
+fn run(cluster: &Cluster, who: &str, router: usize, line: &str) -> String {
+    let output = cluster.try_run(who, router, &line.split(' ').collect::<Vec<_>>());
+    assert!(output.status.success(), "{line}: {output:?}");
+    printed(&output)
+}
+
+/// The first line of a command's JSON output.
+fn json(cluster: &Cluster, who: &str, router: usize, line: &str) -> Value {
+    serde_json::from_str(run(cluster, who, router, &format!("{line} --output json")).lines().next().unwrap()).unwrap()
+}
+
+async fn until_status_shows(cluster: &Cluster, router: usize, text: &str) {
+    eventually(text, || printed(&cluster.try_run("operator1", router, &["cluster", "status"])).contains(text)).await;
+}
+
+async fn connect(cluster: &Cluster, who: &str, router: usize) -> Client {
+    let config = Config::new([cluster.ready.routers[router].grpc.clone()], cluster.token(who));
+    Client::connect(Config { deadline: PATIENCE, connect_deadline: PATIENCE, ..config }).await.unwrap()
+}
+
+fn confirm_open_act(cluster: &Cluster) -> String {
+    let act = json(cluster, "operator2", BOSTON, "operator acts --open");
+    run(cluster, "operator2", BOSTON, &format!("operator confirm {}", act["id"].as_str().unwrap()))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation() {
+    let cluster = &Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
+    let asked = run(cluster, "operator1", BOSTON, "cluster office set bangalore --strict true");
+    assert!(asked.contains("* --strict true") && confirm_open_act(cluster).contains("strict mode ON"), "{asked}");
+    let (carol, boston) = (connect(cluster, "carol", BANGALORE).await, cluster.room("boston"));
+    carol.join(boston).await.unwrap();
+
+    cluster.dev(&["cut", "bangalore", "--from", "boston", "--quiet"]);
+    until_status_shows(cluster, DENVER, "via denver").await;
+    for room in [boston, cluster.room("general"), cluster.room("bangalore")] {
+        assert!(!carol.is_provisional(&carol.send(room, "over the relay").await.unwrap()));
+    }
+    cluster.dev(&["join", "bangalore"]);
+    eventually("the links are direct", || !run(cluster, "operator1", DENVER, "cluster status").contains("LINKS")).await;
+
+    cluster.dev(&["cut", "bangalore", "--quiet"]);
+    until_status_shows(cluster, BANGALORE, "ALONE").await;
+    let (room, id) = (cluster.room("bangalore"), hansard_client::RequestId::fresh());
+    let send = |within| carol.send_with(room, "not without a copy", id, tokio::time::Instant::now() + within);
+    let refusal = async { while send(PATIENCE / 30).await.unwrap_err().reason() != Some("NO_OFF_SITE_COPY") {} };
+    timeout(PATIENCE, refusal).await.expect("the office says why it does not ack");
+    cluster.dev(&["join", "bangalore"]);
+    assert!(!carol.is_provisional(&send(PATIENCE).await.unwrap()));
+}
+
+// Promise acks-outlive-a-fire.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
+    let cluster = &Cluster::start(&["--offices", "--no-files", "--no-push"]);
+    let carol = |line: &str| run(cluster, "carol", BANGALORE, line);
+    let seq = |line: &str| json(cluster, "carol", BANGALORE, line)["seq"].as_str().unwrap().to_owned();
+    let room = carol("room create plans").trim().to_owned();
+    carol(&format!("room invite {room} bob"));
+    carol(&format!("room invite {room} dave"));
+    let password = seq(&format!("send {room} hunter2"));
+    let [cancelled, wanted] = ["cancelled", "wanted"].map(|text| seq(&format!("send {room} {text} --at 1h")));
+    carol(&format!("send {room} heron"));
+    carol("send general heron");
+    eventually("both are indexed", || carol("search heron").matches("heron").count() == 2).await;
+    let dave = connect(cluster, "dave", BANGALORE).await;
+    let mut settlements = dave.settlements();
+
+    cluster.dev(&["cut", "bangalore", "--quiet"]);
+    let revoked = run(cluster, "operator1", BOSTON, "token revoke --person erin");
+    assert!(revoked.contains("the office bangalore has not received") && !revoked.contains("denver"), "{revoked}");
+    assert!(dave.is_provisional(&dave.send(&room, "on-a-device").await.unwrap()));
+    until_status_shows(cluster, BANGALORE, "ALONE").await;
+    assert!(carol(&format!("send {room} on-the-disks")).contains("provisional"));
+    carol(&format!("redact {room} {password}"));
+    assert!(carol(&format!("room remove {room} bob")).contains("the office boston has not received"));
+    carol(&format!("scheduled cancel {room} {cancelled}"));
+    run(cluster, "operator1", BANGALORE, "operator cut frank --reason stolen");
+    let found = carol("search heron");
+    assert!(found.matches("heron").count() == 1 && found.contains("incomplete"), "{found}");
+    let error = dave.join(cluster.room("boston")).await.unwrap_err().to_string();
+    assert!(error.contains("the office boston is unreachable"), "{error}");
+
+    for name in ["router3", "node3", "node6"] {
+        cluster.dev(&["kill", name]);
+    }
+    let recover = || {
+        let (mut command, data) = (hansard(), cluster.data());
+        command.arg("recover-office").args([data.join("node3"), data.join("node6")]);
+        command.arg("--config").arg(data.join("dev/node1.toml")).output().unwrap()
+    };
+    assert_eq!(recover().status.code(), Some(3), "there was no failover yet");
+    let loss = "messages written in the office bangalore between 2";
+    assert!(run(cluster, "operator1", BOSTON, "cluster rescue bangalore --gone").contains(loss));
+    assert!(confirm_open_act(cluster).contains(loss));
+    timeout(PATIENCE, dave.settled()).await.unwrap().unwrap();
+    assert!(matches!(settlements.try_recv().unwrap().outcome, Settled::Resent(_)));
+    let carol = |line: &str| run(cluster, "carol", BOSTON, line);
+    assert!(carol(&format!("history {room}")).contains(loss));
+    assert_eq!(carol("scheduled").matches("SCHEDULE_UNCONFIRMED").count(), 2);
+
+    let (first, second) = (recover(), recover());
+    assert!(first.status.success() && printed(&first).contains("5 recovered, 1 already present"), "{first:?}");
+    assert!(second.status.success() && printed(&second).contains("0 recovered, 6 already present"), "{second:?}");
+    let events = dave.history(&room, 0, 0, 100).await.unwrap().events;
+    let messages = events.iter().filter(|event| event.kind == "message");
+    let shown = |event: &Event| (event.text.clone(), event.recovered);
+    let expected = [("", false), ("heron", false), ("on-a-device", false), ("on-the-disks", true)];
+    assert_eq!(messages.map(shown).collect::<Vec<_>>(), expected.map(|(text, is)| (text.to_owned(), is)));
+    assert_eq!(cluster.try_run("bob", BOSTON, &["send", &room, "still here?"]).status.code(), Some(6));
+    assert!(!cluster.try_run("frank", BOSTON, &["send", "general", "still here?"]).status.success());
+    carol(&format!("scheduled confirm {room} {wanted}"));
+    let scheduled = carol("scheduled");
+    assert!(scheduled.contains("wanted") && !scheduled.contains("cancelled"), "{scheduled}");
+}

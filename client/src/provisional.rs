@@ -1,0 +1,263 @@
+//! Keeps changes whose ack was provisional, and sends them again if a failover loses them (docs/durability.md).
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use futures_util::{StreamExt, stream};
+use hansard_proto::v1::{CheckCommitsRequest, CheckCommitsResponse, Commit, CommitState};
+use tokio::sync::{broadcast, watch};
+
+use crate::{Client, ClientError, Receipt, change::Change};
+
+/// How much memory the kept changes may take, in bytes.
+const MAX_BYTES: usize = 64 << 20;
+/// The most seqs in one `CheckCommits`.
+const PAGE: usize = 1_000;
+/// Rooms that are checked at once. The other calls of the session stay free for the program.
+const ROOMS_AT_ONCE: usize = 8;
+/// The first and the longest pause between two checks.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(8));
+/// How many settlements wait for a slow listener before the oldest are dropped.
+const SETTLEMENTS: usize = 1_024;
+
+/// What became of a change whose ack was provisional.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Settlement {
+    /// The change's request id.
+    pub request_id: String,
+    /// Its room.
+    pub room: String,
+    /// The seq in its provisional ack.
+    pub seq: u64,
+    /// What became of it.
+    pub outcome: Settled,
+}
+
+/// See [`Settlement`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Settled {
+    /// It has an off-site copy now.
+    Final,
+    /// A failover lost it, and the client has sent it again. If this ack is provisional, another settlement follows.
+    Resent(Commit),
+    /// This client deleted the message, so it no longer keeps the text.
+    Deleted,
+    /// A failover lost it, and the cluster refused to take it again.
+    Refused(ClientError),
+    /// The client keeps 64 MiB of changes already, and will not send this one again.
+    NotKept,
+}
+
+/// The changes of one client.
+pub(crate) struct Provisional {
+    state: Mutex<State>,
+    is_empty: watch::Sender<bool>,
+    /// Created by the first listener, because a load test holds very many clients.
+    settlements: std::sync::OnceLock<broadcast::Sender<Settlement>>,
+}
+
+#[derive(Default)]
+struct State {
+    rooms: BTreeMap<String, Room>,
+    bytes: usize,
+    /// A change was not kept since the state was last empty.
+    has_overflowed: bool,
+}
+
+#[derive(Default)]
+struct Room {
+    /// By the seq in their ack.
+    changes: BTreeMap<u64, Change>,
+    /// The new seqs of resent messages, for the changes that refer to them.
+    moved: BTreeMap<u64, u64>,
+}
+
+impl Provisional {
+    pub(crate) fn new() -> Self {
+        Self { state: Mutex::default(), is_empty: watch::Sender::new(true), settlements: Default::default() }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps a change that got a provisional ack.
+    pub(crate) fn keep(&self, room: &str, seq: u64, change: Change) {
+        let mut state = self.lock();
+        let deleted = change.deletes();
+        if state.bytes + change.bytes() > MAX_BYTES {
+            state.has_overflowed = true;
+            self.report(room, seq, &change, Settled::NotKept);
+        } else {
+            state.bytes += change.bytes();
+            let repeated = state.rooms.entry(room.to_owned()).or_default().changes.insert(seq, change);
+            state.bytes -= repeated.map_or(0, |change| change.bytes());
+            self.is_empty.send_replace(false);
+        }
+        let Some((message, kept)) = deleted.zip(state.rooms.get(room)) else { return };
+        let texts = kept.changes.iter().filter(|(seq, change)| **seq == message || change.edits() == Some(message));
+        let texts: Vec<u64> = texts.map(|(seq, _)| *seq).collect();
+        drop(state);
+        texts.into_iter().for_each(|seq| self.settle(room, seq, Settled::Deleted));
+    }
+
+    fn settle(&self, room: &str, seq: u64, outcome: Settled) {
+        let mut state = self.lock();
+        let Some(kept) = state.rooms.get_mut(room) else { return };
+        let Some(change) = kept.changes.remove(&seq) else { return };
+        if let Settled::Resent(commit) = &outcome {
+            kept.moved.insert(seq, commit.seq);
+        }
+        if kept.changes.is_empty() {
+            state.rooms.remove(room);
+        }
+        state.bytes -= change.bytes();
+        self.report(room, seq, &change, outcome);
+        if state.rooms.is_empty() {
+            state.has_overflowed = false;
+            self.is_empty.send_replace(true);
+        }
+    }
+
+    fn report(&self, room: &str, seq: u64, change: &Change, outcome: Settled) {
+        if let Some(listeners) = self.settlements.get() {
+            let (request_id, room) = (change.request_id().to_owned(), room.to_owned());
+            // The listeners may have gone.
+            let _ = listeners.send(Settlement { request_id, room, seq, outcome });
+        }
+    }
+
+    /// The change at a seq, as it must be sent now.
+    fn to_resend(&self, room: &str, seq: u64) -> Option<Change> {
+        let state = self.lock();
+        let kept = state.rooms.get(room)?;
+        Some(kept.changes.get(&seq)?.retargeted(|target| kept.moved.get(&target).copied().unwrap_or(target)))
+    }
+}
+
+impl Client {
+    /// Whether a message had a provisional ack and has not been settled yet. See [`Client::settlements`].
+    pub fn is_provisional(&self, receipt: &Receipt) -> bool {
+        let state = self.core().provisional.lock();
+        state.has_overflowed || state.rooms.get(&receipt.room).is_some_and(|it| it.changes.contains_key(&receipt.seq))
+    }
+
+    /// Reports from now on what becomes of messages, edits, redactions and removals whose ack was provisional. A
+    /// listener that is 1,024 behind loses the oldest.
+    pub fn settlements(&self) -> broadcast::Receiver<Settlement> {
+        self.core().provisional.settlements.get_or_init(|| broadcast::channel(SETTLEMENTS).0).subscribe()
+    }
+
+    /// Waits until no change is provisional. The client keeps them in memory, so call this before the program exits.
+    /// It takes as long as the office stays isolated.
+    ///
+    /// # Errors
+    /// The client ended first.
+    pub async fn settled(&self) -> Result<(), ClientError> {
+        let mut is_empty = self.core().provisional.is_empty.subscribe();
+        while tokio::time::timeout(PAUSE.0, is_empty.wait_for(|is_empty| *is_empty)).await.is_err() {
+            self.ended().map_or(Ok(()), Err)?;
+        }
+        Ok(())
+    }
+
+    /// Settles provisional changes. Never returns.
+    pub(crate) async fn settle_provisional(&self) {
+        let provisional = &self.core().provisional;
+        let (mut is_empty, mut pause) = (provisional.is_empty.subscribe(), PAUSE.0);
+        while is_empty.wait_for(|is_empty| !is_empty).await.is_ok() {
+            tokio::time::sleep(pause).await;
+            let rooms: Vec<String> = provisional.lock().rooms.keys().cloned().collect();
+            let checks = stream::iter(rooms).map(|room| self.settle_room(room)).buffer_unordered(ROOMS_AT_ONCE);
+            let has_settled = checks.collect::<Vec<_>>().await.contains(&Some(()));
+            pause = if has_settled { PAUSE.0 } else { (pause * 2).min(PAUSE.1) };
+        }
+    }
+
+    /// Settles a room's changes in order. Returns `None` at the first that must wait.
+    async fn settle_room(&self, room: String) -> Option<()> {
+        let provisional = &self.core().provisional;
+        let seqs: Vec<u64> = provisional.lock().rooms.get(&room)?.changes.keys().copied().collect();
+        for page in seqs.chunks(PAGE) {
+            let request = CheckCommitsRequest { room: room.clone(), seqs: page.to_vec() };
+            let checked: CheckCommitsResponse =
+                self.call("hansard.v1.MessageService/CheckCommits", &request, None).await.ok()?;
+            for (&seq, state) in page.iter().zip(checked.states) {
+                let outcome = match CommitState::try_from(state).ok()? {
+                    CommitState::Final => Settled::Final,
+                    CommitState::Lost => self.resend(provisional.to_resend(&room, seq)?).await?,
+                    CommitState::Provisional | CommitState::Unspecified => return None,
+                };
+                provisional.settle(&room, seq, outcome);
+                // Lets listeners keep up with a full page.
+                tokio::task::yield_now().await;
+            }
+        }
+        Some(())
+    }
+
+    /// Returns `None` if the outcome is not known yet.
+    async fn resend(&self, change: Change) -> Option<Settled> {
+        match change.send(self).await {
+            Ok(commit) => Some(Settled::Resent(commit)),
+            Err(error @ ClientError::Refused(_)) => match error.reason() {
+                Some("TOO_MANY_IN_FLIGHT") => None,
+                Some("TARGET_UNKNOWN" | "TARGET_REDACTED") if change.deletes().is_some() => Some(Settled::Deleted),
+                _ => Some(Settled::Refused(error)),
+            },
+            Err(_) => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_proto::v1::{EditMessageRequest, RedactMessageRequest, SendMessageRequest};
+
+    use super::*;
+
+    fn message(text: &str) -> Change {
+        Change::Send(SendMessageRequest { text: text.to_owned(), ..Default::default() })
+    }
+
+    fn edit(target_seq: u64) -> Change {
+        Change::Edit(EditMessageRequest { target_seq, ..Default::default() })
+    }
+
+    #[test]
+    fn deleting_a_message_drops_its_texts_and_keeps_the_redaction() {
+        let kept = Provisional::new();
+        let redaction = Change::Redact(RedactMessageRequest { target_seq: 5, ..Default::default() });
+        for (seq, change) in (5..).zip([message("secret"), edit(5), message("other"), redaction]) {
+            kept.keep("room", seq, change);
+        }
+        assert_eq!(kept.lock().rooms["room"].changes.keys().copied().collect::<Vec<_>>(), [7, 8]);
+    }
+
+    #[test]
+    fn an_edit_follows_its_resent_message() {
+        let kept = Provisional::new();
+        kept.keep("room", 5, message("first"));
+        kept.keep("room", 6, edit(5));
+        kept.settle("room", 5, Settled::Resent(Commit { seq: 900, ..Default::default() }));
+        assert_eq!(kept.to_resend("room", 6).unwrap().edits(), Some(900));
+        kept.settle("room", 6, Settled::Final);
+        assert!(*kept.is_empty.borrow());
+        assert_eq!(kept.lock().bytes, 0);
+    }
+
+    #[test]
+    fn a_change_beyond_the_memory_bound_is_reported() {
+        let (kept, text) = (Provisional::new(), "x".repeat(MAX_BYTES / 2));
+        let mut settlements = kept.settlements.get_or_init(|| broadcast::channel(4).0).subscribe();
+        kept.keep("room", 1, message(&text));
+        kept.keep("room", 2, message(&text));
+        assert!(matches!(settlements.try_recv(), Ok(Settlement { seq: 2, outcome: Settled::NotKept, .. })));
+        assert!(kept.lock().bytes <= MAX_BYTES);
+    }
+}

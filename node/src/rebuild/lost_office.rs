@@ -1,0 +1,130 @@
+//! Reads what a failover lost from the office's disks, and has the running cluster replay it (ADR 37).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hansard_domain::meta::deferred;
+use hansard_domain::read::replay::{self, LostEntry};
+use hansard_domain::{Kind, PersonId, RoomId, ShardId};
+use hansard_proto::{cluster::v1 as wire, convert::bytes};
+use hansard_runtime::net::{Tls, Transport};
+use tokio::time::{Instant, sleep, timeout};
+use tonic::Code;
+
+use super::{RebuildError, Remains};
+use crate::member::PeerClients;
+
+/// How long one page may take. Its entries may all be in one room, and then take a commit each.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(300);
+/// How long calls may fail before the recovery stops.
+const PATIENCE: Duration = Duration::from_secs(30);
+const RETRY: Duration = Duration::from_millis(200);
+
+/// What became of one lost change.
+#[derive(Clone, Debug)]
+pub struct LostChange {
+    /// What it was.
+    pub kind: Kind,
+    /// Who made it.
+    pub actor: PersonId,
+    /// Its room, under the id that the office knew. A revocation has none.
+    pub room: Option<RoomId>,
+    /// When it was made, in microseconds UTC.
+    pub time_us: i64,
+    /// What the cluster did with it.
+    pub result: wire::ReplayResult,
+}
+
+/// A connection to the running cluster, with a node's identity.
+pub struct OfficeRecovery {
+    clients: PeerClients,
+    /// The addresses to try. The first is tried next.
+    nodes: Vec<String>,
+}
+
+impl OfficeRecovery {
+    /// Connects on first use to one of these nodes, of which there must be at least one.
+    pub fn new(transport: Arc<dyn Transport>, tls: Option<Arc<Tls>>, nodes: Vec<String>) -> Self {
+        Self { clients: PeerClients::new(transport, tls), nodes }
+    }
+
+    /// Replays all that these disks hold and a failover lost. Returns how many of their shards had a failover.
+    ///
+    /// # Errors
+    /// A disk cannot be read, or the cluster refuses or does not answer. Running it again is safe.
+    pub async fn run(&mut self, remains: &Remains, report: &mut dyn FnMut(LostChange)) -> Result<usize, RebuildError> {
+        let (cluster, mut shards) = (bytes(remains.view.cluster.unwrap_or_default()), 0);
+        for (&shard, left) in remains.shards.iter().filter(|(shard, _)| **shard != ShardId::META) {
+            let (cluster, node) = (cluster.clone(), remains.node(left.at));
+            let empty = wire::ReplayLostRequest { cluster, shard: bytes(shard), node, ..Default::default() };
+            let Some(mut from) = self.call(empty.clone()).await?.kept else { continue };
+            shards += 1;
+            let rows = remains.newest_rows(shard)?;
+            // Revocations come first, so that a revoked user receives no recovered message.
+            let mut revocations = deferred::all(&rows)?;
+            revocations.retain(|deferred| deferred.session().is_none());
+            for page in revocations.chunks(replay::PAGE) {
+                let revocations = page.iter().map(|deferred| deferred.encode().into()).collect();
+                let answer = self.call(wire::ReplayLostRequest { revocations, ..empty.clone() }).await?;
+                for (it, result) in page.iter().zip(answer.results) {
+                    report(LostChange {
+                        kind: it.action.kind(),
+                        actor: it.actor,
+                        room: None,
+                        time_us: it.time_us,
+                        result,
+                    });
+                }
+            }
+            loop {
+                let (page, next) = replay::lost(&rows, shard, from)?;
+                if std::mem::replace(&mut from, next) == next {
+                    break;
+                }
+                let entries = page.iter().map(encode).collect();
+                let answer = self.call(wire::ReplayLostRequest { entries, ..empty.clone() }).await?;
+                for (it, result) in page.iter().map(|lost| &lost.entry.header).zip(answer.results) {
+                    report(LostChange { kind: it.kind, actor: it.actor, room: it.room, time_us: it.time_us, result });
+                }
+            }
+        }
+        Ok(shards)
+    }
+
+    /// Calls the shard's leader.
+    async fn call(&mut self, request: wire::ReplayLostRequest) -> Result<wire::ReplayLostResponse, RebuildError> {
+        let (expected, mut deadline) = (request.entries.len() + request.revocations.len(), None);
+        loop {
+            let address = self.nodes[0].clone();
+            let failed = |why: &str| RebuildError::Wrong(format!("{address}: {why}"));
+            let mut client = self.clients.client(&address).map_err(|error| failed(&error.to_string()))?;
+            let error = match timeout(PAGE_TIMEOUT, client.replay_lost(request.clone())).await {
+                Ok(Ok(answer)) if !answer.get_ref().leader.is_empty() => {
+                    let leader = answer.into_inner().leader;
+                    self.nodes.retain(|node| *node != leader || *node == address);
+                    self.nodes.insert(1, leader);
+                    failed("the node does not lead the shard")
+                }
+                Ok(Ok(answer)) if answer.get_ref().results.len() == expected => return Ok(answer.into_inner()),
+                Ok(Ok(_)) => failed("the node has not learned of the failover yet"),
+                Ok(Err(status)) => match status.code() {
+                    Code::Unavailable | Code::Unknown | Code::Cancelled | Code::Internal => failed(status.message()),
+                    Code::Unimplemented => return Err(failed("the node runs an earlier release; upgrade it")),
+                    _ => return Err(failed(status.message())),
+                },
+                Err(_) => failed("the node did not answer in time"),
+            };
+            if Instant::now() >= *deadline.get_or_insert(Instant::now() + PATIENCE) {
+                return Err(error);
+            }
+            self.nodes.rotate_left(1);
+            sleep(RETRY).await;
+        }
+    }
+}
+
+fn encode(lost: &LostEntry) -> wire::LostEntry {
+    let LostEntry { branch_since, from_start, deleted, .. } = *lost;
+    let target = lost.target.as_ref().map(|header| header.encode().into()).unwrap_or_default();
+    wire::LostEntry { entry: lost.entry.encode().into(), target, branch_since, from_start, deleted }
+}

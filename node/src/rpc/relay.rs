@@ -1,0 +1,73 @@
+//! Relays connections of nodes and routers whose direct link to another node has failed (ADR 38).
+
+use std::{
+    convert::Infallible,
+    sync::Arc,
+    task::{Context, Poll},
+    time::Duration,
+};
+
+use hansard_runtime::net::{Role, tunnel};
+use tokio::sync::Semaphore;
+use tonic::{
+    Status,
+    body::Body,
+    codegen::{BoxFuture, Service, http},
+    server::NamedService,
+};
+
+use super::handshake;
+use crate::state::Node;
+
+/// The most connections that a node relays at once. A pair of nodes needs about four, and a router one for each node.
+const TUNNELS: usize = 512;
+/// How long connecting to the target may take.
+const CONNECT: Duration = Duration::from_secs(2);
+
+/// Accepts tunnels.
+#[derive(Clone)]
+pub(super) struct Relay {
+    node: Arc<Node>,
+    tunnels: Arc<Semaphore>,
+}
+
+impl Relay {
+    pub(super) fn new(node: Arc<Node>) -> Self {
+        Self { node, tunnels: Arc::new(Semaphore::new(TUNNELS)) }
+    }
+
+    async fn open(self, request: http::Request<Body>) -> Result<http::Response<Body>, Status> {
+        let (head, body) = request.into_parts();
+        handshake::role(&head.extensions, Role::Router).or_else(|_| handshake::role(&head.extensions, Role::Node))?;
+        // A relay is no general proxy: it connects only to this cluster's nodes.
+        let mut nodes = self.node.member.other_nodes().into_iter();
+        let target = nodes.find(|node| Some(node.address.as_str()) == tunnel::target(&head.headers));
+        let target =
+            target.ok_or_else(|| Status::permission_denied("the address belongs to no node of this cluster"))?;
+        let full = |_| Status::resource_exhausted("this node relays too many connections");
+        let permit = self.tunnels.try_acquire_owned().map_err(full)?;
+        match tokio::time::timeout(CONNECT, self.node.member.relays.direct().connect(&target.address)).await {
+            Ok(Ok(connection)) => Ok(tunnel::serve(body, connection, permit)),
+            _ => Err(Status::unavailable("this node does not reach it either")),
+        }
+    }
+}
+
+impl NamedService for Relay {
+    const NAME: &'static str = tunnel::SERVICE;
+}
+
+impl Service<http::Request<Body>> for Relay {
+    type Response = http::Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<http::Response<Body>, Infallible>;
+
+    fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+        let opening = self.clone().open(request);
+        Box::pin(async move { Ok(opening.await.unwrap_or_else(Status::into_http)) })
+    }
+}

@@ -1,0 +1,58 @@
+//! Accepts changes that were first made in a history which a failover lost.
+
+use hansard_domain::read::failover;
+use hansard_domain::read::replay::{self, LostEntry, Plan, Survivor};
+use hansard_domain::{Action, Content, Outcome, Refusal, RuleId};
+
+use super::batch::Permitted;
+use super::error::ProposeError;
+use super::handle::{ShardHandle, unreadable};
+use super::request::ProposeRequest;
+
+impl ShardHandle {
+    /// Replays a lost entry in its author's name, under today's policy. The two histories share `kept` entries.
+    /// Returns the plan that was carried out.
+    ///
+    /// # Errors
+    /// Without an outcome. A repeated call has no further effect.
+    pub(crate) async fn replay(&self, lost: &LostEntry, kept: u64) -> Result<Plan, ProposeError> {
+        let (header, failovers) = (&lost.entry.header, self.guard.lease.view().rescues_in_ids(self.id()));
+        let plan = Survivor { rows: &self.rows(), kept, failovers }.plan(lost).map_err(unreadable)?;
+        let Plan::Propose(request, action, ref content) = plan else { return Ok(plan) };
+        let operator = header.rule == RuleId::OperatorsRedact.number();
+        let wanted = ProposeRequest { actor: header.actor, operator, request, action, content: content.encode() };
+        let outcome = match action {
+            Action::CreateBranch { .. } | Action::JoinBranch { .. } => self.enter_branch(wanted).await,
+            Action::RedactMessage { .. } if operator => {
+                self.put(Permitted { book: self.epoch().book, ..Permitted::new(wanted, self.level(), header.rule) })
+                    .await
+            }
+            _ => Box::pin(self.submit_admitted(wanted, Content::clone(content))).await,
+        };
+        match outcome {
+            Ok(Outcome::Committed { repeated: false, .. }) => {
+                // The office has sent this scheduled message, so its author need not confirm it.
+                if let (Some(seq), Some(room)) = (header.request.scheduled_seq(), action.place()) {
+                    let cancel =
+                        self.own(Action::CancelScheduled { room, seq }, &Content::default(), RuleId::OperatorsRestore);
+                    self.put(Permitted { actor: header.actor, book: self.epoch().book, ..cancel }).await?;
+                }
+                Ok(plan)
+            }
+            // The sender's device was faster.
+            Ok(Outcome::Committed { .. } | Outcome::Refused(Refusal::RequestReused)) => Ok(Plan::Present),
+            Ok(Outcome::Refused(Refusal::PolicyChanged)) => Err(ProposeError::Unknown { reason: "the policy changed" }),
+            Ok(Outcome::Refused(refusal)) | Err(ProposeError::Told { refusal, .. }) => Ok(replay::refused(refusal)),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Turns a reply to a message that a failover lost into a plain message, so that the reply is not lost with it.
+    /// Skipped seqs stay skipped, so every retry becomes the same request.
+    pub(super) fn without_lost_thread(&self, action: Action) -> Result<Action, ProposeError> {
+        let Action::Reply { room, target } = action else { return Ok(action) };
+        let has_failed_over = self.guard.lease.view().rescue_counts.contains_key(&self.id());
+        let is_lost = has_failed_over && failover::is_skipped(&self.rows(), room, target).map_err(unreadable)?;
+        Ok(if is_lost { Action::SendMessage { room } } else { action })
+    }
+}
