@@ -36,7 +36,7 @@ const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
 const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyLetIn, Bug::WrongClockStamps];
 
 /// Bugs that only the seeds of offices can meet.
-const OF_OFFICES: [Bug; 12] = [
+const OF_OFFICES: [Bug; 15] = [
     Bug::AckNotBeyond,
     Bug::RepeatNotBeyond,
     Bug::RetryDrawsSlot,
@@ -49,6 +49,9 @@ const OF_OFFICES: [Bug; 12] = [
     Bug::RescueDoesNotWait,
     Bug::RescueKeepsIds,
     Bug::HeirAcksAlone,
+    Bug::FlappingSkipsCopy,
+    Bug::ProvisionalUnmarked,
+    Bug::StrictIgnored,
 ];
 
 /// Plants a bug in this process.

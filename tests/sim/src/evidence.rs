@@ -64,6 +64,16 @@ pub(crate) struct Stored {
     pub(crate) redacted: bool,
     /// The feature level that it was proposed at.
     pub(crate) level: u64,
+    /// It was recovered from a lost office's disks.
+    pub(crate) recovered: bool,
+}
+
+impl Stored {
+    /// Whether this request made it, directly or by a replay.
+    pub(crate) fn is_made_by(&self, request: &str) -> bool {
+        let replayed = || request.parse().map(|id: hansard_domain::RequestId| id.for_replay().to_string());
+        self.request == request || (self.recovered && replayed().is_ok_and(|id| id == self.request))
+    }
 }
 
 /// A room.
@@ -251,6 +261,7 @@ fn stored(seq: u64, row: EventRow) -> Result<Stored> {
         text: content.text.or(content.reason).unwrap_or_default(),
         redacted: row.state == ContentState::Redacted,
         level: row.level,
+        recovered: content.recovered.is_some(),
     })
 }
 

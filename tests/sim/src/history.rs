@@ -160,6 +160,8 @@ pub(crate) struct Inner {
     pub(crate) heads: Option<BTreeMap<String, u64>>,
     /// By how much the clocks of all nodes have leapt together, microseconds.
     pub(crate) leapt_us: i64,
+    /// What the users of the group conversation did.
+    pub(crate) features: crate::features::Features,
 }
 
 /// The simulation's time.

@@ -10,6 +10,7 @@ mod clock;
 mod cluster;
 mod evidence;
 mod faults;
+mod features;
 mod findings;
 mod history;
 mod invariants;

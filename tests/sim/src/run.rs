@@ -14,6 +14,7 @@ use crate::{
     cluster,
     evidence::{self, Evidence},
     faults::Faults,
+    features,
     findings::Findings,
     history::History,
     invariants,
@@ -175,9 +176,12 @@ impl Run<'_> {
         faults.heal(&mut self.sim, &mut self.keeper, now);
         self.recovery = Some(Recovery::begin(now, &faults.kinds));
         *kinds = std::mem::take(&mut faults.kinds);
-        self.history.with(|inner| inner.leapt_us = faults.leapt_us);
+        self.history.with(|inner| (inner.leapt_us, inner.features.must_stop) = (faults.leapt_us, true));
         self.until("all outcomes are known", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.clients_done.len() == CLIENTS))
+        })?;
+        self.until("no scheduled message is pending", LIVENESS, |run| {
+            Ok(run.history.with(|inner| inner.features.has_stopped))
         })?;
         self.until("the cluster is whole", LIVENESS, |run| Ok(run.orders.borrow().content))?;
         self.settle()
@@ -250,7 +254,9 @@ impl Run<'_> {
     }
 
     fn verdict(&self) -> Result<Vec<String>> {
-        let evidence = self.evidence()?;
-        Ok(self.history.with(|inner| invariants::check(inner, &evidence)))
+        let mut evidence = self.evidence()?;
+        Ok(self.history.with(|inner| {
+            [features::check(&inner.features, &mut evidence), invariants::check(inner, &evidence)].concat()
+        }))
     }
 }

@@ -36,6 +36,12 @@ fn four_seeds_of_offices_pass_and_three_replay_to_the_same_trace() {
     pass(1_000_000_000, 4);
 }
 
+/// The third seed breaks a link in one direction, so that connections are accepted but never answered.
+#[test]
+fn more_office_seeds_pass_and_replay_to_the_same_trace() {
+    pass(1_000_880_000, 3);
+}
+
 #[test]
 fn seeds_differ() {
     let hash = |seed: &str| {

@@ -31,7 +31,19 @@ fn done(client: usize, deed: Deed, text: &str, begun: u64, outcome: Outcome) -> 
 fn stored(seq: u64, kind: Kind, actor: &str, text: &str, begun: u64) -> Stored {
     let (actor, request, text) = (actor.to_owned(), format!("of {begun}"), text.to_owned());
     let time_us = ((EPOCH_S + begun) * 1_000_000) as i64;
-    Stored { seq, kind, actor, person: None, time_us, request, target: None, text, redacted: false, level: NEWEST }
+    Stored {
+        seq,
+        kind,
+        actor,
+        person: None,
+        time_us,
+        request,
+        target: None,
+        text,
+        redacted: false,
+        recovered: false,
+        level: NEWEST,
+    }
 }
 
 /// Ben comes in, Ann says two things, of a third one she does not know what became, and Ben leaves.

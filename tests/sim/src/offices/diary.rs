@@ -3,11 +3,13 @@
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
+    ops::Range,
     rc::Rc,
     time::Duration,
 };
 
 use hansard_domain::ShardId;
+use hansard_storage::Store;
 use tokio::time::sleep;
 
 use crate::history::now;
@@ -70,6 +72,14 @@ pub(super) struct Notes {
     pub(super) branches: BTreeSet<String>,
     /// What the stranger was shown, or let into.
     pub(super) glimpses: BTreeSet<String>,
+    /// The requests whose ack was provisional.
+    pub(super) provisional: BTreeSet<String>,
+    /// How many of them a device still keeps.
+    pub(super) unsettled: usize,
+    /// The periods before the isolation in which the office had a working link, direct or relayed.
+    pub(super) connected: Vec<Range<Duration>>,
+    /// The disks that survive the office.
+    pub(super) disks: Vec<Store>,
     /// Nothing new is begun any more.
     pub(super) is_over: bool,
 }

@@ -5,6 +5,7 @@
 mod diary;
 mod hosts;
 mod invariants;
+mod links;
 mod operators;
 mod people;
 mod play;
@@ -45,6 +46,6 @@ pub(crate) fn run(seed: u64) -> Result<Report> {
     let mut play = Play::new(run, story, diary);
     let played = play.play();
     let judged = play.verdict();
-    let faults = BTreeMap::from([(story.ending.name(), 1), (story.trouble.name(), 1)]);
+    let faults = BTreeMap::from([(story.ending.name(), 1), (story.trouble.name(), 1), (story.link_fault.name(), 1)]);
     Ok(play.run.report(played, judged, faults))
 }

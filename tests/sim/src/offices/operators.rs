@@ -1,23 +1,25 @@
 //! The operators. Two outside set the offices, place a hold during the cut, revoke somebody and rescue; one in the
 //! office revokes somebody else.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use hansard_client::{
     Client, ClientError,
     v1::{HomeForm, Office, retention::Of},
 };
+use hansard_node::rebuild::{LostChange, OfficeRecovery, Remains};
 use rand::rngs::StdRng;
 use tokio::time::sleep;
 
 use super::{
     diary::{Diary, Place},
-    hosts::{BOSTON, OFFICE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, connect},
-    story::{Ending, LEASE, SILENCE, Story},
+    hosts::{self, BOSTON, OFFICE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, connect},
+    story::{Ending, LEASE, SILENCE, Story, Survivors},
 };
 use crate::{
     history::{History, now},
-    layout::SITES,
+    layout::{SITES, node_address},
+    net::TurmoilTransport,
     operator::{hold, keep},
     tokens::token,
     trace::note,
@@ -57,10 +59,11 @@ pub(super) async fn outside(story: Story, history: History, diary: Diary) -> tur
     let second = sign_in("second", BOSTON, &diary, &mut rng).await;
     for site in [OFFICE, BOSTON] {
         let form = if site == OFFICE && story.is_inside { HomeForm::Inside } else { HomeForm::Near };
+        let strict = (site == OFFICE && story.is_strict).then_some(true);
         let (site, alone) = (SITES[site].to_owned(), LEASE.try_into().ok());
         let office = Office { site, shards: 1, form: form.into(), alone, ..Default::default() };
         let set = async || {
-            let act = first.set_office(office.clone()).await?.act.expect("an office takes two people");
+            let act = first.set_office_with(office.clone(), strict).await?.act.expect("an office takes two people");
             second.confirm_act(&act.id).await.map(drop)
         };
         insist("set an office", || false, set).await;
@@ -124,5 +127,23 @@ async fn rescue(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
         sleep(PAUSE).await;
     }
     note("the rescue is done");
+    if story.survivors != Survivors::Devices {
+        recover_from_disks(story, diary).await;
+    }
     diary.with(|notes| notes.is_rescued = true);
+}
+
+/// Does what `hansard recover-office` does, twice. The second run must find nothing left to replay.
+async fn recover_from_disks(story: Story, diary: &Diary) {
+    diary.wait(|notes| notes.cut_to).await;
+    let remains = Remains::of(diary.with(|notes| std::mem::take(&mut notes.disks))).expect("the disks can be read");
+    let nodes = hosts::nodes(story, false).into_iter().map(node_address).collect();
+    let mut recovery = OfficeRecovery::new(Arc::new(TurmoilTransport), None, nodes);
+    for is_first in [true, false] {
+        let mut report = |change: LostChange| {
+            note(&format!("OPERATOR recovers {change:?}"));
+            assert!(is_first || !change.result.replayed, "the second run replayed {change:?}");
+        };
+        assert_eq!(recovery.run(&remains, &mut report).await.expect("the cluster answers"), 1);
+    }
 }

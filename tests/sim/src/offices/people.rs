@@ -8,7 +8,7 @@ use futures_util::{
     future::{LocalBoxFuture, try_join_all},
 };
 use hansard_client::{
-    Client, ClientError, Item, RequestId, Start,
+    Client, ClientError, Item, Receipt, RequestId, Start,
     v1::{
         BranchRoomRequest, BranchRoomResponse, ListHistoryRequest, ReadAsOfRequest, ReadAsOfResponse, Role, Visibility,
         read_as_of_request::Read,
@@ -20,10 +20,12 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{
     diary::{Creation, Diary, Place, TALKS},
     hosts::{BOSTON, DENVER, OFFICE, OWNERS, PATIENT, PEOPLE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, STRANGER, connect},
-    story::Story,
+    story::{Ending, Story, Survivors},
 };
 use crate::{
+    features,
     history::{Deed, Done, History, Outcome, Seen, now},
+    layout::router_url,
     tokens::token,
     trace::note,
     workload::{
@@ -38,6 +40,7 @@ const TRIES: usize = 3;
 /// One of the things that a person does at a time.
 struct Session {
     index: usize,
+    story: Story,
     client: Option<Client>,
     rng: StdRng,
     history: History,
@@ -49,7 +52,7 @@ pub(super) async fn run(index: usize, story: Story, history: History, diary: Dia
     let plan = story.plan();
     let session = |what: &str| {
         let (rng, history, diary) = (plan.rng(what, index), history.clone(), diary.clone());
-        Session { index, client: None, rng, history, diary }
+        Session { index, story, client: None, rng, history, diary }
     };
     // Whoever signs in for the first time gets an id of the router's office, if that is one by then.
     diary.wait(|notes| notes.shard).await;
@@ -74,6 +77,7 @@ pub(super) async fn run(index: usize, story: Story, history: History, diary: Dia
         doings.push(session("create").create().boxed_local());
     }
     if index == 0 {
+        doings.push(features::run(vec![router_url(OFFICE)], history.clone(), plan.rng("features", 0)).boxed_local());
         doings.push(session("kept direct").open_direct(STRANGER).boxed_local());
         doings.push(session("lost direct").open_direct(PATIENT).boxed_local());
     }
@@ -173,8 +177,31 @@ impl Session {
             }
             client = self.client().await.unwrap_or(client);
         }
+        if let Outcome::Acked(seq) = outcome
+            && client.is_provisional(&Receipt { request_id: id, room: done.room, seq, time: None, attempts: 1 })
+        {
+            self.keep_running(client, done.request);
+        }
         finish(&self.history, at, outcome.clone());
         Some(outcome)
+    }
+
+    /// Keeps a device running until its provisional acks are settled, unless it is lost with the office.
+    fn keep_running(&self, device: Client, request: String) {
+        let (diary, is_lost) =
+            (self.diary.clone(), self.story.ending != Ending::Rejoin && self.story.survivors == Survivors::Disks);
+        diary.with(|notes| {
+            notes.provisional.insert(request);
+            notes.unsettled += 1;
+        });
+        tokio::task::spawn_local(async move {
+            tokio::select! {
+                biased;
+                _ = diary.wait(|notes| notes.cut_to), if is_lost => device.close(),
+                _ = device.settled() => {}
+            }
+            diary.with(|notes| notes.unsettled -= 1);
+        });
     }
 
     /// Creates rooms, and asks for each several times, whatever the answer.

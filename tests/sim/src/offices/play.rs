@@ -17,10 +17,11 @@ use super::{
     diary::{Diary, TALKS},
     hosts::{self, BOSTON, OFFICE, PATIENT, PEOPLE},
     invariants::{self, Case},
-    story::{Ending, Story, TROUBLE, Trouble},
+    story::{Ending, Story, Survivors, TROUBLE, Trouble},
 };
 use crate::{
     evidence::{self, Evidence},
+    features,
     layout::{SITES, router_name},
     run::{LIVENESS, Run, START},
     trace::note,
@@ -36,8 +37,8 @@ const AFTER: Duration = Duration::from_secs(12);
 /// See the module.
 pub(super) struct Play<'a> {
     pub(super) run: Run<'a>,
-    story: Story,
-    diary: Diary,
+    pub(super) story: Story,
+    pub(super) diary: Diary,
     rng: StdRng,
     /// What the office's nodes held at the end of the cut.
     in_office: Option<Evidence>,
@@ -55,9 +56,11 @@ impl<'a> Play<'a> {
 
     pub(super) fn play(&mut self) -> Result<()> {
         self.prepare()?;
+        self.diary.with(|notes| notes.connected.push(Duration::ZERO..self.run.sim.elapsed()));
+        self.break_links()?;
         let from = self.run.sim.elapsed();
         note("FAULT the office is cut off");
-        self.diary.with(|notes| notes.cut_from = Some(from));
+        self.diary.with(|notes| (notes.cut_from, notes.alone_at) = (Some(from), None));
         self.set_line(&hosts::all(self.story), false);
         if self.story.length > TROUBLE {
             self.watch_until(from + TROUBLE)?;
@@ -81,6 +84,9 @@ impl<'a> Play<'a> {
         })?;
         note("the shards are at home");
         self.run.until("everybody is ready", START, |_| Ok(diary.with(|notes| notes.ready == PEOPLE.len() + 2)))?;
+        self.run.until("the group conversation exists", START, |run| {
+            Ok(run.history.with(|inner| inner.features.room.is_some()))
+        })?;
         self.watch_until(self.run.sim.elapsed() + BEFORE)
     }
 
@@ -91,7 +97,7 @@ impl<'a> Play<'a> {
 
     /// Lets time go by, and notes when the records say that the office is alone, that there is a hold, and that
     /// the rescued shard has its voters.
-    fn watch_until(&mut self, until: Duration) -> Result<()> {
+    pub(super) fn watch_until(&mut self, until: Duration) -> Result<()> {
         let shard = self.diary.with(|notes| notes.shard).context("the office has no shard")?;
         let rows = |stores: Vec<(usize, Store)>, shard| {
             // Asking a store for a shard that it has not would make one.
@@ -126,7 +132,7 @@ impl<'a> Play<'a> {
     }
 
     /// Cuts or mends the links from those of these hosts that are in the office to all that are not.
-    fn set_line(&self, hosts: &[(String, usize)], is_up: bool) {
+    pub(super) fn set_line(&self, hosts: &[(String, usize)], is_up: bool) {
         let sim = &self.run.sim;
         for (a, _) in hosts.iter().filter(|(_, site)| *site == OFFICE) {
             for (b, _) in hosts::all(self.story).iter().filter(|(_, site)| *site != OFFICE) {
@@ -172,6 +178,10 @@ impl<'a> Play<'a> {
         }
         note("FAULT the office burns; its people go on from home");
         for node in hosts::nodes(self.story, true) {
+            if self.story.survivors != Survivors::Devices {
+                let disk = self.run.keeper.machines[node].remains(self.rng.random());
+                self.diary.with(|notes| notes.disks.extend(disk));
+            }
             self.run.keeper.lose(&mut self.run.sim, node, Duration::MAX);
         }
         self.run.sim.crash(router_name(OFFICE));
@@ -194,6 +204,7 @@ impl<'a> Play<'a> {
         let (diary, to) = (self.diary.clone(), self.run.sim.elapsed());
         self.watch_until(to + AFTER)?;
         self.correct_clocks();
+        self.run.history.with(|inner| inner.features.must_stop = true);
         if self.story.ending != Ending::Rejoin {
             self.run.until("the office is rescued", LIVENESS, |_| Ok(diary.with(|notes| notes.is_rescued)))?;
         }
@@ -208,7 +219,12 @@ impl<'a> Play<'a> {
             Ok((0..=PATIENT).all(|client| rooms.iter().all(|room| talks(client, room))))
         })?;
         note("everybody talks again");
+        self.run
+            .until("every provisional ack is settled", LIVENESS, |_| Ok(diary.with(|notes| notes.unsettled == 0)))?;
         diary.with(|notes| notes.is_over = true);
+        self.run.until("no scheduled message is pending", LIVENESS, |run| {
+            Ok(run.history.with(|inner| inner.features.has_stopped))
+        })?;
         self.run.until("the cluster is whole", LIVENESS, |run| evidence::is_settled(&run.keeper.stores()))?;
         self.run.settle()
     }
@@ -220,8 +236,9 @@ impl<'a> Play<'a> {
             let cut = notes.cut_from.unwrap_or_default()..notes.cut_to.unwrap_or_default();
             self.run.history.with(|history| {
                 let case = Case { story: self.story, cut, notes, history, in_office, evidence: &evidence };
-                let (mut wrong, history) = (invariants::check(&case), case.usual_history());
-                wrong.extend(invariants::check_usual(notes, &history, &mut evidence));
+                let (mut wrong, (usual, moved)) = (invariants::check(&case), case.usual_history());
+                wrong.extend(features::check(&history.features, &mut evidence));
+                wrong.extend(invariants::check_usual(notes, &usual, &moved, &mut evidence));
                 Ok(wrong)
             })
         })

@@ -63,6 +63,34 @@ impl Trouble {
     }
 }
 
+/// What happens to the links before the office is isolated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LinkFault {
+    Nothing,
+    Flapping,
+    OneLink,
+    OneWay,
+}
+
+impl LinkFault {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Nothing => "steady links",
+            Self::Flapping => "flapping link",
+            Self::OneLink => "one link down",
+            Self::OneWay => "one link down one way",
+        }
+    }
+}
+
+/// What is left of an office that is lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Survivors {
+    DevicesAndDisks,
+    Devices,
+    Disks,
+}
+
 /// See the module.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Story {
@@ -75,6 +103,9 @@ pub(super) struct Story {
     pub(super) length: Duration,
     pub(super) ending: Ending,
     pub(super) trouble: Trouble,
+    pub(super) link_fault: LinkFault,
+    pub(super) survivors: Survivors,
+    pub(super) is_strict: bool,
 }
 
 impl Story {
@@ -90,7 +121,15 @@ impl Story {
         };
         let length = Duration::from_millis(rng.random_range(millis));
         let trouble = if length > TROUBLE { Trouble::ALL[(number / 2 % 5) as usize] } else { Trouble::Nothing };
-        Self { seed, is_inside: number % 3 == 1, delivers_late: rng.random(), length, ending, trouble }
+        let link_fault = match number % 7 {
+            0 => LinkFault::OneLink,
+            2 => LinkFault::Flapping,
+            4 => LinkFault::OneWay,
+            _ => LinkFault::Nothing,
+        };
+        let survivors = [Survivors::DevicesAndDisks, Survivors::Devices, Survivors::Disks][(number / 5 % 3) as usize];
+        let (is_inside, is_strict) = (number % 3 == 1, number % 11 == 7);
+        Self { seed, is_inside, delivers_late: rng.random(), length, ending, trouble, link_fault, survivors, is_strict }
     }
 
     /// The cluster's size.

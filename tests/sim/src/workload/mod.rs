@@ -8,12 +8,13 @@ mod reading;
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::try_join_all;
 use hansard_client::{Client, ClientError, Config};
 use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
 use tokio::time::{Instant, sleep};
 
 use crate::{
+    features,
     history::{Deed, Done, History, Outcome},
     layout::{ROOMS, ROUTERS, router_url, stays},
     net::connector,
@@ -53,9 +54,11 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
         note("has done all");
         Ok(())
     };
-    let (done, followed): (turmoil::Result, Vec<turmoil::Result>) = tokio::join!(deeds, join_all(follows));
-    followed.into_iter().collect::<turmoil::Result>()?;
-    done
+    let features = async {
+        let routers = (0..ROUTERS).map(router_url).collect();
+        if index == 0 { features::run(routers, history.clone(), plan.rng("features", 0)).await } else { Ok(()) }
+    };
+    tokio::try_join!(deeds, try_join_all(follows), Box::pin(features)).map(drop)
 }
 
 /// Connects, to any of the routers first; for as long as it takes.

@@ -1,9 +1,11 @@
 //! What may never happen to offices, one file each. They go by what people were told and by what records hold.
 
 mod acks_outlive_fire;
+mod acks_wait;
 mod heir_waits;
 mod holds_unheard;
 mod lease_ends;
+mod one_link;
 mod one_room;
 mod refused_unsaid;
 mod rescue_waits;
@@ -11,7 +13,7 @@ mod sees_no_more;
 mod seqs_once;
 mod talks_on;
 
-use std::{ops::Range, time::Duration};
+use std::{collections::BTreeSet, ops::Range, time::Duration};
 
 use hansard_domain::Kind;
 
@@ -21,7 +23,7 @@ use super::{
 };
 use crate::{
     evidence::Evidence,
-    history::{Done, Inner as History, Outcome},
+    history::{Done, Inner as History},
     invariants::check_some,
 };
 
@@ -39,7 +41,9 @@ pub(super) struct Case<'a> {
 
 type Check = fn(&Case<'_>) -> Vec<String>;
 
-const ALL: [(&str, Check); 10] = [
+const ALL: [(&str, Check); 12] = [
+    ("acks_wait", acks_wait::check),
+    ("one_link", one_link::check),
     ("acks_outlive_fire", acks_outlive_fire::check),
     ("one_room", one_room::check),
     ("seqs_once", seqs_once::check),
@@ -74,25 +78,33 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
 }
 
 /// All violations of the usual invariants, by the messages and edits of the rooms whose texts stay.
-pub(super) fn check_usual(notes: &Notes, history: &History, evidence: &mut Evidence) -> Vec<String> {
+pub(super) fn check_usual(
+    notes: &Notes,
+    history: &History,
+    moved: &BTreeSet<String>,
+    evidence: &mut Evidence,
+) -> Vec<String> {
     evidence.rooms.remove(&notes.rooms[&Place::Brief]);
     for room in evidence.rooms.values_mut() {
         room.entries.retain(|entry| matches!(entry.kind, Kind::Message | Kind::Edit));
+        room.entries.retain(|entry| !entry.recovered && !moved.contains(&entry.request));
     }
     check_some(history, evidence, |name| USUAL.contains(&name))
 }
 
 impl Case<'_> {
-    /// The history for [`check_usual`]: an ack that a rescue has given up, as it may, counts as never given.
-    pub(super) fn usual_history(&self) -> History {
-        let mut done = self.history.done.clone();
-        done.retain(|done| done.room != self.notes.rooms[&Place::Brief]);
-        for done in &mut done {
-            if let Some(at) = self.lost_ack(done).filter(|at| self.may_give_up(&done.room, *at)) {
-                done.ended = Some((at, Outcome::Unknown));
-            }
-        }
-        History { people: self.history.people.clone(), done, ..History::default() }
+    /// The history for [`check_usual`], and the requests that it leaves out because they were resent or recovered at
+    /// another seq. `acks_outlive_fire` checks those.
+    pub(super) fn usual_history(&self) -> (History, BTreeSet<String>) {
+        let is_recovered = |done: &Done| self.evidence.places(&done.request).iter().any(|(_, entry)| entry.recovered);
+        let all = self.history.done.iter().filter(|done| done.room != self.notes.rooms[&Place::Brief]).cloned();
+        let (moved, done): (Vec<Done>, _) = all.partition(|done| self.lost_ack(done).is_some() || is_recovered(done));
+        let usual = History { people: self.history.people.clone(), done, ..History::default() };
+        (usual, moved.into_iter().map(|done| done.request).collect())
+    }
+
+    fn has_failover(&self) -> bool {
+        self.story.ending != Ending::Rejoin
     }
 
     /// Whether a room was at home in the office.
@@ -111,7 +123,8 @@ impl Case<'_> {
     fn may_give_up(&self, room: &str, acked: Duration) -> bool {
         // An ack may be on its way when the fire comes.
         let alone = self.notes.alone_at.map(|from| from..self.cut.end + Duration::from_millis(50));
-        self.story.ending != Ending::Rejoin
+        self.has_failover()
+            && !self.story.is_strict
             && self.is_of_office(room)
             && alone.is_some_and(|alone| alone.contains(&acked))
     }

@@ -1,4 +1,5 @@
-//! A request that was refused is never said: not in the office, and not when the line is back.
+//! A request that was refused is never said: not in the office, and not when the line is back. The exception is a
+//! message that the lost office had committed: a retry is refused if its room was lost, and a recovery brings it back.
 
 use super::Case;
 use crate::history::Outcome;
@@ -8,7 +9,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let creations = case.notes.creations.iter().filter(|creation| creation.is_refused);
     let refused = deeds.map(|done| &done.request).chain(creations.map(|creation| &creation.request));
     let said = |request: &String| {
-        let (room, entry) = case.evidence.places(request).pop()?;
+        let (room, entry) = case.evidence.places(request).pop().filter(|(_, entry)| !entry.recovered)?;
         Some(format!("request {request} was refused, and is seq {} of {room}", entry.seq))
     };
     refused.filter_map(said).collect()

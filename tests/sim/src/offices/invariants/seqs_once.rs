@@ -31,7 +31,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
             let (from, to) = item.span();
             let fits = match item {
                 Seen::Event(shown) => case.evidence.entry(id, from).is_some_and(|is| shows(shown, is, &room.entries)),
-                Seen::Gap(..) => !room.sees(&case.history.people[client], to),
+                Seen::Gap(..) => is_hidden(room, &case.history.people[client], to),
                 Seen::Hole(..) => false,
             };
             if from != cursor + 1 || !(fits || is_skipped(room, from, to)) {
@@ -41,6 +41,12 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
         }
     }
     wrong
+}
+
+/// An edit is hidden from members who joined after the message that it changes.
+fn is_hidden(room: &Room, person: &str, seq: u64) -> bool {
+    let edit = room.entries.iter().find(|entry| entry.seq == seq && entry.kind == Kind::Edit);
+    !room.sees(person, seq) || edit.and_then(|edit| edit.target).is_some_and(|target| !room.sees(person, target))
 }
 
 fn is_skipped(room: &Room, from: u64, to: u64) -> bool {

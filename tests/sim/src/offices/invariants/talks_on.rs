@@ -19,7 +19,10 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let mut demand = |in_office: bool, what: &str, is_room: &dyn Fn(&String) -> bool, during: Range<Duration>| {
         let (from, to) = (case.cut.start + during.start, case.cut.start + during.end);
         let mut there = case.history.done.iter().filter(|done| (PEOPLE[done.client] == OFFICE) == in_office);
-        if !there.any(|done| is_room(&done.room) && done.begun >= from && done.acked_before(to).is_some()) {
+        let is_read_only = in_office && case.story.is_strict;
+        if !is_read_only
+            && !there.any(|done| is_room(&done.room) && done.begun >= from && done.acked_before(to).is_some())
+        {
             let side = if in_office { "in the office" } else { "outside" };
             wrong.push(format!("nothing was acked {side} in {what}, {during:?} into the cut"));
         }
@@ -36,7 +39,8 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
         demand(true, "its room", &is(Place::Office), LATE..LEASE);
     }
     for person in [REVOKED_IN_OFFICE, REVOKED_OUTSIDE] {
-        if !case.notes.revoked.contains_key(&person) {
+        let gets_no_ack = person == REVOKED_IN_OFFICE && case.story.is_strict;
+        if !gets_no_ack && !case.notes.revoked.contains_key(&person) {
             wrong.push(format!("client{person} could not be revoked during the cut"));
         }
     }
