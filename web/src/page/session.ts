@@ -17,6 +17,7 @@ import type {
   ToWorker,
   Unsent,
 } from '../shared/news.ts';
+import type { ProvisionalMark } from '../shared/provisional.ts';
 import { keepPeople, keepUnsent, readPeople as readKeptPeople } from '../shared/store.ts';
 import { route } from './route.ts';
 import { sessionWorker } from './trusted.ts';
@@ -32,6 +33,8 @@ const kept = signal<Unsent[]>([]);
 const written = signal<Unsent[]>([]);
 /** What was written and is not on the record yet. */
 export const unsent = computed(() => [...kept.value, ...written.value]);
+/** The user's acknowledged changes that have no off-site copy yet. */
+export const provisional = signal<ProvisionalMark[]>([]);
 
 const roomSignals = new Map<string, Signal<Room | undefined>>();
 /** Ascends whenever a room comes, goes or is listed otherwise. */
@@ -226,6 +229,8 @@ function hearNews(news: News): void {
     if (news.threadsChanged) threadChanges.value++;
     if (news.settingsChanged) settingsChanges.value++;
     if (news.unsent) kept.value = news.unsent;
+    const marks = news.provisional;
+    if (marks && (marks.length || provisional.peek().length)) provisional.value = marks;
     if (news.taken) written.value = written.value.filter(({ id }) => !news.taken?.includes(id));
     for (const [person, presence] of news.presence ?? []) {
       presenceOf(person).value = presence;
@@ -305,10 +310,15 @@ export function callOnce<Answer>(method: string, body: object): Promise<Answer> 
 /** What the company's rules want to know before something is done. */
 export const question = signal<{ note: string; answer(yes: boolean): void } | undefined>(undefined);
 
+/** Loads the code for offices. Resolves to nothing in a cluster without homes, or if loading fails. */
+export const loadOffices = async () => office.peek() && import('./offices/offices.tsx').catch(() => undefined);
+
 /** A request with an id of its own, for what changes something. Where the rules ask whether it is meant so, the person is asked. */
 export async function request<Answer>(method: string, body: object): Promise<Answer> {
   try {
-    return await call<Answer>(method, { requestId: drawId(), ...body });
+    const answer = await call<Answer & object>(method, { requestId: drawId(), ...body });
+    void loadOffices().then(offices => offices?.warnIfRevoked(method, body, answer));
+    return answer;
   } catch (error) {
     if (!(error instanceof Refused) || error.fault.reason !== CONFIRM) throw error;
     const { note = '' } = error.fault;
@@ -341,7 +351,8 @@ export async function send(
   { place = '', instead, files = [] }: Sending = {},
 ): Promise<boolean> {
   const id = drawId();
-  const fresh: Unsent = { id, person: me.peek(), room, method, body, files, written: Date.now() };
+  const peer = roomOf(room).peek()?.peer;
+  const fresh: Unsent = { id, person: me.peek(), room, peer, method, body, files, written: Date.now() };
   written.value = [...written.value, fresh];
   const late = new Promise<Unsent>(resolve => setTimeout(() => resolve(fresh), PATIENCE_MS));
   const stored = await Promise.race([keepUnsent(fresh, place, instead).catch(() => fresh), late]);

@@ -18,6 +18,7 @@ interface Waiting {
   tries: number;
   /** It is not tried again where nobody answers it now. */
   once: boolean;
+  onRetry: ((fault: Fault) => void) | undefined;
   /** The field of `ReadAsOf` in which it went last. */
   read?: string | undefined;
 }
@@ -39,9 +40,9 @@ export class Calls {
   ) {}
 
   /** `method` such as `RoomService/GetRoom`; the answer is the response message. */
-  call<Answer>(method: string, body: object, once = false): Promise<Answer> {
+  call<Answer>(method: string, body: object, once = false, onRetry?: Waiting['onRetry']): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      this.queue.push({ method, body, resolve, reject, tries: 0, once });
+      this.queue.push({ method, body, resolve, reject, tries: 0, once, onRetry });
       this.next();
     });
   }
@@ -91,6 +92,7 @@ export class Calls {
       return waiting.reject(new Refused(fault));
     const wait = fault.after ?? Math.min(3000, 50 * 2 ** waiting.tries);
     waiting.tries++;
+    waiting.onRetry?.(fault);
     this.resting.add(waiting);
     setTimeout(() => {
       if (!this.resting.delete(waiting)) return;

@@ -1,9 +1,13 @@
 // What was written and is not on the record yet: sent in the order of writing, one at a time in each room, until its outcome is known.
+
+import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import { drawId } from '../shared/id.ts';
 import type { EventJson, Unsent } from '../shared/news.ts';
-import { dropUnsent, readUnsent, replaceUnsent } from '../shared/store.ts';
+import type { Kept } from '../shared/provisional.ts';
+import { readUnsent, replaceUnsent } from '../shared/store.ts';
 import type { Calls } from './calls.ts';
 import { HELD, Refused, UNAUTHENTICATED } from './fault.ts';
+import type { Provisional } from './provisional.ts';
 
 const KINDS: Record<string, string> = {
   'MessageService/SendMessage': 'message',
@@ -20,6 +24,7 @@ export class Outbox {
     /** The newest seq of a room that pages have been told of. */
     private readonly told: (room: string) => number,
     private readonly changed: () => void,
+    private readonly provisional: Pick<Provisional, 'acknowledged' | 'restore'>,
   ) {}
 
   list(): Unsent[] {
@@ -28,7 +33,10 @@ export class Outbox {
 
   async load(person: string): Promise<void> {
     // A browser whose store is damaged has kept nothing.
-    for (const unsent of await readUnsent(person).catch(() => [])) this.add(unsent);
+    for (const unsent of await readUnsent(person).catch(() => [])) {
+      if (unsent.keptSince) this.provisional.restore(unsent as Kept);
+      else this.add(unsent);
+    }
   }
 
   add(unsent: Unsent): void {
@@ -69,7 +77,7 @@ export class Outbox {
       const isIt = held.refused?.reason === HELD && held.room === room && event.sender === me;
       if (!isIt || event.kind !== 'message' || event.text !== held.body.text) continue;
       this.forget(held.id);
-      void this.finish(held, event.seq ?? '');
+      void this.finish(held, { seq: event.seq ?? '' });
       break;
     }
     this.settle(room, Number(event.seq));
@@ -93,8 +101,10 @@ export class Outbox {
       // If the scheduled message has gone out meanwhile, this is refused, and nothing is said twice.
       if (cancels) await this.calls.call('MessageService/CancelScheduled', { ...cancels, room });
       const body = { ...fields, requestId: waiting.id, room };
-      const { commit } = await this.calls.call<{ commit: { seq: string } }>(waiting.method, body);
-      await this.finish(waiting, commit.seq);
+      const { commit } = await this.calls.call<{ commit: CommitJson }>(waiting.method, body, false, ({ reason }) =>
+        this.replace({ ...waiting, delayedBy: reason }),
+      );
+      await this.finish(waiting, commit);
       const seq = Number(commit.seq);
       if (!KINDS[waiting.method] || this.told(room) >= seq) this.forget(waiting.id);
       else this.replace({ ...waiting, seq });
@@ -113,12 +123,14 @@ export class Outbox {
   }
 
   /** It is on the record. If the store does not let go of it, it is sent again one day, and its id keeps it from arriving twice. */
-  private async finish({ refused: _, ...sent }: Unsent, seq: string): Promise<void> {
-    const due = sent.body.acknowledgeBy;
-    if (!due) return dropUnsent(sent.id).catch(() => undefined);
+  private async finish({ refused: _, ...sent }: Unsent, commit: CommitJson): Promise<void> {
+    const { acknowledgeBy: due, cancels: _cancels, ...body } = sent.body;
+    const keepOrDrop = (): Promise<void> => this.provisional.acknowledged({ ...sent, body }, commit);
+    if (!due) return keepOrDrop();
+    const { seq } = commit;
     // The request takes the message's place in one write, so a reload finds the one or the other.
     const ask = { ...sent, id: drawId(), method: 'MessageService/AskAcknowledgement', body: { seq, due }, files: [] };
-    await replaceUnsent(ask).catch(() => undefined);
+    await Promise.allSettled([replaceUnsent(ask), keepOrDrop()]);
     this.add(ask);
   }
 

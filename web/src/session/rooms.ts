@@ -230,6 +230,8 @@ export class Rooms {
     known.cursor = seq;
     this.on.told(known.room.id, { event });
     if (event.goneSeqs?.length) this.on.erased(known.room.id, event.goneSeqs);
+    // The cached history may contain lost messages.
+    if (event.kind === 'room_restored') this.on.erased(known.room.id);
     if (seq <= known.room.head) return;
     const isMessage = event.kind === 'message';
     const counts = isMessage && event.sender !== this.me && seq > known.room.read;

@@ -1,12 +1,23 @@
 // The person's one session, for all pages that share this worker.
+
+import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectResponseJson, SetPresenceJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
 import { forgetFiles } from '../shared/files.ts';
 import { type EventJson, merge, type News, type ToPage, type ToWorker } from '../shared/news.ts';
-import { forgetMessages, forgetOthers, forgetPerson, keepLast, readLast } from '../shared/store.ts';
+import {
+  dropUnsent,
+  forgetMessages,
+  forgetOthers,
+  forgetPerson,
+  keepLast,
+  readLast,
+  saveUnsent,
+} from '../shared/store.ts';
 import { Calls } from './calls.ts';
 import { type Fault, Refused, UNAUTHENTICATED } from './fault.ts';
 import { Link, type Token } from './link.ts';
 import { Outbox } from './outbox.ts';
+import { Provisional, REDACT } from './provisional.ts';
 import { Rooms } from './rooms.ts';
 import { TokenSource } from './token.ts';
 
@@ -51,6 +62,16 @@ export class Session {
   );
   private readonly rooms: Rooms;
   private readonly outbox: Outbox;
+  private readonly provisional: Provisional = new Provisional(this.calls, {
+    save: entry => saveUnsent(entry).catch(() => undefined),
+    drop: id => dropUnsent(id).catch(() => undefined),
+    changed: () => this.tell({ provisional: this.provisional.marks() }),
+    failed: entry => {
+      // The outbox may still wait for the event of the lost copy.
+      this.outbox.forget(entry.id);
+      this.outbox.add(entry);
+    },
+  });
   private readonly link: Link;
   private readonly presence = new Map<string, { availability: string; until: number }>();
   private state: News['link'] = 'connecting';
@@ -86,6 +107,7 @@ export class Session {
         gone: room => this.tell({ gone: [room] }),
         told: (room, { event, gap }) => {
           if (event) this.outbox.seen(event, this.me);
+          this.provisional.observe({ events: event ? [event] : [], gaps: gap ? [gap] : [] });
           for (const page of this.pages.values()) {
             // What is gone for good may stand in any list.
             if (page.watched.has(room) || event?.goneSeqs?.length)
@@ -96,13 +118,18 @@ export class Session {
         },
         reset: room => this.tell({ reset: [room] }),
         settled: (room, seq) => this.outbox.settle(room, seq),
-        erased: (room, seqs) => void forgetMessages(room, seqs).catch(() => undefined),
+        erased: (room, seqs) => {
+          void forgetMessages(room, seqs).catch(() => undefined);
+          // A failover puts the room's scheduled messages on hold.
+          if (!seqs) this.tell({ scheduledChanged: true });
+        },
       },
     );
     this.outbox = new Outbox(
       this.calls,
       room => this.rooms.cursor(room),
       () => this.tell({ unsent: this.outbox.list() }),
+      this.provisional,
     );
     setInterval(() => {
       for (const { port, heard } of this.pages.values())
@@ -195,6 +222,7 @@ export class Session {
       listed: this.listed,
       ...LISTS,
       unsent: this.outbox.list(),
+      provisional: this.provisional.marks(),
       presence: [...this.presence] as News['presence'] & object,
     });
     if (isOther || this.state === 'signed-out' || this.state === 'notice' || !this.begun) {
@@ -214,8 +242,17 @@ export class Session {
   private async callFor(page: Page, said: Extract<ToWorker, { do: 'call' }>): Promise<void> {
     const { id, method, body, once } = said;
     try {
-      page.port.post({ answer: id, body: await this.calls.call(method, body, once) });
-      const { room, seq } = body as { room: string; seq: string };
+      const { room = '', requestId = '', ...fields } = body as Record<string, string>;
+      const { seq, targetSeq } = fields;
+      // A failover may come before the answer, and must not bring the message back.
+      if (method === REDACT) this.provisional.deleted(room, [targetSeq]);
+      const answer = await this.calls.call<{ commit?: CommitJson; events?: EventJson[] }>(method, body, once);
+      if (/\/List(History|Thread)$/.test(method)) this.provisional.observe(answer);
+      if (answer.commit?.provisional) {
+        const sent = { id: requestId, person: this.me, room, method, body: fields, written: Date.now() };
+        void this.provisional.acknowledged(sent, answer.commit);
+      }
+      page.port.post({ answer: id, body: answer });
       if (method === 'MessageService/MarkRead') this.rooms.readUpTo(room, Number(seq));
       if (method === 'MessageService/MarkUnread') this.rooms.markUnread(room, Number(seq));
       if (/\/(MarkRepliesRead|MarkMentionRead|FollowThread)$/.test(method)) {
@@ -271,6 +308,7 @@ export class Session {
     if (this.me || !person) this.calls.refuseAll(fault);
     this.rooms.clear();
     this.outbox.clear(person);
+    this.provisional.clear();
     this.listed = false;
     this.own = { availability: 'AVAILABILITY_AVAILABLE' };
     this.me = this.rooms.me = person;

@@ -4,6 +4,7 @@ import type { EventJson, GapJson, Role, RoleJson, VisibilityJson } from '../gen/
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
 import type { AvailabilityJson, OfficeAloneJson } from '../gen/hansard/v1/session_pb.ts';
 import type { Fault } from '../session/fault.ts';
+import type { ProvisionalMark } from './provisional.ts';
 
 export type { EventJson, GapJson, Role, RoleJson, StatusJson, VisibilityJson };
 
@@ -83,6 +84,16 @@ export interface Unsent {
   refused?: Fault;
   /** Its place in the record, which pages have not been told of yet. */
   seq?: number;
+  /** The other member of a direct conversation, for reopening it after a failover. */
+  peer?: string | undefined;
+  /** The reason of the last retryable refusal. */
+  delayedBy?: string;
+  /** When its provisional ack arrived, in milliseconds. Such an entry counts as sent. */
+  keptSince?: number;
+  /** The seq in `body` belongs to the direct conversation that replaces the lost `room`. */
+  targetsNewRoom?: boolean;
+  /** A failover lost it, and the resend was refused. */
+  wasLost?: boolean;
 }
 
 export interface Presence {
@@ -125,6 +136,7 @@ export interface News {
   listed?: boolean;
   gone?: string[];
   unsent?: Unsent[];
+  provisional?: ProvisionalMark[];
   /** What pages have handed over to be sent. */
   taken?: string[];
   presence?: [string, Presence][];

@@ -80,6 +80,13 @@ export async function replaceUnsent(unsent: Unsent): Promise<void> {
   await (await open()).put('unsent', unsent);
 }
 
+/** Replaces the entry with the same request id, or adds one. */
+export async function saveUnsent({ order: _, ...unsent }: Unsent): Promise<void> {
+  const tx = (await open()).transaction('unsent', 'readwrite', { durability: 'strict' });
+  const order = await tx.store.index('id').getKey(unsent.id);
+  await Promise.all([tx.store.put(order ? { ...unsent, order } : unsent), tx.done]);
+}
+
 export async function readUnsent(person: string): Promise<Unsent[]> {
   return (await (await open()).getAll('unsent')).filter(unsent => unsent.person === person);
 }

@@ -1,6 +1,8 @@
 // Sends what a closed page has left in its outbox. A page may be at it too: both keep each room's order, and use the same request ids.
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
+import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { Unsent } from '../shared/news.ts';
+import { toKept } from '../shared/provisional.ts';
 import { raise, readSetup, registration } from './notifications.ts';
 import { connect } from './router.ts';
 
@@ -24,7 +26,7 @@ export async function flush(): Promise<void> {
   opening.onupgradeneeded = () => opening.transaction?.abort();
   const db = await result(opening);
   const store = (): IDBObjectStore => db.transaction('unsent', 'readwrite').objectStore('unsent');
-  const waiting = (await result<Unsent[]>(store().getAll())).filter(({ refused }) => !refused);
+  const waiting = (await result<Unsent[]>(store().getAll())).filter(({ refused, keptSince }) => !refused && !keptSince);
   const [stuck] = waiting.length ? await send(waiting, store).catch(() => waiting.map(({ room }) => room)) : [];
   db.close();
   if (stuck) {
@@ -40,12 +42,21 @@ async function send(waiting: Unsent[], store: () => IDBObjectStore): Promise<Ite
   const { call } = await connect();
   const { people } = await call<GetPeopleResponseJson>('PersonService/GetPeople', {});
   const stuck = new Set<string>();
-  for (const { id, person, room, method, body, order = 0 } of waiting) {
+  for (const unsent of waiting) {
+    const { id, person, room, method, body, order = 0 } = unsent;
     if (person !== people?.[0]?.id || stuck.has(room)) continue;
-    const isSent =
-      !body.acknowledgeBy && !body.cancels && (await call(method, { ...body, requestId: id, room }).catch(() => false));
-    if (isSent) await result(store().delete(order));
-    else stuck.add(room);
+    const answer =
+      !body.acknowledgeBy &&
+      !body.cancels &&
+      (await call<{ commit?: CommitJson }>(method, { ...body, requestId: id, room }).catch(() => undefined));
+    if (!answer) {
+      stuck.add(room);
+      continue;
+    }
+    const kept = toKept(unsent, answer.commit);
+    // A page may have removed the entry meanwhile, for example at sign-out.
+    const stored = await result(store().openCursor(order));
+    if (stored) await (kept ? result(stored.update(kept)) : result(stored.delete()));
   }
   return stuck;
 }

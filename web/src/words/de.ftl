@@ -56,7 +56,6 @@ files-here = Hier geteilte Dateien
 drafts-refused = nicht gesendet
 archived-rooms = Archivierte Räume
 archived-note = Dieser Raum ist archiviert. Er lässt sich weiter lesen und durchsuchen.
-archived-no-join = Dieser Raum ist archiviert und nimmt niemanden mehr auf.
 archived-ask = Seine Leitung kann ihn zurückholen.
 unarchive-room = Aus dem Archiv holen
 alone = Hier ist noch niemand sonst.
@@ -81,10 +80,6 @@ pages = Mehr
 welcome = Willkommen
 welcome-text = In Räumen sprechen alle miteinander, die zu einem Team oder einer Sache gehören, und zu zweit direkt. Sie sind noch in keinem Raum: Finden Sie einen, oder schreiben Sie jemandem.
 welcome-keys = { $jump } springt zu jedem Raum und jeder Person. { $keys } zeigt alle Tasten.
-no-room = Diesen Raum gibt es nicht
-no-room-text = Es gibt ihn nicht, oder er steht Ihnen nicht offen.
-past-room = Sie sind nicht mehr in diesem Raum. Was Sie gelesen hatten, bleibt hier.
-to-rooms = Zu Ihren Räumen
 cannot-show = Das lässt sich nicht anzeigen
 topic = Thema
 
@@ -101,7 +96,6 @@ members = { $members ->
 invite = Einladen
 leave = Raum verlassen
 find-person = Jemanden beim Namen finden
-more-people = Mehr anzeigen
 role = { $role ->
         [ROLE_OWNER] Leitung
         [ROLE_GUEST] Gast
@@ -121,9 +115,7 @@ closed-note = Dieser Raum ist geschlossen. Er lässt sich lesen, nimmt aber nich
 ## Nachrichten
 automatic = automatische Antwort
 bold = Fett
-italic = Kursiv
 code = Code
-keys = Tastatur
 ctrl = Strg
 write-short = Nachricht
 write-to = Nachricht an { $room }
@@ -140,10 +132,8 @@ edit = Bearbeiten
 editing = Sie bearbeiten eine Nachricht
 edited = bearbeitet
 written-at = geschrieben um { $time }
+recovered-at = wiederhergestellt, ursprünglich gesendet: { $time }
 versions = Änderungen
-version-now = Jetzt
-version-earlier = Früher
-version-first = Zuerst
 copy-link = Link kopieren
 link-copied = Link kopiert
 delete = Löschen
@@ -209,14 +199,6 @@ reminders-due = { $due ->
         [one] Eine Erinnerung ist fällig. Sie finden sie unter „Gemerkt“.
        *[other] { $due } Erinnerungen sind fällig. Sie finden sie unter „Gemerkt“.
     }
-in-an-hour = In einer Stunde
-this-evening = Heute Abend
-tomorrow = Morgen
-next-monday = Nächsten Montag
-other-time = Oder wählen Sie Datum und Uhrzeit
-times-in-zone = Zeitzone: { $zone }.
-time-missing = Geben Sie Datum und Uhrzeit an.
-time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
 
 ## Suche
 search = Suche
@@ -227,14 +209,12 @@ found = Was gefunden wurde
 more-found = Mehr zeigen
 searched-until = Ihre Räume und Gespräche sind bis { $time } durchsucht.
 back-to-found = Zurück zu den Treffern
-me = mir
 from-person = Von { $name }
 span = { $open ->
         [end] Seit { $since }
         [begin] Bis { $until }
        *[no] { $since } – { $until }
     }
-find-room = Raum nach Namen finden
 order = Reihenfolge
 direct-talk = Direktnachricht
 
@@ -278,6 +258,7 @@ event-gap = { $gap ->
         [GAP_REASON_BEFORE_MEMBERSHIP] Sie sehen, was seit Ihrem Beitritt gesagt wurde
         [GAP_REASON_RETENTION] Ältere Nachrichten werden nicht mehr aufbewahrt
         [GAP_REASON_ERASED] Was hier stand, wurde auf Verlangen endgültig gelöscht
+        [GAP_REASON_LOST] Nach einem Ausfall können hier Nachrichten fehlen
        *[other] Manche Nachrichten sind nicht mehr da
     }
 event-other = { $who }: { $kind }
@@ -328,7 +309,6 @@ profile-title = Funktion
 profile-office = Büro
 department = Abteilung
 email = E-Mail
-time-zone = Zeitzone
 their-time = Ortszeit
 local-time = dort { $time }
 about-person = Über { $name }

@@ -56,7 +56,6 @@ files-here = Files shared here
 drafts-refused = not sent
 archived-rooms = Archived rooms
 archived-note = This room is archived. It can still be read and searched.
-archived-no-join = This room is archived, and takes no new members.
 archived-ask = An owner can bring it back.
 unarchive-room = Unarchive
 alone = Nobody else is here yet.
@@ -81,10 +80,6 @@ pages = More
 welcome = Welcome
 welcome-text = People talk in rooms, each for a team or a matter, and directly with each other. You are in no room yet: find one, or write to somebody.
 welcome-keys = { $jump } jumps to any room or person. { $keys } shows all keys.
-no-room = No such room
-no-room-text = It does not exist, or it is not open to you.
-past-room = You are not in this room any more. What you had read stays here.
-to-rooms = To your rooms
 cannot-show = This can't be shown
 topic = Topic
 
@@ -101,7 +96,6 @@ members = { $members ->
 invite = Invite
 leave = Leave this room
 find-person = Find somebody by name
-more-people = Show more
 role = { $role ->
         [ROLE_OWNER] Owner
         [ROLE_GUEST] Guest
@@ -121,9 +115,7 @@ closed-note = This room is closed. It can be read, and takes nothing more.
 ## Messages
 automatic = automatic answer
 bold = Bold
-italic = Italic
 code = Code
-keys = Keyboard
 ctrl = Ctrl
 write-short = Message
 write-to = Write to { $room }
@@ -140,10 +132,8 @@ edit = Edit
 editing = Editing a message
 edited = edited
 written-at = written at { $time }
+recovered-at = recovered, originally sent { $time }
 versions = Edit history
-version-now = Now
-version-earlier = Earlier
-version-first = First
 copy-link = Copy link
 link-copied = Link copied
 delete = Delete
@@ -209,14 +199,6 @@ reminders-due = { $due ->
         [one] A reminder is due. You find it under “Saved”.
        *[other] { $due } reminders are due. You find them under “Saved”.
     }
-in-an-hour = In 1 hour
-this-evening = This evening
-tomorrow = Tomorrow
-next-monday = Next Monday
-other-time = Or choose a date and time
-times-in-zone = Time zone: { $zone }.
-time-missing = Enter a date and a time.
-time-past = That time has passed. Choose one in the future.
 
 ## Search
 search = Search
@@ -227,14 +209,12 @@ found = What was found
 more-found = Show more
 searched-until = Searched your rooms and conversations until { $time }.
 back-to-found = Back to what was found
-me = me
 from-person = From { $name }
 span = { $open ->
         [end] Since { $since }
         [begin] Until { $until }
        *[no] { $since } – { $until }
     }
-find-room = Find a room by name
 order = Order
 direct-talk = Direct message
 
@@ -278,6 +258,7 @@ event-gap = { $gap ->
         [GAP_REASON_BEFORE_MEMBERSHIP] You see what was said since you joined
         [GAP_REASON_RETENTION] Older messages are no longer kept
         [GAP_REASON_ERASED] What stood here was erased on request
+        [GAP_REASON_LOST] Messages may be missing here after an outage
        *[other] Some messages are no longer here
     }
 event-other = { $who }: { $kind }
@@ -330,7 +311,6 @@ profile-title = What you do
 profile-office = Office
 department = Department
 email = E-mail
-time-zone = Time zone
 their-time = Their time
 local-time = { $time } there
 about-person = About { $name }

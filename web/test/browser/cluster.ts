@@ -78,8 +78,8 @@ export class Cluster {
     await promisify(execFile)(program, ['dev', 'wait', '--data', this.data]);
   }
 
-  /** With offices: cuts one off, or joins it again. */
-  line(act: 'cut' | 'join', office: string): void {
+  /** With offices: isolates, reconnects or destroys an office. */
+  line(act: 'cut' | 'join' | 'burn', office: string): void {
     const quiet = act === 'cut' ? ['--quiet'] : [];
     execFileSync(program, ['dev', act, office, ...quiet, '--data', this.data], { stdio: 'ignore' });
   }

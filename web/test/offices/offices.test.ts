@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { Cluster } from '../browser/cluster.ts';
-import { hears, People, PHONE, write } from '../browser/people.ts';
+import { hears, kept, People, PHONE, textsOf, write } from '../browser/people.ts';
+import { startProxy } from './proxy.ts';
 
 const BANGALORE = 2;
 /** A cut is noticed by nodes, then by routers, and then by a page that looks every 15 s. */
@@ -43,7 +44,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await carol.locator(`.room-link[href="${path}"]`).click();
 
     cluster.line('cut', 'bangalore');
-    await carol.getByText('Bangalore has been on its own since').waitFor(LINE);
+    await carol.getByText('Bangalore has been isolated since').waitFor(LINE);
     await carol.getByText("launch is in Boston, which can't be reached.").waitFor(LINE);
     // Somebody who comes during the cut, by phone and in German.
     const dave = await people.open('dave', { router: BANGALORE, path, ...PHONE, locale: 'de-DE' });
@@ -67,7 +68,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     const erin = await people.open('erin', { path, ...PHONE });
     await erin.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
     await carol.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
-    await carol.getByText('has been on its own').waitFor({ ...LINE, state: 'detached' });
+    await carol.getByText('has been isolated').waitFor({ ...LINE, state: 'detached' });
     await shoot('link', carol, erin);
     await erin.getByRole('button', { name: 'Open the branch' }).tap();
     await hears(erin, 'Monday is safer.');
@@ -81,6 +82,117 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     throw error;
   } finally {
     await people.browser.close();
+    await cluster.stop();
+  }
+});
+
+test('provisional messages become final after a partition, and are resent once after a failover', async () => {
+  const cluster = await Cluster.start(undefined, ['--offices']);
+  const people = await People.start(cluster);
+  const proxy = await startProxy(cluster.address(BANGALORE));
+  try {
+    const room = cluster.roomCalled('bangalore');
+    const path = `/rooms/${room}`;
+    const sendAt = new Date(Date.now() + 86_400_000).toISOString();
+    for (const text of ['Still wanted.', 'No longer wanted.'])
+      await cluster.call('carol', 'MessageService/ScheduleMessage', { room, text, sendAt });
+    await cluster.call('carol', 'RoomService/InviteMember', { room, person: await cluster.person('erin') });
+    await cluster.say('alice', cluster.roomCalled('launch'), 'Lunch in Boston.');
+    const carol = await people.open('carol', { baseURL: proxy.address, path });
+    const message = (text: string) => carol.locator('.message[data-seq]', { hasText: text });
+    const mark = (text: string) => message(text).getByText('Saved in this office');
+    const isolate = async (): Promise<void> => {
+      cluster.line('cut', 'bangalore');
+      await carol.getByText('has been isolated since').waitFor(LINE);
+    };
+    await write(carol, 'Lunch in Bangalore.');
+    await hears(carol, 'Lunch in Bangalore.');
+    await cluster.waitApplied();
+
+    await isolate();
+    await write(carol, 'First partition.');
+    await mark('First partition.').waitFor(LINE);
+    await shoot('provisional', carol);
+    await carol.goto('/search?text=lunch');
+    await carol.getByText('These results are incomplete').waitFor(LINE);
+    await shoot('search', carol);
+    await carol.goto(path);
+    await mark('First partition.').waitFor(LINE);
+    cluster.line('join', 'bangalore');
+    await mark('First partition.').waitFor({ ...LINE, state: 'detached' });
+    await carol.getByText('has been isolated').waitFor({ ...LINE, state: 'detached' });
+    assert.equal(await kept(carol, 'unsent'), '[]');
+
+    await isolate();
+    await carol.getByRole('button', { name: 'Add a room' }).click();
+    await carol.getByRole('menuitem', { name: 'New room' }).click();
+    await carol.getByLabel('Name', { exact: true }).fill('temporary');
+    await carol.getByRole('button', { name: 'Create', exact: true }).click();
+    await carol.getByRole('heading', { name: 'temporary' }).waitFor(LINE);
+    await write(carol, 'In a lost room.');
+    await mark('In a lost room.').waitFor(LINE);
+    await carol.goto(path);
+    await write(carol, 'Second partition.');
+    await mark('Second partition.').waitFor(LINE);
+    await write(carol, 'A password.');
+    await mark('A password.').waitFor(LINE);
+    await message('A password.').hover();
+    await message('A password.').getByRole('button', { name: 'More', exact: true }).click();
+    await carol.getByRole('menuitem', { name: 'Delete' }).click();
+    await carol.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+    await hears(carol, 'This message was deleted.');
+    await carol.getByRole('button', { name: '3 members' }).click();
+    await carol.locator('.people li', { hasText: 'erin' }).getByText('⋯').click();
+    await carol.getByRole('menuitem', { name: 'Remove from this room' }).click();
+    await carol.getByText('The Boston office has not received this change.').waitFor();
+    await shoot('unreached', carol);
+    await carol.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+    await carol.reload();
+    await mark('Second partition.').waitFor(LINE);
+
+    cluster.line('burn', 'bangalore');
+    proxy.pointAt(cluster.address(0));
+    await cluster.call('operator1', 'ClusterService/RescueOffice', { rescue: { office: 'bangalore', gone: true } });
+    const operator = await people.open('operator2', { path: '/waits' });
+    const notice = /Messages written in the Bangalore office between .*\d.* and .* may be lost\./;
+    await operator.getByText(notice).waitFor(LINE);
+    await shoot('approve', operator);
+    await operator.getByRole('button', { name: 'Agree' }).click();
+    await carol.getByText(notice).waitFor(LINE);
+    await operator.context().close();
+    await carol.locator('.row:has(.restored) ~ .row', { hasText: 'carol removed erin' }).waitFor(LINE);
+    const texts = ['Lunch in Bangalore.', 'First partition.', 'Second partition.'];
+    assert.deepEqual(await textsOf(carol, ''), texts);
+    const history = await cluster.history('dave', room);
+    assert.deepEqual(
+      history.flatMap(({ text }) => text ?? []),
+      texts,
+    );
+    await carol.getByRole('button', { name: 'Check members' }).click();
+    await carol.locator('.people li', { hasText: 'dave' }).waitFor();
+    const dave = await people.open('dave', { path, ...PHONE, locale: 'de-DE' });
+    await dave.getByText('sind möglicherweise verloren').waitFor();
+    assert.equal(await dave.getByText('Mitglieder prüfen').count(), 0);
+    await shoot('failover', carol, dave);
+
+    await carol.locator('.room-link[href="/drafts"]').click();
+    await carol.locator('.refused', { hasText: 'In a lost room.' }).waitFor(LINE);
+    const scheduled = (text: string) => carol.locator('.excerpts li', { hasText: text });
+    await scheduled('Still wanted.').getByText('On hold after').waitFor(LINE);
+    await shoot('drafts', carol);
+    await scheduled('Still wanted.').getByRole('button', { name: 'Confirm' }).click();
+    await scheduled('No longer wanted.').getByRole('button', { name: 'Discard' }).click();
+    await carol.getByText('On hold after').first().waitFor({ state: 'detached' });
+    assert.equal(await scheduled('wanted.').count(), 1);
+    await scheduled('Still wanted.').getByRole('button', { name: 'Send now' }).waitFor();
+    assert.deepEqual(people.faults, []);
+  } catch (error) {
+    const pages = people.browser.contexts().flatMap(context => context.pages());
+    for (const [at, page] of pages.entries()) await shoot(`failed-${at}`, page);
+    throw error;
+  } finally {
+    await people.browser.close();
+    proxy.close();
     await cluster.stop();
   }
 });

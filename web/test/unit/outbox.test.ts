@@ -23,6 +23,7 @@ async function send(body: Unsent['body'], refuses = ''): Promise<{ asked: object
     calls,
     () => 7,
     () => undefined,
+    { acknowledged: async () => undefined, restore: () => undefined },
   );
   outbox.add({ id: '1', person: 'ann', room: 'r', method: 'MessageService/SendMessage', body, written: 0 });
   await settled();

@@ -8,3 +8,4 @@ export const Reach = lazy(async () => (await load()).Reach, true);
 export const BranchEvent = lazy(async () => (await load()).BranchEvent, true);
 export const Home = lazy(async () => (await load()).Home, true);
 export const HomeChoice = lazy(async () => (await load()).HomeChoice, true);
+export const Restored = lazy(async () => (await load()).Restored, true);

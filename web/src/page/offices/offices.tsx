@@ -6,18 +6,20 @@ import { useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson, Room } from '../../shared/news.ts';
+import { MAX_KEPT } from '../../shared/provisional.ts';
+import { panel } from '../panel/open.ts';
 import { tell } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
 import { go } from '../route.ts';
-import { office, personOf, refresh, request, roomOf } from '../session.ts';
+import { office, personOf, provisional, refresh, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, seen } from '../ui/name.ts';
 import { learnWords, t } from '../words.ts';
+import { placeOf } from './place.ts';
+
+export { showWarnings, unreachedWarnings, warnIfRevoked } from './unreached.tsx';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
-
-/** Operators write sites in small letters, and people know them as names of places. */
-const placeOf = (site: string): string => seen(site).replace(/(^|[ -])\p{Ll}/gu, first => first.toUpperCase());
 
 export function OfficeAlone(): VNode | null {
   const { site = '', alone } = office.value ?? {};
@@ -27,6 +29,7 @@ export function OfficeAlone(): VNode | null {
     <p>
       <Icon of={Unplug} size={16} />{' '}
       {t('office-alone', { office: placeOf(site) || t('this-office'), since: since ?? '', until: until ?? '' })}
+      {provisional.value.length >= MAX_KEPT && ` ${t('provisional-full')}`}
     </p>
   );
 }
@@ -109,6 +112,28 @@ export function BranchEvent({ event }: { event: EventJson }): VNode {
       {t('branch-event', words)}{' '}
       {branch && <Enter origin={room} branch={branch} look="link" label={t('open-branch')} />}
     </>
+  );
+}
+
+/** Reports a failover or a restore, and asks the room's owners to repeat lost removals and deletions. */
+export function Restored({ event: { room = '', lostOffice, lostSince = '', time = '' } }: { event: EventJson }): VNode {
+  const known = roomOf(room).value;
+  const format = (at: string): string => dayAndTimeOf(Date.parse(at));
+  return (
+    <span class="restored">
+      {lostOffice && lostSince
+        ? t('restored-office', { office: placeOf(lostOffice), since: format(lostSince), until: format(time) })
+        : t('restored-room')}
+      {known?.role === 'ROLE_OWNER' && !known.peer && (
+        <>
+          {' '}
+          {t('restored-owner')}{' '}
+          <button type="button" class="link" tabIndex={-1} onClick={() => (panel.value = { kind: 'details' })}>
+            {t('restored-members')}
+          </button>
+        </>
+      )}
+    </span>
   );
 }
 

@@ -1,12 +1,16 @@
 // What waits for a second person's yes. Everybody sees it.
 import { Scale } from 'lucide';
 import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { ActJson, DeedJson } from '../../gen/hansard/v1/account_pb.ts';
+import type { GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
+import { lastContact } from '../../model/offices.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import { acts, readActs } from '../acts.ts';
+import { placeOf as officeName } from '../offices/place.ts';
 import { tell } from '../room/actions.ts';
 import { hasRecord, isOfficer, isOperator } from '../server.ts';
-import { me, personOf, request } from '../session.ts';
+import { callOnce, me, personOf, request } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
@@ -78,6 +82,24 @@ function placeOf(what: DeedJson = {}): string {
   return what.liftHold ? '/record/holds' : '';
 }
 
+/** States what a failover may lose. The warning does not wait for the time of the last contact. */
+function FailoverLoss({ site }: { site: string }): VNode {
+  const [since, setSince] = useState(0);
+  useEffect(() => {
+    callOnce<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}).then(
+      ({ nodes = [] }) => setSince(lastContact(nodes, site)),
+      () => undefined,
+    );
+  }, [site]);
+  return (
+    <p>
+      <strong>
+        {t('failover-loss', { office: officeName(site), since: since ? dayAndTimeOf(since) : 'unknown' })}
+      </strong>
+    </p>
+  );
+}
+
 function ActLine({ act }: { act: ActJson }): VNode {
   const { id, what, askedBy = '', aloneAt } = act;
   const place = placeOf(what);
@@ -90,6 +112,8 @@ function ActLine({ act }: { act: ActJson }): VNode {
         <p>
           {textOf(act)} {place && <a href={place}>{t('act-look')}</a>}
         </p>
+        {act.rescue && <FailoverLoss site={act.rescue.office ?? ''} />}
+        {act.strict !== undefined && <p>{t(act.strict ? 'strict-on' : 'strict-off')}</p>}
         <small>{aloneAt ? t('act-alone', { time: dayAndTimeOf(Date.parse(aloneAt)) }) : t('act-waits')}</small>
       </div>
       {(isOperator.value || isOfficer.value) && (

@@ -12,12 +12,12 @@ import { lazy } from '../ui/lazy.tsx';
 import { t } from '../words.ts';
 import { RoomFiles } from '../writing/lazy.ts';
 import { coversRoom, type Panel as Open, panel } from './open.ts';
-import { PersonCard } from './person.tsx';
-import { Pins } from './pins.tsx';
 import { Thread } from './thread.tsx';
-import { Versions } from './versions.tsx';
 
 const Details = lazy(async () => (await import('../more.ts')).Details);
+const PersonCard = lazy(async () => (await import('../more.ts')).PersonCard);
+const Pins = lazy(async () => (await import('../more.ts')).Pins);
+const Versions = lazy(async () => (await import('../more.ts')).Versions);
 
 export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): VNode {
   const close = (): void => {

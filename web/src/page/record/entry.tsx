@@ -5,6 +5,7 @@ import type { ListVersionsResponseJson, LookJson, TalkEntryJson } from '../../ge
 import { saidWith } from '../../model/files.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { Files } from '../files/lazy.ts';
+import { placeOf } from '../offices/place.ts';
 import { tell } from '../room/actions.ts';
 import { SystemLine } from '../room/system-line.tsx';
 import { call, personOf } from '../session.ts';
@@ -49,6 +50,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
       </>
     );
   }
+  if (kind === 'room_restored') return <Restored event={event} />;
   if (kind === 'file_judged' || kind === 'file_released') return <Judged event={event} />;
   if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
@@ -112,6 +114,19 @@ function Judged({
   );
 }
 
+function Restored({ event: { lostOffice, lostSince, time = '' } }: { event: EventJson }): VNode {
+  const until = zonedMoment(Date.parse(time));
+  return (
+    <p class="system">
+      <strong>
+        {lostOffice && lostSince
+          ? t('audit-failover', { office: placeOf(lostOffice), since: zonedMoment(Date.parse(lostSince)), until })
+          : t('audit-restored', { until })}
+      </strong>
+    </p>
+  );
+}
+
 function About({ event }: { event: EventJson }): VNode {
   const { kind = '', sender = '', targetSeq = '', reason = '', reaction = '', time = '', due } = event;
   const who = nameOf(personOf(sender).value);
@@ -149,6 +164,7 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
                 <Text text={text} />
               </div>
             )}
+            {event.recovered && <Released event={event} />}
             {reason && <p class="quiet">{t('because', { reason })}</p>}
           </li>
         );

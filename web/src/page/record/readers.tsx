@@ -71,8 +71,9 @@ export function Readers({ look, room, event }: { look: LookJson; room: string; e
 }
 
 /** The time of a message that was held is that of its release, which may be days after its writer was done with it. */
-export function Released({ event: { written, releasedBy = '' } }: { event: EventJson }): VNode | null {
+export function Released({ event: { written, recovered, releasedBy = '' } }: { event: EventJson }): VNode | null {
   if (!written) return null;
+  if (recovered) return <p class="released">{t('audit-recovered', { time: zonedMoment(Date.parse(written)) })}</p>;
   return (
     <p class="released">
       {t('was-held', { time: zonedMoment(Date.parse(written)), who: nameOf(personOf(releasedBy).value) })}

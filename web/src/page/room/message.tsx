@@ -48,6 +48,8 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
     isMessage &&
     !isNewDay &&
     !isFirstNew &&
+    !entry.event.recovered &&
+    !before?.event.recovered &&
     ![entry, before].some(row => copiedReply(row?.event.room, row?.text)) &&
     before?.event.kind === 'message' &&
     before.event.sender === entry.event.sender &&
@@ -84,7 +86,7 @@ interface MessageProps {
 }
 
 function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps): VNode {
-  const { room = '', sender = '', written, automatic } = entry.event;
+  const { room = '', sender = '', written, automatic, recovered } = entry.event;
   const mentioned = mentionedIn(entry.event);
   const isToMe = mentioned.some(({ isOwn }) => isOwn);
   const time = new Date(entry.time).toISOString();
@@ -126,8 +128,10 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
             </strong>
             <Outsider id={sender} /> <time dateTime={time}>{timeOf(entry.time)}</time>{' '}
             {automatic && <small>{t('automatic')}</small>}
-            {/* Somebody looked at it first. */}
-            {written && <small>{t('written-at', { time: dayAndTimeOf(Date.parse(written)) })}</small>}
+            {/* It was held for review, or recovered after a failover. */}
+            {written && (
+              <small>{t(recovered ? 'recovered-at' : 'written-at', { time: dayAndTimeOf(Date.parse(written)) })}</small>
+            )}
           </header>
         )}
         <Body entry={copy ? { ...entry, text: copy.text } : entry} mentioned={mentioned} isSought={isSought} />

@@ -220,6 +220,10 @@ export class OpenRoom implements Watcher {
     return this.more(async () => {
       const page = await this.read({ afterSeq: String(this.timeline.to), pageSize: PAGE });
       return () => {
+        const { to } = this.timeline;
+        // The loss may extend back into the rows that are already shown.
+        if (page.gaps?.some(gap => gap.reason === 'GAP_REASON_LOST' && Number(gap.fromSeq) <= to + 1))
+          return void this.open(to);
         this.timeline.addPage(page);
         if (this.timeline.to >= Number(page.headSeq ?? 0)) this.reachNewest();
       };
@@ -259,6 +263,8 @@ export class OpenRoom implements Watcher {
 
   told(told: { event?: EventJson; gap?: GapJson }[]): void {
     for (const { event, gap } of told) {
+      // Rows that are already shown may have been lost.
+      if (event?.kind === 'room_restored' && Number(event.seq) > this.timeline.to) return this.reset();
       if (event) this.timeline.addEvent(event);
       else if (gap) this.timeline.addGap(gap);
     }

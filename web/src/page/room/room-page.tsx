@@ -15,6 +15,7 @@ import { revisits } from '../route.ts';
 import { canSearch, canTalk, hasLevel3 } from '../server.ts';
 import { link, personOf, request, roomOf, roomsKnown, typing } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Line } from '../ui/text.tsx';
@@ -26,7 +27,8 @@ import { News } from './news.tsx';
 import { type OpenRoom, openRoom } from './open-room.ts';
 import { RemoveDialog } from './remove-dialog.tsx';
 import { RoomIcon, titleOf } from './title.tsx';
-import { UnknownRoom } from './unknown-room.tsx';
+
+const UnknownRoom = lazy(async () => (await import('../more.ts')).UnknownRoom);
 
 export function RoomPage({ id, at }: { id: string; at: number }): VNode {
   const room = roomOf(id).value;

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { BranchEvent } from '../offices/lazy.ts';
+import { BranchEvent, Restored } from '../offices/lazy.ts';
 import { personOf, roomOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
@@ -66,6 +66,8 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
     <p class={goesOn ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
       {isOfBranch ? (
         <BranchEvent event={event} />
+      ) : kind === 'room_restored' ? (
+        <Restored event={event} />
       ) : arrivals && extras ? (
         <extras.Arrivals events={arrivals} />
       ) : (

@@ -3,16 +3,20 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { go } from '../route.ts';
-import { call, refresh, request } from '../session.ts';
+import { call, refresh, request, unsent } from '../session.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { tell } from './actions.ts';
 import { Past } from './past.tsx';
+import { UnsentRow } from './unsent.tsx';
 
 export function UnknownRoom({ id }: { id: string }): VNode {
   return (
     <main class="scroller">
       <Past id={id} />
+      {unsent.value.map(
+        one => one.room === id && one.refused && <UnsentRow key={one.id} unsent={one} goesOn={false} />,
+      )}
       <Way id={id} />
     </main>
   );

@@ -38,7 +38,7 @@ export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean 
             </strong>
           </header>
         )}
-        {body.targetSeq && <small>{t('editing')}</small>}
+        {body.targetSeq && 'text' in body && <small>{t('editing')}</small>}
         {extras && <extras.UnsentNote unsent={unsent} />}
         <div class="text">
           <Text text={body.text ?? ''} />

@@ -26,6 +26,8 @@ export interface Found {
   next: string;
   /** Up to when all has been searched, milliseconds; 0 if nobody said. */
   until: number;
+  /** Some rooms were unreachable, so hits may be missing. */
+  incomplete?: boolean;
   /** When it was found, milliseconds. */
   time: number;
 }
@@ -70,6 +72,7 @@ async function read(query: Query, now: Found, from = ''): Promise<void> {
   const before = hits.length;
   let pageToken = from;
   let until = 0;
+  let incomplete = Boolean(from && now.incomplete);
   try {
     for (let page = 0; page < MOST_PAGES; page++) {
       const wanted = { ...requestOf({ ...query, text: now.text }), pageSize: PAGE, pageToken };
@@ -78,11 +81,12 @@ async function read(query: Query, now: Found, from = ''): Promise<void> {
       hits.push(...(answer.hits ?? []));
       pageToken = answer.nextPageToken ?? '';
       until = Date.parse(answer.searchedUntil ?? '') || 0;
+      incomplete ||= answer.incomplete ?? false;
       if (!pageToken || hits.length > before) break;
     }
     const wider = widened(now.text);
     if (!hits.length && wider !== now.text) return read(query, { ...now, text: wider });
-    found.value = { ...now, state: 'found', hits, next: pageToken, until, time: Date.now() };
+    found.value = { ...now, state: 'found', hits, next: pageToken, until, incomplete, time: Date.now() };
   } catch (error) {
     if (!isWanted()) return;
     if (error instanceof Refused && isPassing(error.fault)) {

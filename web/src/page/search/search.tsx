@@ -121,6 +121,11 @@ function Content({ query, found, toField }: { query: Query; found: Found; toFiel
   if (!hits.length && state === 'looking') return <Loading />;
   return (
     <>
+      {found.incomplete && (
+        <p class="search-incomplete" role="status">
+          {t('search-incomplete')}
+        </p>
+      )}
       {hits.length ? (
         <Hits hits={hits} address={address} toField={toField} />
       ) : (

@@ -6,7 +6,7 @@ import { dayWithin, utcDayWithin } from '../../model/time.ts';
 import { hasPasskeys } from '../passkey.ts';
 import { tell } from '../room/actions.ts';
 import { canDraw } from '../secret.ts';
-import { call, request, signOut } from '../session.ts';
+import { call, loadOffices, request, signOut } from '../session.ts';
 import { post, readWays, type Ways } from '../ways.ts';
 import { t } from '../words.ts';
 import { NewPasskey } from './new-passkey.tsx';
@@ -21,7 +21,7 @@ export function Credentials(): VNode {
   }, []);
   const again = (): void => ask(asked + 1);
   const endAll = (): void => {
-    post('/v1/session/end', { everywhere: true }).then(signOut, tell);
+    signOutEverywhere().catch(tell);
   };
   return (
     <section>
@@ -75,4 +75,13 @@ export function CredentialList({ person, asked }: { person: string; asked: numbe
       ))}
     </ul>
   );
+}
+
+async function signOutEverywhere(): Promise<void> {
+  const offices = await loadOffices();
+  // The check needs a session, so it comes first.
+  const warnings = (await offices?.unreachedWarnings()) ?? [];
+  await post('/v1/session/end', { everywhere: true });
+  signOut();
+  offices?.showWarnings(warnings);
 }

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { messageOf } from '../room/open-room.ts';
+import { loadOffices } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { say } from '../ui/toast.tsx';
 import { post } from '../ways.ts';
@@ -20,6 +21,8 @@ export function ChangePassword({ onDone }: { onDone: () => void }): VNode {
       setOpen(false);
       say(t('saved'));
       onDone();
+      const offices = await loadOffices();
+      offices?.showWarnings(await offices.unreachedWarnings());
     } catch (error) {
       setFault(messageOf(error));
     }

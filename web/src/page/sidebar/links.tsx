@@ -40,6 +40,8 @@ export function IconButton({
 /** They stay in sight however far the rooms are scrolled. */
 export function PageLinks(): VNode {
   const newReplies = sumOverRooms(({ replies = [] }) => replies.length);
+  // A lost room has no row in the sidebar that could show its failed messages.
+  const lost = unsent.value.filter(({ wasLost }) => wasLost).length;
   const link = (page: string, title: string, icon: typeof AtSign, count = 0, word = 'unread'): VNode => (
     <a
       href={`/${page}`}
@@ -56,7 +58,7 @@ export function PageLinks(): VNode {
       {canTalk.value && link('mentions', 'inbox', AtSign, unreadInInbox() + unacknowledgedCount.value)}
       {hasLevel3.value && link('threads', 'threads', MessagesSquare, newReplies)}
       {canTalk.value && link('saved', 'saved-messages', Bookmark, due.value.length, 'due')}
-      {link('drafts', 'drafts-link', Pencil, refusedCount.value, 'drafts-refused')}
+      {link('drafts', 'drafts-link', Pencil, refusedCount.value + lost, 'drafts-refused')}
       {link('directory', 'directory', BookUser)}
     </nav>
   );

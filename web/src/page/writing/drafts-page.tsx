@@ -1,6 +1,6 @@
 // All that the reader has written and nobody has got yet: what is not sent, what is scheduled, and drafts.
 
-import { Pencil, Send, Trash2, X } from 'lucide';
+import { Check, Pencil, Send, Trash2, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
@@ -23,6 +23,8 @@ import { ChangeScheduled } from './later.tsx';
 import { pathOf, placeOf, roomNameOf } from './places.ts';
 import {
   cancelScheduled,
+  confirmScheduled,
+  discardScheduled,
   isBeingReplaced,
   isRefused,
   readScheduled,
@@ -93,28 +95,44 @@ function ScheduledItem({ message }: { message: ScheduledMessageJson }): VNode {
       <div class="text">
         {event?.text ? <Text text={event.text} mentions={mentionedIn(event)} /> : <p class="deleted">{t('deleted')}</p>}
       </div>
-      <footer class="saved-tools">
-        {isRefused(message) && (
-          <p class="fault">{t('not-sent', { why: textOf({ code: 0, reason: refusal, message: refusalMessage }) })}</p>
-        )}
-        {refusal === HELD && <p>{t('later-held')}</p>}
-        {hasText && isWritable(room) && (
-          <>
-            <Act
-              of={Pencil}
-              label={t('change')}
-              onClick={() => showDialog(t('later-change'), <ChangeScheduled message={message} />)}
-            />
-            <Act of={Send} label={t('later-now')} onClick={() => void replaceScheduled(message)} />
-          </>
-        )}
-        <Act
-          of={X}
-          label={t(!hasText ? 'later-remove' : refusal ? 'later-to-drafts' : 'later-cancel')}
-          onClick={() => void cancelScheduled(message)}
-        />
-      </footer>
+      {refusal === 'SCHEDULE_UNCONFIRMED' ? (
+        <Unconfirmed message={message} />
+      ) : (
+        <footer class="saved-tools">
+          {isRefused(message) && (
+            <p class="fault">{t('not-sent', { why: textOf({ code: 0, reason: refusal, message: refusalMessage }) })}</p>
+          )}
+          {refusal === HELD && <p>{t('later-held')}</p>}
+          {hasText && isWritable(room) && (
+            <>
+              <Act
+                of={Pencil}
+                label={t('change')}
+                onClick={() => showDialog(t('later-change'), <ChangeScheduled message={message} />)}
+              />
+              <Act of={Send} label={t('later-now')} onClick={() => void replaceScheduled(message)} />
+            </>
+          )}
+          <Act
+            of={X}
+            label={t(!hasText ? 'later-remove' : refusal ? 'later-to-drafts' : 'later-cancel')}
+            onClick={() => void cancelScheduled(message)}
+          />
+        </footer>
+      )}
     </li>
+  );
+}
+
+function Unconfirmed({ message }: { message: ScheduledMessageJson }): VNode {
+  return (
+    <footer class="saved-tools">
+      <p>{t('later-unconfirmed')}</p>
+      {message.event?.text && isWritable(message.room) && (
+        <Act of={Check} label={t('later-confirm')} onClick={() => void confirmScheduled(message)} />
+      )}
+      <Act of={Trash2} label={t('discard')} onClick={() => void discardScheduled(message)} />
+    </footer>
   );
 }
 

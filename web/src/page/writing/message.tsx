@@ -12,9 +12,10 @@ import type { Unsent } from '../../shared/news.ts';
 import { isWritable, mayPostIn, tell } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
-import { me } from '../session.ts';
+import { me, personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
+import { nameOf } from '../ui/name.ts';
 import { MenuItem } from '../ui/popup.tsx';
 import { targetOf } from '../ui/text.tsx';
 import { say } from '../ui/toast.tsx';
@@ -23,6 +24,7 @@ import { askOfMessage, RequestCard } from './acknowledge.tsx';
 import { FollowItem } from './follow.tsx';
 import { forward, quote } from './forward.tsx';
 import { roomNameOf } from './places.ts';
+import { ProvisionalMark } from './provisional.tsx';
 import { showReactors } from './reactors.tsx';
 import { useMessage } from './reading.ts';
 import { requestAt } from './requests.ts';
@@ -75,6 +77,7 @@ export function BelowMessage({ entry }: { entry: Entry }): VNode {
     <>
       {linked.slice(0, MOST_PREVIEWS)}
       <RequestCard entry={entry} />
+      <ProvisionalMark entry={entry} />
     </>
   );
 }
@@ -104,11 +107,20 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
 /** What is special about something that waits or was refused. */
 export function UnsentNote({
   unsent: {
-    body: { sendAt, due },
+    body: { sendAt, due, person },
+    method,
+    wasLost,
+    delayedBy,
   },
 }: {
   unsent: Unsent;
 }): VNode | null {
   if (due) return <small>{t('ack-not-asked')}</small>;
+  if (wasLost) {
+    const name = person ? nameOf(personOf(String(person)).value) : '';
+    return <small> {t('resend-failed', { method: method.replace(/.*\//, ''), name })}</small>;
+  }
+  if (delayedBy === 'NO_OFF_SITE_COPY') return <small>{t('delayed-strict')}</small>;
+  if (delayedBy === 'LEASE_OVER') return <small>{t('delayed-lease')}</small>;
   return sendAt ? <small>{t('later-meant-for', { when: whenOf(String(sendAt)) })}</small> : null;
 }

@@ -1,6 +1,7 @@
 // The reader's scheduled messages. What changes one goes through the outbox, which keeps its text until the outcome is known.
 import { computed, effect, signal } from '@preact/signals';
 import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
+import { confirmationId } from '../../model/offices.ts';
 import { HELD } from '../../session/fault.ts';
 import { drawId } from '../../shared/id.ts';
 import type { Unsent } from '../../shared/news.ts';
@@ -74,4 +75,16 @@ export async function cancelScheduled({ room, seq, event, refusal }: ScheduledMe
     tell(error);
   }
   await readScheduled();
+}
+
+/** Schedules a message again that a failover put on hold. It is sent now if its time has passed. */
+export async function confirmScheduled(held: ScheduledMessageJson): Promise<void> {
+  const { room, seq = '0', sendAt, event: { text, threadSeq, mentions, mentionAll, mentionGroups } = {} } = held;
+  // The author answered any content rule's question when they scheduled it.
+  const message = { room, sendAt, text, threadSeq, mentions, mentionAll, mentionGroups, confirmed: true };
+  await request(SCHEDULE, { ...message, requestId: confirmationId(seq) }).then(() => discardScheduled(held), tell);
+}
+
+export async function discardScheduled({ room, seq }: ScheduledMessageJson): Promise<void> {
+  await request('MessageService/CancelScheduled', { room, seq }).catch(tell);
 }

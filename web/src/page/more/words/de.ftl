@@ -231,3 +231,30 @@ quiet-weekends = Nicht samstags und sonntags
 quiet-urgent = Dringende Direktnachrichten durchlassen
 quiet-urgent-text = Auch wenn Sie beschäftigt sind. Wer Ihnen direkt schreibt, kann Ihre Ruhezeiten sehen.
 quiet-hours = Nicht zu diesen Zeiten
+
+## Isolation und Failover
+search-incomplete = Diese Ergebnisse sind unvollständig, weil einige Räume gerade nicht erreichbar sind.
+
+## Räume, Suche und Kontodetails
+archived-no-join = Dieser Raum ist archiviert und nimmt niemanden mehr auf.
+no-room = Diesen Raum gibt es nicht
+no-room-text = Es gibt ihn nicht, oder er steht Ihnen nicht offen.
+past-room = Sie sind nicht mehr in diesem Raum. Was Sie gelesen hatten, bleibt hier.
+to-rooms = Zu Ihren Räumen
+more-people = Mehr anzeigen
+italic = Kursiv
+keys = Tastatur
+version-now = Jetzt
+version-earlier = Früher
+version-first = Zuerst
+in-an-hour = In einer Stunde
+this-evening = Heute Abend
+tomorrow = Morgen
+next-monday = Nächsten Montag
+other-time = Oder wählen Sie Datum und Uhrzeit
+times-in-zone = Zeitzone: { $zone }.
+time-missing = Geben Sie Datum und Uhrzeit an.
+time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
+me = mir
+find-room = Raum nach Namen finden
+time-zone = Zeitzone

@@ -231,3 +231,30 @@ quiet-weekends = Not on Saturdays and Sundays
 quiet-urgent = Let urgent direct messages through
 quiet-urgent-text = Also while you are busy. Whoever writes to you directly can see your quiet times.
 quiet-hours = Not at these times
+
+## Isolation and failover
+search-incomplete = These results are incomplete, because some rooms cannot be reached right now.
+
+## Rooms, search and account details
+archived-no-join = This room is archived, and takes no new members.
+no-room = No such room
+no-room-text = It does not exist, or it is not open to you.
+past-room = You are not in this room any more. What you had read stays here.
+to-rooms = To your rooms
+more-people = Show more
+italic = Italic
+keys = Keyboard
+version-now = Now
+version-earlier = Earlier
+version-first = First
+in-an-hour = In 1 hour
+this-evening = This evening
+tomorrow = Tomorrow
+next-monday = Next Monday
+other-time = Or choose a date and time
+times-in-zone = Time zone: { $zone }.
+time-missing = Enter a date and a time.
+time-past = That time has passed. Choose one in the future.
+me = me
+find-room = Find a room by name
+time-zone = Time zone

@@ -1,5 +1,5 @@
 this-office = Dieser Standort
-office-alone = { $office } ist seit { $since } auf sich gestellt. Die Räume hier gehen wie immer, längstens bis { $until }.
+office-alone = { $office } ist seit { $since } isoliert. Bis die Verbindung wieder steht, werden neue Nachrichten nur an diesem Standort gespeichert oder warten auf den Versand. Seine Räume bleiben längstens bis { $until } verfügbar.
 
 away-at-home = { $kind ->
         [talk] Dieses Gespräch liegt in { $home }, das gerade nicht erreichbar ist.
@@ -38,3 +38,17 @@ refused-out-of-reach = Dieser Raum ist nicht erreichbar, und hier gibt es keine 
 refused-home-reachable = Der Raum ist wieder erreichbar: Schreiben Sie dort weiter.
 refused-no-home-shard = Dieser Standort kann keine eigenen Räume halten.
 refused-branch-room = Ein Zweig hat die Mitglieder des Raums, von dem er abzweigt: Ändern Sie sie dort.
+
+## Isolation und Failover
+provisional-full = Dieser Browser kann keine weiteren Nachrichten als Sicherungskopie aufbewahren.
+restored-office = Nachrichten, die am Standort { $office } zwischen { $since } und { $until } geschrieben wurden, sind möglicherweise verloren.
+restored-room = Dieser Raum wurde aus einer älteren Kopie wiederhergestellt. Später geschriebene Nachrichten sind möglicherweise verloren.
+restored-owner = Bitte prüfen Sie die Mitglieder Ihres Raums. Wurden in dieser Zeit Mitglieder entfernt oder Nachrichten gelöscht, wiederholen Sie das.
+restored-members = Mitglieder prüfen
+unreached-title = Diese Änderung gilt eventuell noch nicht überall
+unreached-office = Der Standort { $office } hat diese Änderung nicht erhalten. { $until ->
+        [none] Er kann den bisherigen Zugriff erlauben, bis die Verbindung wieder steht.
+       *[other] Er kann den bisherigen Zugriff erlauben, bis die Verbindung wieder steht, längstens bis { $until }.
+    }
+unreached-unknown = Die Änderung ist gespeichert. Hansard konnte aber nicht prüfen, ob alle Standorte sie erhalten haben.
+unreached-advice = Um eine Person dort sofort auszuschließen, bitten Sie die Verwaltung an diesem Standort, sie zu sperren oder ihre Tokens zu widerrufen.

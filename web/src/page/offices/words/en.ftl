@@ -1,5 +1,5 @@
 this-office = This office
-office-alone = { $office } has been on its own since { $since }. Its rooms work as usual, until { $until } at the latest.
+office-alone = { $office } has been isolated since { $since }. Until it reconnects, new messages are saved only in this office, or wait to be sent. Its rooms stay available until { $until } at the latest.
 
 away-at-home = { $kind ->
         [talk] This conversation is kept in { $home }, which can't be reached.
@@ -38,3 +38,17 @@ refused-out-of-reach = This room can't be reached, and there is no copy of it he
 refused-home-reachable = The room can be reached again: go on there.
 refused-no-home-shard = This office can't keep rooms of its own.
 refused-branch-room = A branch has the members of the room that it branches from: change them there.
+
+## Isolation and failover
+provisional-full = This browser cannot keep backup copies of any more messages.
+restored-office = Messages written in the { $office } office between { $since } and { $until } may be lost.
+restored-room = This room was restored from an earlier copy. Messages written after that copy was made may be lost.
+restored-owner = As an owner, please check the members, and repeat any removals and deletions from that period.
+restored-members = Check members
+unreached-title = This change may not apply everywhere yet
+unreached-office = The { $office } office has not received this change. { $until ->
+        [none] It may allow the previous access until the connection is back.
+       *[other] It may allow the previous access until the connection is back, or until { $until } at the latest.
+    }
+unreached-unknown = The change is saved, but Hansard could not check whether every office has received it.
+unreached-advice = To block a user there now, ask an operator in that office to suspend the user or revoke their tokens.

@@ -232,3 +232,11 @@ worry-worker = { $kind ->
         [backup] Was gesagt wurde, ist in keiner Sicherung von { $name }. Seit: { $time }.
        *[other] Der Dienst { $name } kommt nicht weiter. Seit: { $time }.
     }
+
+## Isolation und Failover
+failover-loss = { $since ->
+        [unknown] Nachrichten, die am Standort { $office } zwischen dem letzten Kontakt und dem Failover geschrieben wurden, können verloren gehen.
+       *[other] Nachrichten, die am Standort { $office } zwischen { $since } und dem Failover geschrieben wurden, können verloren gehen.
+    }
+strict-on = Der strikte Modus wird eingeschaltet: Solange der Standort isoliert ist, nimmt er keine Nachrichten an.
+strict-off = Der strikte Modus wird ausgeschaltet: Der Standort nimmt auch isoliert Nachrichten an. Wird er zerstört, können sie verloren gehen.

@@ -232,3 +232,11 @@ worry-worker = { $kind ->
         [backup] What was said is in no backup of { $name }. Since: { $time }.
        *[other] The worker { $name } does not go on. Since: { $time }.
     }
+
+## Isolation and failover
+failover-loss = { $since ->
+        [unknown] Messages written in the { $office } office between its last contact and the failover may be lost.
+       *[other] Messages written in the { $office } office between { $since } and the failover may be lost.
+    }
+strict-on = Strict mode will be on: the office accepts no messages while it is isolated.
+strict-off = Strict mode will be off: the office accepts messages while it is isolated, and they may be lost if it is destroyed.

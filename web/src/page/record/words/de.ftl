@@ -66,10 +66,7 @@ talk-gap = { $reason ->
                 [one] Ein Eintrag wird nicht mehr aufbewahrt
                *[other] { $entries } Einträge werden nicht mehr aufbewahrt
             }
-        [GAP_REASON_LOST] { $entries ->
-                [one] Ein Eintrag ging verloren, als die Aufzeichnungen aus einer Sicherung wiederhergestellt wurden
-               *[other] { $entries } Einträge gingen verloren, als die Aufzeichnungen aus einer Sicherung wiederhergestellt wurden
-            }
+        [GAP_REASON_LOST] Nach einem Failover oder einer Wiederherstellung können hier Einträge fehlen
        *[other] { $entries ->
                 [one] Ein Eintrag ist Ihnen nicht freigegeben
                *[other] { $entries } Einträge sind Ihnen nicht freigegeben
@@ -372,3 +369,8 @@ quarantine-state = { $state ->
 release-file = Öffnen …
 release-file-text = Alle, die die Nachricht sehen, können die Datei dann öffnen, obwohl kein Scanner hineingesehen hat. Aufgezeichnet wird, dass Sie es waren, und warum.
 release-why = Warum
+
+## Isolation und Failover
+audit-recovered = Nach einem Failover von den Datenträgern des Standorts wiederhergestellt. Ursprünglich gesendet: { $time }.
+audit-failover = Nachrichten, die am Standort { $office } zwischen { $since } und { $until } geschrieben wurden, sind möglicherweise verloren.
+audit-restored = Dieser Raum wurde am { $until } aus einer älteren Kopie wiederhergestellt. Später geschriebene Nachrichten sind möglicherweise verloren.

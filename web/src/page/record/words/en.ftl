@@ -66,10 +66,7 @@ talk-gap = { $reason ->
                 [one] One entry is no longer kept
                *[other] { $entries } entries are no longer kept
             }
-        [GAP_REASON_LOST] { $entries ->
-                [one] One entry was lost when the record was restored from a backup
-               *[other] { $entries } entries were lost when the record was restored from a backup
-            }
+        [GAP_REASON_LOST] Entries may be missing here after a failover or a restore
        *[other] { $entries ->
                 [one] One entry is out of your scope
                *[other] { $entries } entries are out of your scope
@@ -367,3 +364,8 @@ quarantine-state = { $state ->
 release-file = Open it…
 release-file-text = Everybody who sees the message can open the file then, though no scanner has looked into it. The record has that it was you, and why.
 release-why = Why
+
+## Isolation and failover
+audit-recovered = Recovered from the office's disks after a failover. Originally sent { $time }.
+audit-failover = Messages written in the { $office } office between { $since } and { $until } may be lost.
+audit-restored = This room was restored from an earlier copy on { $until }. Messages written after that copy was made may be lost.

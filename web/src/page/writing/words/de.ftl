@@ -220,3 +220,16 @@ arrivals-joined = { $people ->
 arrivals-others = { $others } weitere
 arrivals-all = Alle zeigen
 arrivals-title = Wer dazukam
+
+## Isolation und Failover
+provisional-mark = An diesem Standort gespeichert
+provisional-text = Diese Nachricht ist gesendet, aber noch kein anderer Standort hat eine Kopie. Dieser Browser bewahrt sie bis dahin auf und sendet sie bei Bedarf erneut. Beim Abmelden wird die Kopie im Browser gelöscht.
+delayed-strict = Der Standort dieses Raums ist isoliert und nimmt Nachrichten nur mit einer Kopie an einem anderen Standort an. Diese Nachricht wird gesendet, sobald die Verbindung wieder steht.
+delayed-lease = Der Standort dieses Raums ist schon zu lange isoliert. Diese Nachricht wird gesendet, sobald die Verbindung wieder steht.
+resend-failed = { $method ->
+        [RedactMessage] Das Löschen einer Nachricht ging bei einem Standortausfall verloren und ließ sich nicht wiederholen.
+        [RemoveMember] Das Entfernen von { $name } ging bei einem Standortausfall verloren und ließ sich nicht wiederholen.
+       *[other] Diese Nachricht ging bei einem Standortausfall verloren und ließ sich nicht erneut senden.
+    }
+later-unconfirmed = Nach einem Standortausfall angehalten, weil sie schon gesendet oder zurückgezogen worden sein könnte. Wenn Sie bestätigen, wird sie zur geplanten Zeit gesendet, oder sofort, falls diese vorbei ist.
+later-confirm = Bestätigen

@@ -216,3 +216,16 @@ arrivals-joined = { $who } joined
 arrivals-others = { $others } others
 arrivals-all = Show everybody
 arrivals-title = Who came in
+
+## Isolation and failover
+provisional-mark = Saved in this office
+provisional-text = This message is sent, but no other office has a copy yet. This browser keeps it until then, and resends it if necessary. Signing out removes the browser's copy.
+delayed-strict = This room's office is isolated, and accepts messages only with a copy in another office. This message will be sent when the connection is back.
+delayed-lease = This room's office has been isolated for too long. This message will be sent when the connection is back.
+resend-failed = { $method ->
+        [RedactMessage] Your deletion of a message was lost in an office outage, and could not be repeated.
+        [RemoveMember] Your removal of { $name } was lost in an office outage, and could not be repeated.
+       *[other] This message was lost in an office outage, and could not be resent.
+    }
+later-unconfirmed = On hold after an office outage, because it may already have been sent or cancelled. If you confirm, it is sent at its scheduled time, or now if that time has passed.
+later-confirm = Confirm

@@ -1,1 +1,0 @@
-import{ei as e,ii as t}from"./common-CQU-QvNa.js";export{o as Files,t as Tray,n as add,r as addSent,c as copiesOf,i as go,a as restore}from"./common-CB-n08V2.js";await e(Object.assign({"./words/de.ftl":()=>t(()=>import(`./files-de-C2RkW6E1.js`).then(e=>e.default),[]),"./words/en.ftl":()=>t(()=>import(`./files-en-CGTTsy-_.js`).then(e=>e.default),[])}));

@@ -1,1 +1,0 @@
-import{Cr as e,L as t,Qr as n,Un as r,Ut as i,Xr as a,Zr as o,ia as s,n as c,oi as l,t as u,ti as d,wa as f}from"./common-CQU-QvNa.js";var p=i.peek().language,m=o(p?[p]:navigator.languages);await d(m),e(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,l),s(),u(),t(),f(r(c,{}),document.body),navigator.serviceWorker?.register(a(n())).catch(()=>void 0);

@@ -1,1 +1,0 @@
-export{p as save}from"./common-CB-n08V2.js";

@@ -1,0 +1,19 @@
+// Changes that have no off-site copy yet. They stay in the outbox's store, where `keptSince` distinguishes them.
+import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
+import type { Unsent } from './news.ts';
+
+/** With 16 kB of text each, this is 32 MB. */
+export const MAX_KEPT = 2000;
+/** Excludes scheduled messages, which may have been sent or cancelled since. */
+const RESENDABLE = /\/((Send|Edit|Redact)Message|RemoveMember|AskAcknowledgement)$/;
+
+export type Kept = Unsent & { seq: number; keptSince: number };
+
+/** Identifies the message that a kept change creates or modifies. */
+export type ProvisionalMark = Pick<Kept, 'room' | 'seq' | 'keptSince'>;
+
+/** Returns the entry to keep for an acknowledged request, if one is needed. */
+export function toKept(sent: Unsent, commit?: CommitJson): Kept | undefined {
+  if (!commit?.provisional || !RESENDABLE.test(sent.method)) return undefined;
+  return { ...sent, seq: Number(commit.seq), keptSince: Date.now() };
+}
