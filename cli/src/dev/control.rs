@@ -34,10 +34,11 @@ enum Request {
 }
 
 /// What can be done to an office.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum OfficeCommand {
     Cut { quiet: bool },
+    CutLink { from: String, one_way: bool, quiet: bool },
     Join,
     Burn,
 }

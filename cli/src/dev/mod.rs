@@ -118,24 +118,30 @@ enum DevCommand {
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Cut an office's line, as a digger would: nothing gets through, and nobody is told. People talk on both sides.
+    /// Isolate an office, or cut one of its links. Traffic is blocked silently, while demo users write on both sides.
     Cut {
         /// boston, denver or bangalore.
         office: String,
-        /// Let nobody talk.
+        /// Cut only the link to this other office.
+        #[arg(long, value_name = "OTHER")]
+        from: Option<String>,
+        /// Block only the traffic that OTHER sends to OFFICE. Requires --from.
+        #[arg(long, requires = "from")]
+        one_way: bool,
+        /// Do not send demo messages.
         #[arg(long)]
         quiet: bool,
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Mend an office's line, and check that all that people were told during the cut holds.
+    /// Repair all links of an office, and verify the demo messages that were acknowledged meanwhile.
     Join {
-        /// The office that is cut off.
+        /// The isolated office, or either end of a failed link.
         office: String,
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Kill an office's processes and delete their data, for good.
+    /// Destroy an office permanently: kill its processes and delete their data.
     Burn {
         /// boston, denver or bangalore.
         office: String,
@@ -180,8 +186,12 @@ pub(crate) async fn run(args: DevArgs) -> Result<Exit> {
         Some(DevCommand::Kill { name, place }) => {
             print::line(&control::kill(&Layout::new(&place.data), &name).await?)?;
         }
-        Some(DevCommand::Cut { office, quiet, place }) => {
-            print::line(&control::office(&Layout::new(&place.data), office, OfficeCommand::Cut { quiet }).await?)?;
+        Some(DevCommand::Cut { office, from, one_way, quiet, place }) => {
+            let command = match from {
+                Some(from) => OfficeCommand::CutLink { from, one_way, quiet },
+                None => OfficeCommand::Cut { quiet },
+            };
+            print::line(&control::office(&Layout::new(&place.data), office, command).await?)?;
         }
         Some(DevCommand::Join { office, place }) => {
             print::line(&control::office(&Layout::new(&place.data), office, OfficeCommand::Join).await?)?;

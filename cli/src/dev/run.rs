@@ -197,8 +197,7 @@ impl Cluster {
             ControlCommand::Status(answer) => {
                 let mut children = self.supervisor.status();
                 for child in &mut children {
-                    let is_cut = self.offices.as_ref().map(|offices| offices.lines.is_cut(&child.site));
-                    child.line = is_cut.map(|is_cut| if is_cut { "cut" } else { "up" }.to_owned());
+                    child.line = self.offices.as_ref().map(|offices| offices.lines.describe(&child.site));
                 }
                 // The requesting command may have ended.
                 let _ = answer.send(children);
@@ -212,6 +211,9 @@ impl Cluster {
             (None, _) => async { bail!("this cluster has no offices; start one with: hansard dev --offices") }.boxed(),
             _ if self.found.is_none() => async { bail!("the cluster does not serve yet") }.boxed(),
             (Some(offices), OfficeCommand::Cut { quiet }) => async move { offices.cut(&name, quiet).await }.boxed(),
+            (Some(offices), OfficeCommand::CutLink { from, one_way, quiet }) => {
+                async move { offices.cut_link(&name, &from, one_way, quiet).await }.boxed()
+            }
             (Some(offices), OfficeCommand::Join) => async move { offices.join(&name).await }.boxed(),
             (Some(offices), OfficeCommand::Burn) => {
                 let burning = offices.burn(&name).map(|office| self.supervisor.burn(office));

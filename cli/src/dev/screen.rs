@@ -159,9 +159,9 @@ pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, t
              \x20   hansard dev burn bangalore{flag}    {}",
             styler.bold("In another terminal"),
             program(),
-            styler.dim("# both sides talk on"),
-            styler.dim("# checks what they said"),
-            styler.dim("# for good"),
+            styler.dim("# or one link: --from boston"),
+            styler.dim("# repairs, and verifies acks"),
+            styler.dim("# destroys it permanently"),
         )),
     }
     say(&format!("{text}\n\n  {}\n", styler.dim(&format!("Logs are in {}.", near(&layout.logs())))));
@@ -172,11 +172,13 @@ pub(super) fn burnt(office: &str, layout: &Layout) -> String {
     let [first, second] =
         OPERATORS.map(|person| format!("eval \"$({} dev env {person}{})\"", program(), layout.flag()));
     format!(
-        "{office} has burnt, with all its data. Its rooms go on once two operators have rescued them:\n\
+        "{office} is destroyed, with all its data. Messages with a final ack have an off-site copy.\n\
+         Those with a provisional ack may be lost, unless the sender's client resends them after the failover.\n\
+         The office's rooms resume once two operators have approved the failover:\n\
          \x20 {first}\n\
          \x20 hansard cluster rescue {office} --gone\n\
          \x20 {second}\n\
-         \x20 hansard operator confirm ACT    # the number that the first has been told"
+         \x20 hansard operator confirm ACT    # the number that the request printed"
     )
 }
 

@@ -52,7 +52,7 @@ pub(crate) struct ChildStatus {
     pub(crate) pid: u32,
     pub(crate) address: String,
     pub(crate) metrics: String,
-    /// With offices: whether its office's line is `up` or `cut`.
+    /// With offices: the state of its office's links: `up`, `cut`, or `down:` and the failed directions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) line: Option<String>,
 }

@@ -1,7 +1,7 @@
 //! The lines between offices: forwarders that hold each byte for as long as it would travel, or for as long as a cut
 //! lasts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::pin::pin;
@@ -14,6 +14,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::outages::{Direction, Outages};
 use super::setup::{OFFICES, ROUND_TRIPS_MS};
 use crate::dev::plan::Plan;
 
@@ -29,13 +30,13 @@ type Piece = (Instant, Bytes);
 
 /// The forwarders from each office to each node of the others.
 pub(in crate::dev) struct Lines {
-    cut: watch::Sender<BTreeSet<&'static str>>,
+    outages: watch::Sender<Outages>,
     reach: BTreeMap<&'static str, Vec<String>>,
 }
 
 impl Lines {
     pub(super) async fn start(plan: &Plan) -> io::Result<Self> {
-        let mut lines = Self { cut: watch::Sender::default(), reach: BTreeMap::new() };
+        let mut lines = Self { outages: watch::Sender::default(), reach: BTreeMap::new() };
         for office in OFFICES {
             for node in plan.nodes.iter().filter(|node| node.site != office) {
                 let advertised = node.address("rpc");
@@ -52,7 +53,7 @@ impl Lines {
         let address = listener.local_addr()?;
         let between = ROUND_TRIPS_MS.iter().find(|(a, b, _)| ends.contains(a) && ends.contains(b));
         let delay = Duration::from_millis(between.map_or(0, |(.., round_trip)| round_trip / 2));
-        let line = Line { ends, delay, cut: self.cut.subscribe() };
+        let line = Line { ends, delay, outages: self.outages.subscribe() };
         tokio::spawn(async move {
             loop {
                 match listener.accept().await {
@@ -71,16 +72,26 @@ impl Lines {
 
     /// From now on nothing gets to or from the office, and nobody is told so.
     pub(super) fn cut(&self, office: &'static str) {
-        self.cut.send_if_modified(|cut| cut.insert(office));
+        self.outages.send_if_modified(|outages| outages.isolated.insert(office));
     }
 
-    /// What was under way goes on, as TCP would send it again.
-    pub(super) fn join(&self, office: &'static str) {
-        self.cut.send_if_modified(|cut| cut.remove(office));
+    /// Silently blocks these directions only.
+    pub(super) fn block(&self, directions: &[Direction]) {
+        self.outages.send_modify(|outages| outages.links.extend(directions));
     }
 
-    pub(in crate::dev) fn is_cut(&self, office: &str) -> bool {
-        self.cut.borrow().contains(office)
+    /// Repairs the office's links, and returns whether any was down. Held bytes arrive, as TCP would retransmit them.
+    pub(super) fn join(&self, office: &'static str) -> bool {
+        self.outages.send_if_modified(|outages| outages.repair(office))
+    }
+
+    pub(super) fn outages(&self) -> Outages {
+        self.outages.borrow().clone()
+    }
+
+    /// The state of an office's links, for `hansard dev status`.
+    pub(in crate::dev) fn describe(&self, office: &str) -> String {
+        self.outages.borrow().describe(office)
     }
 }
 
@@ -90,7 +101,7 @@ struct Line {
     ends: [&'static str; 2],
     /// One way.
     delay: Duration,
-    cut: watch::Receiver<BTreeSet<&'static str>>,
+    outages: watch::Receiver<Outages>,
 }
 
 impl Line {
@@ -102,7 +113,7 @@ impl Line {
         let connecting = async {
             // The handshake of TCP takes a round trip, and the first bytes then still have their way to go.
             sleep(self.delay * 3).await;
-            self.is_up().await;
+            self.wait_until(|outages| outages.connects(self.ends)).await;
             TcpStream::connect(&to).await
         };
         let far = tokio::select! {
@@ -113,11 +124,12 @@ impl Line {
         far.set_nodelay(true)?;
         let (far_read, far_write) = far.into_split();
         let (back, back_due) = mpsc::channel(PIECES);
+        let [caller, callee] = self.ends;
         tokio::join!(
             sending,
-            self.deliver(outward_due, far_write),
+            self.deliver([caller, callee], outward_due, far_write),
             self.take(far_read, back),
-            self.deliver(back_due, near_write)
+            self.deliver([callee, caller], back_due, near_write)
         );
         Ok(())
     }
@@ -134,20 +146,19 @@ impl Line {
     }
 
     /// Dropping `to` ends the stream there.
-    async fn deliver(&self, mut under_way: mpsc::Receiver<Piece>, mut to: OwnedWriteHalf) {
+    async fn deliver(&self, direction: Direction, mut under_way: mpsc::Receiver<Piece>, mut to: OwnedWriteHalf) {
         while let Some((due, bytes)) = under_way.recv().await {
             sleep_until(due).await;
-            self.is_up().await;
+            self.wait_until(|outages| !outages.blocks(direction)).await;
             if to.write_all(&bytes).await.is_err() {
                 return;
             }
         }
     }
 
-    /// Waits for as long as one of its ends is cut off.
-    async fn is_up(&self) {
+    async fn wait_until(&self, is_open: impl FnMut(&Outages) -> bool) {
         // It fails only when the cluster stops.
-        let _ = self.cut.clone().wait_for(|cut| !self.ends.iter().any(|end| cut.contains(end))).await;
+        let _ = self.outages.clone().wait_for(is_open).await;
     }
 }
 
@@ -156,8 +167,29 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    async fn a_one_way_failure_blocks_one_direction_and_new_connections() {
+        let lines = Lines { outages: watch::Sender::default(), reach: BTreeMap::new() };
+        let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
+        let mut denver = TcpStream::connect(address).await.unwrap();
+        let (mut boston, _) = node.accept().await.unwrap();
+        lines.block(&[["boston", "denver"]]);
+        denver.write_u8(1).await.unwrap();
+        assert_eq!(boston.read_u8().await.unwrap(), 1);
+        boston.write_u8(2).await.unwrap();
+        let _new = TcpStream::connect(address).await.unwrap();
+        tokio::select! {
+            _ = denver.read_u8() => panic!("the blocked direction delivered a byte"),
+            _ = node.accept() => panic!("a handshake succeeded"),
+            () = sleep(Duration::from_millis(200)) => {}
+        }
+        assert!(lines.join("denver"));
+        assert_eq!(denver.read_u8().await.unwrap(), 2);
+    }
+
+    #[tokio::test]
     async fn bytes_take_their_time_and_a_cut_holds_them_without_a_word() {
-        let lines = Lines { cut: watch::Sender::default(), reach: BTreeMap::new() };
+        let lines = Lines { outages: watch::Sender::default(), reach: BTreeMap::new() };
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let way = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
         let mut near = TcpStream::connect(way).await.unwrap();

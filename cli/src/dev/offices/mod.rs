@@ -3,6 +3,7 @@
 //! Nodes and routers know nothing of it. The supervisor forwards between the offices, and they find it by `reach`.
 
 mod lines;
+mod outages;
 pub(super) mod setup;
 mod talk;
 mod tally;
@@ -25,8 +26,8 @@ pub(super) struct Offices {
     pub(super) lines: Lines,
     pub(super) setup: DemoSetup,
     layout: Layout,
-    /// What people say during a cut. Whoever cuts or joins holds the lock.
-    talk: Mutex<Option<Talk>>,
+    /// The demo traffic during a fault. The lock serializes `cut` and `join`.
+    traffic: Mutex<Option<Talk>>,
 }
 
 impl Offices {
@@ -37,43 +38,88 @@ impl Offices {
             lines.cut(office);
         }
         let setup = DemoSetup::new(plan.clone(), tokens.clone());
-        Ok(Arc::new(Self { lines, setup, layout: layout.clone(), talk: Mutex::default() }))
+        Ok(Arc::new(Self { lines, setup, layout: layout.clone(), traffic: Mutex::default() }))
     }
 
-    /// Cuts an office off; returns what to tell the person. People talk if all three offices were linked until now.
+    /// Isolates an office, and returns the text to print.
     pub(super) async fn cut(&self, office: &str, quiet: bool) -> Result<String> {
         let office = self.standing(office)?;
-        let (mut talk, flag) = (self.talk.lock().await, self.layout.flag());
-        if self.lines.is_cut(office) {
+        let (mut traffic, flag) = (self.traffic.lock().await, self.layout.flag());
+        if self.lines.outages().isolated.contains(office) {
             bail!("{office} is cut off already; end that with: hansard dev join {office}{flag}");
         }
-        let quiet = quiet || OFFICES.iter().any(|other| self.lines.is_cut(other));
-        let speakers = match quiet {
-            true => None,
-            false => Some(talk::gather(&self.setup, office).await.context("nothing was cut; --quiet needs nobody")?),
-        };
-        self.lines.cut(office);
-        let mut told = format!("{office} is cut off.");
-        if let Some(speakers) = speakers {
-            *talk = Some(Talk::start(office, speakers));
-            told.push_str(" People talk on both sides: see `hansard dev`, or a browser.");
-        }
-        Ok(format!("{told}\nEnd it with: hansard dev join {office}{flag}"))
+        let sides = [office, setup::other_than(office)];
+        let hints = self.inject(&mut traffic, sides, quiet, || self.lines.cut(office)).await?;
+        Ok(format!(
+            "{office} is isolated. After about 10 s its own rooms give provisional acks, unless it is in strict mode.\n\
+             {hints}"
+        ))
     }
 
-    /// Ends a cut, and checks what was said during it; returns what to tell the person.
+    /// Fails the link between two offices, or only its direction towards `office`. Returns the text to print.
+    pub(super) async fn cut_link(&self, office: &str, from: &str, one_way: bool, quiet: bool) -> Result<String> {
+        let (office, from) = (self.standing(office)?, self.standing(from)?);
+        if office == from {
+            bail!("--from must name an office other than {office}, such as {}", setup::other_than(office));
+        }
+        let (directions, link) = match one_way {
+            true => (vec![[from, office]], format!("link from {from} to {office}")),
+            false => (vec![[from, office], [office, from]], format!("link between {from} and {office}")),
+        };
+        let mut traffic = self.traffic.lock().await;
+        let (outages, flag) = (self.lines.outages(), self.layout.flag());
+        if directions.iter().all(|direction| outages.blocks(*direction)) {
+            let end = if outages.isolated.contains(from) { from } else { office };
+            bail!("the {link} is already down; repair it with: hansard dev join {end}{flag}");
+        }
+        let hints = self.inject(&mut traffic, [office, from], quiet, || self.lines.block(&directions)).await?;
+        let can_relay = |third| [office, from].into_iter().all(|end| end != third && outages.connects([end, third]));
+        let effect = match OFFICES.into_iter().find(|third| can_relay(*third)) {
+            Some(third) => format!("Nodes and routers relay through {third} within about 10 s."),
+            None => "Another link is down too, so no office can relay between them.".to_owned(),
+        };
+        Ok(format!("The {link} is down. {effect}\n{hints}"))
+    }
+
+    /// Applies a fault, and starts demo traffic on both sides if it is the only fault. Returns hints for the user.
+    async fn inject(
+        &self,
+        traffic: &mut Option<Talk>,
+        sides: [&'static str; 2],
+        quiet: bool,
+        fault: impl FnOnce(),
+    ) -> Result<String> {
+        let repair = format!("Repair it with: hansard dev join {}{}", sides[0], self.layout.flag());
+        if quiet || !self.lines.outages().is_empty() {
+            fault();
+            return Ok(repair);
+        }
+        let speakers = talk::gather(&self.setup, sides).await;
+        let speakers = speakers.context("nothing was cut: the demo users cannot connect (--quiet skips them)")?;
+        fault();
+        *traffic = Some(Talk::start(sides, speakers));
+        Ok(format!("Demo users send messages on both sides: see `hansard dev`, or a browser.\n{repair}"))
+    }
+
+    /// Repairs an office's links, and verifies the demo traffic once its sides are connected. Returns the text to print.
     pub(super) async fn join(&self, office: &str) -> Result<String> {
         let office = self.standing(office)?;
-        let mut talk = self.talk.lock().await;
-        if !self.lines.is_cut(office) {
-            bail!("{office} is not cut off");
+        let mut traffic = self.traffic.lock().await;
+        let was_isolated = self.lines.outages().isolated.contains(office);
+        if !self.lines.join(office) {
+            bail!("{office} is not cut off, and none of its links was cut with --from");
         }
-        let ended = talk.take_if(|talk| talk.office == office).map(Talk::end);
-        self.lines.join(office);
-        match ended {
-            Some(ended) => ended.check(&self.setup).await,
-            None => Ok(format!("{office} is back.")),
+        let repaired =
+            if was_isolated { format!("{office} is back") } else { format!("{office}'s links are repaired") };
+        let outages = self.lines.outages();
+        let mut text = match traffic.take_if(|traffic| outages.connects(traffic.sides)) {
+            Some(traffic) => traffic.end().check(&self.setup, &repaired).await?,
+            None => format!("{repaired}."),
+        };
+        for other in outages.isolated {
+            text.push_str(&format!("\n{other} is still unreachable."));
         }
+        Ok(text)
     }
 
     /// Notes for good that an office has burnt, and cuts its line. Its processes and data are the supervisor's.
@@ -84,9 +130,9 @@ impl Offices {
         }
         files::write(&self.layout.offices(), office.as_bytes())?;
         self.lines.cut(office);
-        // If a join is under way, it has taken the talk.
-        if let Ok(mut talk) = self.talk.try_lock() {
-            *talk = None;
+        // If a join is under way, it has taken the traffic.
+        if let Ok(mut traffic) = self.traffic.try_lock() {
+            *traffic = None;
         }
         Ok(office)
     }

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::setup::{COMPANY_ROOM, DemoSetup, other_than, people_of};
+use super::setup::{COMPANY_ROOM, DemoSetup, people_of};
 use super::tally::{AckedMessage, Tally};
 use crate::dev::ready::POLL;
 use crate::dev::screen;
@@ -42,11 +42,9 @@ pub(super) struct Speaker {
     client: Client,
 }
 
-/// Connects those who will talk while `office` is cut off: on each side two people in their office's room, and one of
-/// them also in the company's, which stands still where it has no quorum.
-pub(super) async fn gather(setup: &DemoSetup, office: &'static str) -> Result<Vec<Speaker>> {
+/// Connects the demo users. On each side two write in their office's room, and one of them also in the company's room.
+pub(super) async fn gather(setup: &DemoSetup, [office, other]: [&'static str; 2]) -> Result<Vec<Speaker>> {
     let rooms = setup.rooms().context("the cluster does not serve yet")?;
-    let other = other_than(office);
     let parts = [(office, other), (other, office)].into_iter().flat_map(|(office, other)| {
         let [first, second] = people_of(office);
         [(first, office), (second, office), (first, COMPANY_ROOM)].map(|(person, room)| (person, office, other, room))
@@ -64,11 +62,13 @@ struct Transcript {
     acked: Vec<AckedMessage>,
     /// How many of them were acked during the cut; the one after these waited for the line.
     during_cut: usize,
+    /// How many of the acks were provisional.
+    provisional: usize,
 }
 
 impl Speaker {
     async fn speak(self, turn: usize, mut ended: watch::Receiver<bool>) -> Transcript {
-        let (mut acked, mut during_cut) = (Vec::new(), 0);
+        let (mut acked, mut during_cut, mut provisional) = (Vec::new(), 0, 0);
         let who = format!("{:<9}  {:<5} in #{:<9}", self.office, self.person, self.room);
         for number in 1..=MOST {
             // Number and time set it apart from all others, also from those of earlier cuts.
@@ -77,7 +77,10 @@ impl Speaker {
             let began = Instant::now();
             match self.client.send_with(&self.room_id, &text, RequestId::fresh(), began + REPEAT_FOR).await {
                 Ok(receipt) => {
-                    screen::quote(&format!("{who}  ack after {:>6} ms  {text}", began.elapsed().as_millis()));
+                    let (is_provisional, ms) = (self.client.is_provisional(&receipt), began.elapsed().as_millis());
+                    let mark = if is_provisional { "  [provisional]" } else { "" };
+                    screen::quote(&format!("{who}  ack after {ms:>6} ms  {text}{mark}"));
+                    provisional += usize::from(is_provisional);
                     acked.push(AckedMessage { text, seq: receipt.seq });
                     during_cut += usize::from(!*ended.borrow());
                 }
@@ -87,24 +90,24 @@ impl Speaker {
                 break;
             }
         }
-        Transcript { speaker: self, acked, during_cut }
+        Transcript { speaker: self, acked, during_cut, provisional }
     }
 }
 
 /// The talk during one cut. Dropping it silences everybody.
 pub(super) struct Talk {
-    /// The office that is cut off.
-    pub(super) office: &'static str,
+    /// The office that the command named, and the office on the other side of the fault.
+    pub(super) sides: [&'static str; 2],
     began: Instant,
     ended: watch::Sender<bool>,
     speaking: JoinSet<Transcript>,
 }
 
 impl Talk {
-    pub(super) fn start(office: &'static str, speakers: Vec<Speaker>) -> Self {
+    pub(super) fn start(sides: [&'static str; 2], speakers: Vec<Speaker>) -> Self {
         let ended = watch::Sender::new(false);
         let speaking = speakers.into_iter().enumerate().map(|(turn, speaker)| speaker.speak(turn, ended.subscribe()));
-        Self { office, began: Instant::now(), speaking: speaking.collect(), ended }
+        Self { sides, began: Instant::now(), speaking: speaking.collect(), ended }
     }
 
     /// Nobody begins another message; those under way go on.
@@ -113,35 +116,38 @@ impl Talk {
         self
     }
 
-    /// Waits for the last acks, and looks for every acked message from the other side; returns what to tell the person.
-    pub(super) async fn check(self, setup: &DemoSetup) -> Result<String> {
-        let (office, lasted) = (self.office, self.began.elapsed().as_secs());
+    /// Waits until all acks are final, and looks for each message from the other side. The report starts with `repaired`.
+    pub(super) async fn check(self, setup: &DemoSetup, repaired: &str) -> Result<String> {
+        let ([office, other], lasted) = (self.sides, self.began.elapsed().as_secs());
         let checking = async {
             let transcripts = self.speaking.join_all().await;
+            try_join_all(transcripts.iter().map(|one| one.speaker.client.settled())).await?;
             let rooms = try_join_all(transcripts.iter().map(|one| read_from_afar(setup, &one.speaker))).await?;
             anyhow::Ok((transcripts, rooms))
         };
-        let late = |_| anyhow!("the rooms do not answer within {} s", CHECK_BOUND.as_secs());
+        let late =
+            |_| anyhow!("the rooms did not answer, or acks did not become final, within {} s", CHECK_BOUND.as_secs());
         let checked = timeout(CHECK_BOUND, checking).await.map_err(late).flatten();
-        let (transcripts, rooms) = checked.with_context(|| format!("{office} is back, but nothing was checked"))?;
-        let (mut tally, mut other, [mut here, mut there, mut waited]) = (Tally::default(), "", [0; 3]);
-        for (Transcript { speaker, acked, during_cut }, room) in transcripts.iter().zip(&rooms) {
+        let (transcripts, rooms) = checked.with_context(|| format!("{repaired}, but nothing was checked"))?;
+        let (mut tally, [mut here, mut there, mut waited]) = (Tally::default(), [0; 3]);
+        for (Transcript { speaker, acked, during_cut, .. }, room) in transcripts.iter().zip(&rooms) {
             tally.add(&speaker.client.person(), acked, room);
             waited += acked.len() - during_cut;
             if speaker.office == office {
-                (here, other) = (here + during_cut, speaker.other);
+                here += during_cut;
             } else {
                 there += during_cut;
             }
         }
-        let told = format!(
-            "{office} is back after {lasted} s. Said meanwhile: {here} messages in {office}, {there} in {other}; \
-             {waited} acked since. {tally}."
+        let provisional: usize = transcripts.iter().map(|one| one.provisional).sum();
+        let report = format!(
+            "{repaired} after {lasted} s. Acked meanwhile: {here} messages in {office}, {there} in {other}; \
+             {waited} acked since.\nAll acks are final; {provisional} were provisional. {tally}."
         );
         if !tally.is_clean() {
-            bail!("{told}");
+            bail!("{report}");
         }
-        Ok(told)
+        Ok(report)
     }
 }
 
