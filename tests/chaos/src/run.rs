@@ -77,8 +77,11 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
         "checked {} entries on {} replicas, {} events of subscribers; {} sends refused, {} unknown",
         checked.entries, checked.replicas, checked.events, checked.refused, checked.unknown
     );
-    if checked.given_up > 0 {
-        println!("the rescue has given up {} acks of the office that was alone", checked.given_up);
+    if args.campaign.as_deref() == Some(offices::NAME) {
+        println!("{}", checked.describe_acks());
+        if checked.resent == 0 {
+            rig.journal.fail("no provisional message was resent after the failover");
+        }
     }
     let verdict = faults.verdict(&checked, &recovery, rig.journal.failures(), &args.allow_skip);
     for why in &verdict.whys {

@@ -20,8 +20,10 @@ pub struct Summary {
     pub unknown: u64,
     /// Sends that were refused.
     pub refused: u64,
-    /// Acks of an office that was alone, and burnt: its rescue has given them up, and says so.
-    pub given_up: u64,
+    /// Acked sends whose first ack was provisional.
+    pub provisional: u64,
+    /// Resends of provisional messages after a failover.
+    pub resent: u64,
     /// Entries in rooms.
     pub entries: u64,
     /// Events that subscribers were handed out.
@@ -30,6 +32,14 @@ pub struct Summary {
     pub replicas: u64,
     /// What is wrong.
     pub report: Report,
+}
+
+impl Summary {
+    /// One line with the counts of final acks, provisional acks and resends.
+    pub fn describe_acks(&self) -> String {
+        let Self { acked, provisional, resent, .. } = self;
+        format!("acks: {} final, {provisional} provisional; {resent} resent after a failover", acked - provisional)
+    }
 }
 
 /// Checks the histories in `paths`, files or directories of `.history` files, in `parts` passes.
@@ -66,7 +76,8 @@ fn check_all(histories: &[History], parts: u32) -> Result<Summary> {
         summary.acked += outcomes.acked;
         summary.unknown += outcomes.unknown;
         summary.refused += outcomes.refused;
-        summary.given_up += outcomes.given_up;
+        summary.provisional += outcomes.provisional;
+        summary.resent += outcomes.resent;
         summary.entries += rooms.rooms.values().map(|room| room.entries.len() as u64).sum::<u64>();
         summary.report.merge(report);
     }

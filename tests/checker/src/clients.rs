@@ -9,6 +9,7 @@ use crate::files::{History, of_kind, parse};
 use crate::format::{Client, Kind};
 use crate::ids::{digest, hex_id};
 use crate::offices::Offices;
+use crate::provisional::{self, Resend};
 use crate::report::{Report, Violation};
 use crate::rooms::{NEVER, NOBODY, Rooms};
 
@@ -30,8 +31,8 @@ struct Open {
     /// Request id to a send that may be in the record, or not.
     unknown: HashMap<u128, Sent>,
     refused: HashSet<u128>,
-    /// Request id to the place where it was acked, and is not; and when.
-    missing: HashMap<u128, (u128, u64, u64)>,
+    /// Request id to the place where it was acked, and is not.
+    missing: HashMap<u128, (u128, u64)>,
 }
 
 /// How many sends had which outcome.
@@ -40,7 +41,8 @@ pub(crate) struct Outcomes {
     pub(crate) acked: u64,
     pub(crate) unknown: u64,
     pub(crate) refused: u64,
-    pub(crate) given_up: u64,
+    pub(crate) provisional: u64,
+    pub(crate) resent: u64,
 }
 
 /// Reads all senders, and claims the entries that they made.
@@ -53,9 +55,10 @@ pub(crate) fn read(
     let mut open = Open::default();
     let mut outcomes = Outcomes::default();
     for (number, history) in (0..).zip(of_kind(histories, Kind::Client)) {
-        read_one(history, number, rooms, &mut open, &mut outcomes, report)?;
+        let resends = read_one(history, number, rooms, &mut open, &mut outcomes, report)?;
+        outcomes.resent += resends.len() as u64;
+        provisional::check(resends, offices, rooms, report);
     }
-    outcomes.given_up = give_up(&mut open, offices, rooms);
     settle(open, rooms, report);
     Ok(outcomes)
 }
@@ -67,9 +70,12 @@ fn read_one(
     open: &mut Open,
     outcomes: &mut Outcomes,
     report: &mut Report,
-) -> Result<()> {
+) -> Result<Vec<Resend>> {
     let mut under_way: HashMap<u128, Sent> = HashMap::new();
     let mut elsewhere: HashSet<u128> = HashSet::new();
+    // Provisional acks with their seq and time. They are claimed last, because a resend may move them.
+    let mut movable: HashMap<u128, (Sent, u64, u64)> = HashMap::new();
+    let mut resends = vec![];
     history.lines(|line| {
         let line = parse(line)?;
         if let Client::Invoke { op, room, text, at } = line {
@@ -82,9 +88,25 @@ fn read_one(
             }
             return Ok(());
         }
-        let (Client::Ack { op, .. } | Client::Refused { op, .. } | Client::Unknown { op } | Client::Invoke { op, .. }) =
-            line;
+        let (Client::Ack { op, .. }
+        | Client::Provisional { op, .. }
+        | Client::Resent { op, .. }
+        | Client::Refused { op, .. }
+        | Client::Unknown { op }
+        | Client::Invoke { op, .. }) = line;
         let op = hex_id(op)?;
+        if let Client::Resent { seq, at, provisional, .. } = line {
+            // Otherwise the room is in another part, or the ack was final and stays bound to its seq.
+            if let Some((sent, old_seq, acked)) = movable.remove(&op) {
+                resends.push(Resend { room: sent.room, old_seq, new_seq: seq, acked });
+                if provisional {
+                    movable.insert(op, (sent, seq, at));
+                } else {
+                    claim(op, &sent, seq, at, rooms, open, report);
+                }
+            }
+            return Ok(());
+        }
         if elsewhere.remove(&op) {
             return Ok(());
         }
@@ -94,6 +116,11 @@ fn read_one(
                 outcomes.acked += 1;
                 claim(op, &sent, seq, at, rooms, open, report);
             }
+            Client::Provisional { seq, at, .. } => {
+                outcomes.acked += 1;
+                outcomes.provisional += 1;
+                ensure!(movable.insert(op, (sent, seq, at)).is_none(), "{op:032x} has two provisional acks");
+            }
             Client::Refused { .. } => {
                 outcomes.refused += 1;
                 open.refused.insert(op);
@@ -102,9 +129,12 @@ fn read_one(
         }
         Ok(())
     })?;
+    for (op, (sent, seq, at)) in movable {
+        claim(op, &sent, seq, at, rooms, open, report);
+    }
     open.unknown.extend(under_way);
     outcomes.unknown = open.unknown.len() as u64;
-    Ok(())
+    Ok(resends)
 }
 
 /// An acked send must be where it was said to be, and nobody else's.
@@ -127,19 +157,8 @@ fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut
             }
             (entry.invoked, entry.returned, entry.client) = (sent.invoked, at, sent.client);
         }
-        _ => drop(open.missing.insert(op, (room, seq, at))),
+        _ => drop(open.missing.insert(op, (room, seq))),
     }
-}
-
-/// Forgets the acks that a rescue has given up, as it may and as it says; how many.
-fn give_up(open: &mut Open, offices: &Offices, rooms: &Rooms) -> u64 {
-    let before = open.missing.len();
-    open.missing.retain(|_, (room, seq, at)| {
-        let Some(room) = rooms.rooms.get(room) else { return true };
-        // An office that came back a moment ago may be alone by its record still, and then promises no copy outside.
-        !room.rescue_of(*seq).is_some_and(|rescue| rescue.alone || offices.may_give_up(room.shard, *at))
-    });
-    (before - open.missing.len()) as u64
 }
 
 /// Finds whose the entries are that nobody has claimed, and what became of the sends that are not where they should be.
@@ -149,7 +168,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
     let mut taken = HashSet::new();
     for (room, seq, op) in unclaimed {
         let place = || format!("{op:032x} at seq {seq} of room {room:032x}");
-        if let Some((_, told, _)) = open.missing.remove(&op) {
+        if let Some((_, told)) = open.missing.remove(&op) {
             report.add(Violation::Reordered, || format!("{} was acked as seq {told}", place()));
             taken.insert(op);
         } else if let Some(sent) = open.unknown.get(&op) {
@@ -169,7 +188,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
             strays.push((room, seq, op));
         }
     }
-    for (op, (room, seq, _)) in open.missing {
+    for (op, (room, seq)) in open.missing {
         report.add(Violation::Lost, || {
             format!("{op:032x} was acked as seq {seq} of room {room:032x}, which has none such")
         });

@@ -59,7 +59,7 @@ pub enum Client<'a> {
         /// When.
         at: u64,
     },
-    /// It is committed.
+    /// It is committed, and the ack is final.
     Ack {
         /// The request id.
         op: &'a str,
@@ -67,6 +67,26 @@ pub enum Client<'a> {
         seq: u64,
         /// When the answer came.
         at: u64,
+    },
+    /// It is committed without an off-site copy. It must stay at this seq unless a `resent` line follows.
+    Provisional {
+        /// The request id.
+        op: &'a str,
+        /// The seq in the room.
+        seq: u64,
+        /// When the answer came.
+        at: u64,
+    },
+    /// A failover lost a provisional message, and the sender's client has sent it again.
+    Resent {
+        /// The request id.
+        op: &'a str,
+        /// The new seq.
+        seq: u64,
+        /// When the answer came.
+        at: u64,
+        /// Whether the new ack is provisional too.
+        provisional: bool,
     },
     /// It was not done and never will be.
     Refused {

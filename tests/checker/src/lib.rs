@@ -16,6 +16,7 @@ mod nodes;
 mod offices;
 mod order;
 mod placement;
+mod provisional;
 mod record;
 mod report;
 mod rooms;

@@ -26,8 +26,8 @@ fn main() -> anyhow::Result<ExitCode> {
         "checked {} entries on {} replicas, {} events of subscribers; {} sends were refused, of {} the outcome is unknown",
         summary.entries, summary.replicas, summary.events, summary.refused, summary.unknown
     );
-    if summary.given_up > 0 {
-        println!("a rescue has given up {} acks of an office that was alone", summary.given_up);
+    if summary.provisional > 0 {
+        println!("{}", summary.describe_acks());
     }
     println!(
         "acked={} lost={} doubled={} reordered={} phantom={} others={}",

@@ -1,4 +1,4 @@
-//! Offices that were cut off, and one that burnt: what they may have done meanwhile, and what a rescue may give up.
+//! Checks what offices did while they were isolated, and decides which acks may lack an off-site copy.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -48,10 +48,11 @@ impl Offices {
         self.cuts_of(shard).any(|(_, cut)| cut.burnt)
     }
 
-    /// Whether a rescue may give up what a shard acked at this time: its office promised no copy outside then.
-    pub(crate) fn may_give_up(&self, shard: u128, acked: u64) -> bool {
+    /// Whether an ack that a shard gave at this time may have had no off-site copy when its office was destroyed.
+    pub(crate) fn may_lack_copy(&self, shard: u128, acked: u64, failover: &Entry) -> bool {
         let unpromised = |home: &Home, cut: &Cut| {
-            let silence = SILENCE.min(home.alone_s.saturating_mul(SECOND / 4));
+            // After a flapping link the audit log may still say "isolated". Acks then stop waiting when the link fails.
+            let silence = if failover.alone { 0 } else { SILENCE.min(home.alone_s.saturating_mul(SECOND / 4)) };
             !home.beyond || acked >= cut.during.start.saturating_add(silence.saturating_sub(LAST_WORD))
         };
         self.cuts_of(shard).any(|(home, cut)| cut.burnt && unpromised(home, cut))

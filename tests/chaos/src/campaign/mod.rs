@@ -2,6 +2,7 @@
 
 mod copies;
 mod corruption;
+mod office_links;
 pub(crate) mod offices;
 mod outcomes;
 mod repeat;

@@ -1,6 +1,6 @@
-//! Three distant sites of two nodes and a router, two of them offices with shards at home. One office after the other
-//! is cut off, for less and for more than its lease, while people talk at every router. At last one burns, and is
-//! rescued.
+//! Three distant sites with two nodes and a router each. Two sites are offices with home shards. While users write at
+//! every router, offices are isolated, and links fail or flap. Finally an isolated office is destroyed and failed over,
+//! and its senders resend their provisional messages through another site.
 
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
@@ -12,15 +12,15 @@ use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
+use super::office_links::{Outage, fail_link};
 use crate::args;
 use crate::faults::Outcome;
-use crate::faults::links::both_ways;
 use crate::faults::wan_delay::delay;
-use crate::host::network::{Filter, SITES, dropped, filter, unfilter};
+use crate::host::network::SITES;
 use crate::host::process::Process;
-use crate::load::{Load, Seat, connect};
+use crate::load::{Diary, Load, Seat, connect};
 use crate::members::start_at;
-use crate::rig::{FOUNDERS, Rig, router, router_address};
+use crate::rig::{FOUNDERS, Rig, router};
 use crate::verdict::Faults;
 
 /// The campaign's name.
@@ -28,22 +28,47 @@ pub(crate) const NAME: &str = "offices";
 /// People sit at these routers in turn, and so are rooms made.
 pub(crate) const SEATS: [Seat; 3] = [Seat::At(ROUTER), Seat::At(0), Seat::At(1)];
 
-/// The sites that are offices, in the order in which they are cut off. The first burns.
+/// The sites that are offices. The first is destroyed at the end.
 const OFFICES: [usize; 2] = [2, 0];
 /// The number of the router in Bangalore: the next one there after that of a cluster that is made beside.
 const ROUTER: usize = 5;
+/// The router of each site.
+pub(super) const ROUTERS: [usize; 3] = [0, 1, ROUTER];
 /// From each site to the middle, one way: round trips between them take 40, 220 and 240 ms.
 const WAYS_MS: [u64; 3] = [5, 15, 105];
 /// Of the six shards, so many are at home in each office.
 const SHARDS: u32 = 2;
 /// How long replicas may take to be where they belong, and a rescue to be done.
-const PATIENCE: Duration = Duration::from_secs(300);
+pub(super) const PATIENCE: Duration = Duration::from_secs(300);
 /// What is sent so long after a cut began shows that people talk on: by then the office is alone.
 const ALONE: Duration = Duration::from_secs(12);
 /// The shortest cut in which that can be seen, in seconds.
 const SHORTEST: u64 = 20;
 /// How long the line stays up between two cuts, once all rooms take messages.
 const CALM: Duration = Duration::from_secs(10);
+/// The outages of a flapping link, in seconds. The last two are long enough for the office to record its isolation.
+const FLAPS: [RangeInclusive<u64>; 3] = [2..=8, 12..=15, 12..=15];
+/// How long a flapping link is up before each outage, in seconds.
+const FLAP_PAUSE: RangeInclusive<u64> = 3..=6;
+
+#[derive(Clone, Copy)]
+enum Step {
+    /// An office is isolated for less than its lease.
+    ShortIsolation,
+    /// An office is isolated for more than its lease.
+    LongIsolation,
+    SingleLink,
+    OneWay,
+    Flapping,
+}
+
+/// The faults, which repeat until the time is over.
+const CYCLE: [Step; 8] = {
+    use Step::{Flapping, LongIsolation, OneWay, ShortIsolation, SingleLink};
+    [ShortIsolation, SingleLink, LongIsolation, OneWay, Flapping, SingleLink, OneWay, Flapping]
+};
+/// The steps that even the shortest run takes. Together with the end of the run they cover every kind of fault.
+const MIN_STEPS: u64 = 4;
 
 /// What the campaign adds to the cluster.
 pub(crate) struct Offices<'a> {
@@ -86,25 +111,72 @@ impl<'a> Offices<'a> {
         self.seconds.start().midpoint(*self.seconds.end())
     }
 
-    /// Cuts until there were so many or the time is over, two at least; then the fire.
+    /// Injects faults until the count or the time is reached. Then an office's links flap, and the office is destroyed.
     pub(crate) fn run(&mut self, load: &Load, args: &args::Run, seed: u64) -> Result<Faults> {
         let (rig, faults, mut dice) = (self.rig, Faults::default(), StdRng::seed_from_u64(seed));
         let until = Instant::now() + Duration::from_secs_f64(args.minutes * 60.0);
         let (shortest, longest) = (*self.seconds.start(), *self.seconds.end());
         let third = (longest - shortest) / 3;
-        for number in (0..args.count).take_while(|number| (*number < 2 || Instant::now() < until) && !rig.ending()) {
-            let range = if number % 2 == 0 { shortest..=shortest + third } else { longest - third..=longest };
-            let site = OFFICES[number as usize / 2 % OFFICES.len()];
-            faults.note("office_cut", &self.cut(load, site, dice.random_range(range), false)?);
-            self.await_talk(load, "the line is back");
-            rig.linger(CALM);
+        let diary = Diary::new(Writer::create(&rig.paths.histories, Kind::Client, "probes")?, rig.journal.clock());
+        let is_due = |number: &u64| (*number < MIN_STEPS || Instant::now() < until) && !rig.ending();
+        for number in (0..args.count).take_while(is_due).map(|number| number as usize) {
+            // The offices swap roles in each cycle.
+            let office = |turn: usize| OFFICES[(number / CYCLE.len() + turn) % OFFICES.len()];
+            match CYCLE[number % CYCLE.len()] {
+                Step::ShortIsolation => {
+                    let seconds = dice.random_range(shortest..=shortest + third);
+                    faults.note("office_cut", &self.cut(load, office(1), seconds, false)?);
+                }
+                Step::LongIsolation => {
+                    let seconds = dice.random_range(longest - third..=longest);
+                    faults.note("office_cut", &self.cut(load, office(0), seconds, false)?);
+                }
+                Step::SingleLink => faults.note("link_down", &fail_link(rig, load, &diary, false, &mut dice)?),
+                Step::OneWay => faults.note("link_one_way", &fail_link(rig, load, &diary, true, &mut dice)?),
+                Step::Flapping => self.flap(office(number), &faults, &mut dice)?,
+            }
+            self.recover(load);
         }
+        diary.finish()?;
+        // After flapping, the audit log may still say "isolated". Acks must wait for the off-site copy nevertheless.
+        self.flap(OFFICES[0], &faults, &mut dice)?;
+        self.recover(load);
         faults.note("office_burnt", &self.cut(load, OFFICES[0], shortest, true)?);
         rig.block_on(rescue(rig)).context("asking for the rescue")?;
         let is_done = rig.wait(PATIENCE, || rig.operator.status().is_ok_and(|status| status.rescues.is_empty()));
         ensure!(is_done, "the rescue was not done within {PATIENCE:?}");
         self.await_talk(load, "the rescue is done");
+        self.await_settled(load);
         Ok(faults)
+    }
+
+    /// Takes all links of a site down and up repeatedly. Each outage counts as one fault.
+    fn flap(&mut self, site: usize, faults: &Faults, dice: &mut StdRng) -> Result<()> {
+        let (rig, name) = (self.rig, SITES[site]);
+        for range in FLAPS.into_iter().take_while(|_| !rig.ending()) {
+            rig.sleep(Duration::from_secs(dice.random_range(FLAP_PAUSE)));
+            let seconds = dice.random_range(range);
+            let (outage, from) = (Outage::isolate(rig, site, seconds)?, rig.journal.now());
+            rig.journal.say(format!("the links of {name} flap: down for {seconds} s"));
+            rig.sleep(Duration::from_secs(seconds));
+            self.history.line(&Cluster::Cut { site: name, from, to: rig.journal.now(), burnt: false })?;
+            faults.note("link_flap", &outage.repair(name)?);
+        }
+        Ok(())
+    }
+
+    /// Waits until the cluster has recovered from a repaired fault.
+    fn recover(&self, load: &Load) {
+        self.await_talk(load, "all links are up");
+        self.rig.linger(CALM);
+        self.await_settled(load);
+    }
+
+    fn await_settled(&self, load: &Load) {
+        match self.rig.wait(PATIENCE, || load.is_settled()) {
+            true => self.rig.journal.say("all acks are final"),
+            false => self.rig.journal.fail(format!("some acks were still provisional after {PATIENCE:?}")),
+        }
     }
 
     /// Ends what was added.
@@ -116,15 +188,14 @@ impl<'a> Offices<'a> {
     /// Cuts a site off for so long. Each room is within reach of some router, so each must take messages meanwhile.
     fn cut(&mut self, load: &Load, site: usize, seconds: u64, burnt: bool) -> Result<Outcome> {
         let rig = self.rig;
-        let hosts = rig.addresses().into_iter().chain([(ROUTER % SITES.len(), router_address(ROUTER))]);
-        let (inside, outside): (Vec<_>, Vec<_>) = hosts.partition(|(at, _)| *at == site);
-        let [inside, outside] = [inside, outside].map(|side| side.into_iter().map(|(_, a)| a).collect::<Vec<_>>());
-        let (pairs, before) = (both_ways(&inside, &outside), dropped(Filter::Cut)?);
-        filter(Filter::Cut, &pairs, seconds + PATIENCE.as_secs())?;
+        let outage = Outage::isolate(rig, site, seconds)?;
         let (from, acked) = (rig.journal.now(), load.acked());
         rig.journal.say(format!("{} is cut off for {seconds} s", SITES[site]));
         load.watch_from(from + u64::try_from(ALONE.as_nanos())?);
-        rig.linger(Duration::from_secs(seconds));
+        // Even a run that ends early needs provisional acks before the office is destroyed.
+        let required = if burnt { SHORTEST } else { 0 };
+        rig.sleep(Duration::from_secs(required));
+        rig.linger(Duration::from_secs(seconds - required));
         if load.all_rooms_took().is_none() && !rig.ending() {
             rig.journal.fail(format!("some room took no message while {} was cut off", SITES[site]));
         }
@@ -133,9 +204,7 @@ impl<'a> Offices<'a> {
             self.burn(site)?;
         }
         self.history.line(&Cluster::Cut { site: SITES[site], from, to: rig.journal.now(), burnt })?;
-        unfilter(Filter::Cut, &pairs);
-        let what = SITES[site].to_owned();
-        Ok(if dropped(Filter::Cut)? > before { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
+        outage.repair(SITES[site])
     }
 
     fn burn(&self, site: usize) -> Result<()> {

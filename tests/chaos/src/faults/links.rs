@@ -97,7 +97,7 @@ impl Fault for Links {
 }
 
 /// From each of the first to each of the second.
-fn pairs(from: &[String], to: &[String]) -> Pairs {
+pub(crate) fn pairs(from: &[String], to: &[String]) -> Pairs {
     from.iter().flat_map(|a| to.iter().map(move |b| (a.clone(), b.clone()))).collect()
 }
 

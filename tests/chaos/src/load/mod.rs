@@ -2,6 +2,7 @@
 
 mod diary;
 mod follower;
+mod probe;
 mod seat;
 mod sender;
 mod tally;
@@ -19,6 +20,7 @@ use tokio::task::JoinHandle;
 
 use crate::rig::{Rig, router_urls};
 pub(crate) use diary::{Diary, Outcome};
+pub(crate) use probe::Probe;
 pub(crate) use seat::Seat;
 use sender::Sender;
 use tally::Tally;
@@ -45,6 +47,8 @@ pub(crate) struct Load {
     tally: Arc<Tally>,
     /// Senders send no more.
     enough: Arc<AtomicBool>,
+    /// For each sender, whether its client keeps no provisional message.
+    settled: [Arc<AtomicBool>; SENDERS],
     senders: Vec<JoinHandle<Result<()>>>,
     followers: Vec<JoinHandle<Result<()>>>,
     heads: tokio::sync::watch::Sender<Option<Vec<u64>>>,
@@ -85,6 +89,7 @@ impl Load {
             rooms: rooms.clone(),
             tally: tally.clone(),
             enough: enough.clone(),
+            settled: Default::default(),
             senders: vec![],
             followers: vec![],
             heads,
@@ -98,6 +103,7 @@ impl Load {
                 tally: tally.clone(),
                 ledger: rig.ledger.clone(),
                 enough: enough.clone(),
+                is_settled: load.settled[number].clone(),
                 clock,
                 rate: rate as f64 * SHARES[number % 2],
                 waits: number.is_multiple_of(2),
@@ -129,6 +135,11 @@ impl Load {
     /// Sends that were acked so far.
     pub(crate) fn acked(&self) -> u64 {
         self.tally.acked()
+    }
+
+    /// Whether every provisional message has become final or was resent.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.settled.iter().all(|sender| sender.load(Ordering::SeqCst))
     }
 
     /// Begins to look for the first acks of what is sent from a time on.

@@ -7,13 +7,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::Result;
-use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use hansard_checker::Writer;
 use hansard_checker::format::Client as Line;
-use hansard_client::{Client, ClientError, Receipt, RequestId};
+use hansard_client::{Client, ClientError, Receipt, RequestId, Settled, Settlement};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 use tokio::time::{Instant, sleep_until};
 
 use super::Seat;
@@ -40,6 +41,8 @@ pub(super) struct Sender {
     pub(super) tally: Arc<Tally>,
     pub(super) ledger: Arc<Ledger>,
     pub(super) enough: Arc<AtomicBool>,
+    /// Set while its client keeps no provisional message.
+    pub(super) is_settled: Arc<AtomicBool>,
     pub(super) clock: RunClock,
     /// Messages per second, at most.
     pub(super) rate: f64,
@@ -57,6 +60,7 @@ struct Sent {
     text: String,
     invoked: u64,
     outcome: Result<Receipt, ClientError>,
+    is_provisional: bool,
 }
 
 impl Sender {
@@ -64,6 +68,7 @@ impl Sender {
     pub(super) async fn run(mut self) -> Result<()> {
         let mut dice = StdRng::seed_from_u64(self.number as u64);
         let mut client = self.seat.connect(&self.token, self.number).await?;
+        let mut settlements = client.settlements();
         let (window, burst) = if self.waits { (1, 1) } else { (WINDOW, BURST) };
         let pause = Duration::from_secs_f64(f64::from(burst) / self.rate);
         let mut under_way = FuturesUnordered::new();
@@ -78,8 +83,11 @@ impl Sender {
                     () = sleep_until(due) => break,
                 }
             }
+            self.note_resends(&mut settlements)?;
+            self.is_settled.store(matches!(client.settled().now_or_never(), Some(Ok(()))), Ordering::SeqCst);
             if client.ended().is_some() {
                 client = self.seat.connect(&self.token, count as usize).await?;
+                settlements = client.settlements();
             }
             for _ in 0..burst {
                 let room = dice.random_range(0..self.rooms.len());
@@ -92,7 +100,24 @@ impl Sender {
         while let Some(sent) = under_way.next().await {
             self.note(&sent)?;
         }
+        self.note_resends(&mut settlements)?;
         self.history.finish()
+    }
+
+    /// Records the resends that the SDK has reported. All other provisional messages must stay at their seqs, so a
+    /// dropped report cannot hide a loss.
+    fn note_resends(&mut self, settlements: &mut Receiver<Settlement>) -> Result<()> {
+        loop {
+            match settlements.try_recv() {
+                Ok(Settlement { request_id, outcome: Settled::Resent(commit), .. }) => {
+                    let (seq, provisional) = (commit.seq, commit.provisional);
+                    self.history.line(&Line::Resent { op: &request_id, seq, at: self.clock.now(), provisional })?;
+                }
+                Ok(Settlement { outcome: Settled::Final, .. }) | Err(TryRecvError::Lagged(_)) => {}
+                Ok(other) => println!("sender{} dropped a provisional message: {other:?}", self.number),
+                Err(TryRecvError::Empty | TryRecvError::Closed) => return Ok(()),
+            }
+        }
     }
 
     fn begin(
@@ -114,7 +139,8 @@ impl Sender {
         let client = client.clone();
         Ok(async move {
             let outcome = client.send_with(&room_id, text.clone(), id, Instant::now() + patience).await;
-            Sent { op, room, text, invoked, outcome }
+            let is_provisional = outcome.as_ref().is_ok_and(|receipt| client.is_provisional(receipt));
+            Sent { op, room, text, invoked, outcome, is_provisional }
         })
     }
 
@@ -125,7 +151,10 @@ impl Sender {
             Ok(receipt) => {
                 self.tally.ack(sent.room, sent.invoked, now);
                 self.ledger.said(&self.rooms[sent.room], Said { seq: receipt.seq, text: sent.text.clone() });
-                self.history.line(&Line::Ack { op, seq: receipt.seq, at: now })
+                self.history.line(&match sent.is_provisional {
+                    true => Line::Provisional { op, seq: receipt.seq, at: now },
+                    false => Line::Ack { op, seq: receipt.seq, at: now },
+                })
             }
             Err(ClientError::Refused(detail)) => self.history.line(&Line::Refused { op, why: &detail.reason }),
             Err(_) => self.history.line(&Line::Unknown { op }),

@@ -38,12 +38,12 @@ fn say(run: &mut Run, seq: u64, second: u64) {
     record(run, 2, ROOM, seq);
 }
 
-/// The kinds of violations, and how many acks were given up.
+/// The kinds of violations, and how many messages were resent.
 fn found(run: &Run) -> (Vec<Violation>, u64) {
     let directory = tempfile::tempdir().unwrap();
     run.write(directory.path());
     let summary = check_files(&[directory.path().to_owned()], 1).unwrap();
-    (summary.report.examples().iter().map(|(violation, _)| *violation).collect(), summary.given_up)
+    (summary.report.examples().iter().map(|(violation, _)| *violation).collect(), summary.resent)
 }
 
 // Promise lease-ends: The checker finds what an office has committed after its lease, or without saying that it was
@@ -63,35 +63,88 @@ fn an_office_talks_on_within_its_lease_and_on_record() {
     assert_eq!(alone(&[OFFICE_ALONE, OFFICE_BACK], 30), [Violation::Unmarked]);
 }
 
-/// Seq 3 was acked at this second and is gone; the room goes on at `next`.
-fn rescued(second: u64, next: u64) -> Run {
+/// The office is destroyed after seq 2. The room resumes at `next`, and the sender writes a new message.
+fn failed_over(next: u64) -> Run {
     let mut run = cut_off(true);
     say(&mut run, 2, 0);
-    ack(&mut run, 3, second);
     record(&mut run, ROOM_RESTORED, ROOM, next);
     say(&mut run, next + 1, 55);
     run
 }
 
-// Promise rescue-gives-up-little: The checker lets a rescue give up what was acked alone, at seqs that it skips.
+/// Adds a send that began at this second, and stores its message at each of `seqs`.
+fn with_send(mut run: Run, second: u64, outcome: Outcome, seqs: &[u64]) -> Run {
+    let op = 9_000 + run.clients[0].len() as u128;
+    run.clients[0].push(Send { op, room: ROOM, text: String::new(), at: second * SECOND, outcome });
+    for node in &mut run.nodes {
+        node[0].entries.extend(seqs.iter().map(|&seq| Entry { op, room: ROOM, seq, kind: 2, text: String::new() }));
+    }
+    run
+}
+
+fn resent(second: u64, old_seq: u64, new_seq: u64) -> Outcome {
+    Outcome::Resent { first: (old_seq, second * SECOND + 1), was_provisional: true, second: (new_seq, 58 * SECOND) }
+}
+
+// Promise rescue-gives-up-little: The checker reports every acked message that is missing after a failover.
 #[test]
-fn a_rescue_gives_up_only_what_was_acked_alone_and_says_so() {
-    assert_eq!(found(&rescued(15, 1_000)), (vec![], 1));
-    assert_eq!(found(&rescued(2, 1_000)), (vec![Violation::Lost], 0), "the ack had to wait for a copy outside");
-    assert_eq!(found(&rescued(15, 3)), (vec![Violation::Lost], 0), "its seq was given out again");
-    let mut still_alone = rescued(2, 1_000);
+fn an_ack_given_in_isolation_must_not_be_lost() {
+    for outcome in [Outcome::Acked(3, 16 * SECOND), Outcome::Provisional(3, 16 * SECOND), resent(15, 3, 1_002)] {
+        assert_eq!(found(&with_send(failed_over(1_000), 15, outcome, &[])).0, [Violation::Lost], "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_provisional_message_is_at_its_seq_or_once_at_its_resent_seq() {
+    assert_eq!(found(&with_send(cut_off(false), 15, Outcome::Provisional(2, 16 * SECOND), &[2])), (vec![], 0));
+    let stored_at = |seqs: &[u64]| found(&with_send(failed_over(1_000), 15, resent(15, 3, 1_002), seqs));
+    assert_eq!(stored_at(&[1_002]), (vec![], 1));
+    assert_eq!(stored_at(&[1_002, 1_003]), (vec![Violation::Doubled], 1));
+}
+
+#[test]
+fn a_message_with_a_final_ack_must_not_move() {
+    let outcome = Outcome::Resent { first: (3, 16 * SECOND), was_provisional: false, second: (1_002, 58 * SECOND) };
+    assert_eq!(found(&with_send(failed_over(1_000), 15, outcome, &[1_002])), (vec![Violation::Reordered], 0));
+}
+
+#[test]
+fn resent_messages_must_keep_their_order() {
+    let resent_in_order = |first, second| {
+        let run = with_send(failed_over(1_000), 15, resent(15, first, 1_002), &[1_002]);
+        found(&with_send(run, 15, resent(15, second, 1_003), &[1_003])).0
+    };
+    assert_eq!(resent_in_order(3, 4), []);
+    assert_eq!(resent_in_order(4, 3), [Violation::Reordered]);
+}
+
+#[test]
+fn a_resend_does_not_excuse_an_ack_that_had_to_wait_for_a_copy() {
+    let acked_at = |run, second| found(&with_send(run, second, resent(second, 3, 1_002), &[1_002])).0;
+    assert_eq!(acked_at(failed_over(1_000), 2), [Violation::Lost]);
+    let mut after_flapping = failed_over(1_000);
     let mark = Entry { op: 0, room: 0, seq: 0, kind: OFFICE_ALONE, text: String::new() };
-    still_alone.nodes.iter_mut().for_each(|node| node[0].entries.insert(0, mark.clone()));
-    assert_eq!(found(&still_alone), (vec![], 1), "the record said so since an earlier cut");
-    let mut unburnt = rescued(15, 1_000);
-    unburnt.known.pop();
-    assert!(found(&unburnt).0.contains(&Violation::Gap));
+    after_flapping.nodes.iter_mut().for_each(|node| node[0].entries.insert(0, mark.clone()));
+    assert_eq!(acked_at(after_flapping.clone(), 2), []);
+    assert_eq!(acked_at(after_flapping, 0), [Violation::Lost], "the link was up");
+}
+
+#[test]
+fn a_failover_must_not_reuse_an_acked_seq() {
+    assert_eq!(found(&with_send(failed_over(3), 15, resent(15, 3, 5), &[5])).0, [Violation::Lost]);
+}
+
+#[test]
+fn only_rooms_of_a_destroyed_office_may_skip_seqs() {
+    let mut run = failed_over(1_000);
+    run.known.pop();
+    assert!(found(&run).0.contains(&Violation::Gap));
 }
 
 #[test]
 fn a_subscriber_misses_only_what_a_rescue_has_skipped() {
     let follows = |missing_from| {
-        let mut run = rescued(15, 1_000);
+        let mut run = failed_over(1_000);
         let event = |seq| Seen::Event(ROOM, seq, String::new());
         let mut seen: Vec<Seen> = (1..missing_from).map(event).collect();
         seen.extend([Seen::Missing(ROOM, missing_from, 999), event(1_000), event(1_001), Seen::End(ROOM, 1_001)]);

@@ -19,6 +19,13 @@ pub(crate) const ROOM_RESTORED: u16 = 114;
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum Outcome {
     Acked(u64, u64),
+    Provisional(u64, u64),
+    /// The seq and time of the first ack, and of the resend.
+    Resent {
+        first: (u64, u64),
+        was_provisional: bool,
+        second: (u64, u64),
+    },
     Refused,
     Unknown,
 }
@@ -171,6 +178,12 @@ fn write_send(out: &mut Writer, send: &Send) {
     out.line(&Client::Invoke { op, room, text: (&*send.text).into(), at: send.at }).unwrap();
     let end = match send.outcome {
         Outcome::Acked(seq, at) => Client::Ack { op, seq, at },
+        Outcome::Provisional(seq, at) => Client::Provisional { op, seq, at },
+        Outcome::Resent { first: (seq, at), was_provisional, second } => {
+            let ack = if was_provisional { Client::Provisional { op, seq, at } } else { Client::Ack { op, seq, at } };
+            out.line(&ack).unwrap();
+            Client::Resent { op, seq: second.0, at: second.1, provisional: false }
+        }
         Outcome::Refused => Client::Refused { op, why: "ROOM_UNKNOWN" },
         Outcome::Unknown => Client::Unknown { op },
     };
