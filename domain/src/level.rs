@@ -34,11 +34,17 @@ pub const LEVELS: &[Level] = &[
     Level { release: Release { major: 0, minor: 1 }, brings: "the formats and rules of the first release" },
     Level {
         release: Release { major: 0, minor: 2 },
-        brings: "reactions; threads; mentions; pins; rooms by one's own wish; rooms that operators close; bounds by day; accounts; files",
+        brings: "reactions; threads; mentions; pins; consent to rejoin a room; room closure by operators; daily limits; \
+             accounts; files",
     },
     Level {
         release: Release { major: 0, minor: 3 },
-        brings: "read marks that leave no request behind; a time that the cluster believes, by which contents expire; least times of retention; room for new nodes in the place of those that are gone; entries of accounts that name who has them; second people for what reads as somebody else or ends a case; approved contacts that hold in rooms; leaders and replicas that stay where operators put them; scopes for reviews or figures alone; accounts that end; clusters that are founded for load tests; offices that go on alone; group talks; rooms that are renamed, archived or made private; scheduled messages; confirmations; followed threads; calls",
+        brings: "read marks without stored request ids; trusted cluster time for retention; minimum retention periods; \
+             reuse of decommissioned nodes' slots; account entries that name the account holder; two-person approval \
+             for access as another user and for closing a case; approved contacts in rooms; pinned leaders and \
+             replicas; review-only and statistics-only scopes; account expiry; load-test clusters; isolated offices; \
+             group DMs; renaming, archiving and making rooms private; scheduled messages; confirmations; followed \
+             threads; calls",
     },
     Level {
         release: Release { major: 0, minor: 4 },

@@ -43,7 +43,7 @@ impl DailyCounts {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let mut r = Reader::new(bytes, "row of what was made");
+        let mut r = Reader::new(bytes, "daily quota row");
         r.version(VERSION)?;
         let day = Self { number: r.i64()?, counts: [r.varint()?, r.varint()?, r.varint()?, r.varint()?] };
         r.end()?;

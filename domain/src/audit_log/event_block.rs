@@ -13,7 +13,7 @@ use crate::audit_log::event::{Common, EventRow};
 use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 3;
-const WHAT: &str = "block of entries";
+const WHAT: &str = "entry block";
 /// Version and number.
 const HEAD: usize = 3;
 /// A block that reached so many bytes takes no more: an edit writes its block again, and a page reads whole blocks.

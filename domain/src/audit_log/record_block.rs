@@ -104,7 +104,7 @@ impl RecordBlock {
 
 /// Reads a row: its entries, ascending; at least one.
 pub(crate) fn decode_record(bytes: &Bytes) -> Result<Vec<Recorded>, CodecError> {
-    let mut r = Reader::sharing(bytes, "block of the record");
+    let mut r = Reader::sharing(bytes, "audit log block");
     r.version(VERSION)?;
     let mut rooms = Vec::new();
     for _ in 0..r.count(MAX_ENTRIES)? {

@@ -51,7 +51,7 @@ pub struct Statement {
 
 /// Why a text is no statement.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("this is no statement of a restore")]
+#[error("invalid restore statement")]
 pub struct StatementError;
 
 /// Whether a text can be a name or a source: one line, not empty, not too long.

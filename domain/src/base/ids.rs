@@ -12,7 +12,7 @@ pub type NodeId = u64;
 
 /// Text that is not an id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not an id: 32 hexadecimal digits are wanted, or a UUID")]
+#[error("not a valid id: expected 32 hexadecimal digits or a UUID")]
 pub struct IdError;
 
 macro_rules! id {

@@ -8,10 +8,10 @@ use crate::level::{FIRST, NEWEST};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
     /// The bytes end too early.
-    #[error("the {0} ends too early: it was cut, or was never one")]
+    #[error("the {0} is truncated or in a different format")]
     Truncated(&'static str),
     /// The format is newer than this program, or not of this kind.
-    #[error("the {what} has format version {found}, which this version does not know: upgrade, or check what was read")]
+    #[error("the {what} has unsupported format version {found}: upgrade Hansard, or check the input")]
     Version {
         /// What was read.
         what: &'static str,
@@ -20,7 +20,8 @@ pub enum CodecError {
     },
     /// It is of a feature level that this program cannot serve.
     #[error(
-        "the {what} is of feature level {found}, and this program serves levels up to {NEWEST}: start a newer release"
+        "the {what} requires feature level {found}, but this release supports levels up to {NEWEST}: start a newer \
+         release"
     )]
     Level {
         /// What was read.
@@ -32,7 +33,7 @@ pub enum CodecError {
     #[error("the {0} is malformed")]
     Malformed(&'static str),
     /// There are bytes after the end.
-    #[error("the {0} is followed by bytes that do not belong to it")]
+    #[error("the {0} has unexpected trailing bytes")]
     Trailing(&'static str),
 }
 

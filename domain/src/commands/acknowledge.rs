@@ -209,7 +209,7 @@ mod tests {
         assert_eq!(remind_after(&mut world, 24), [BOB]);
         assert_eq!(remind_after(&mut world, 999), []);
         world.act_third(BOB, CONFIRM).unwrap();
-        assert_eq!(kept(&world), [0, 1], "a reminder goes, and what somebody has saved stays");
+        assert_eq!(kept(&world), [0, 1], "the reminder is removed, and the saved message stays");
     }
 
     #[test]

@@ -63,7 +63,7 @@ mod tests {
         assert_eq!(version_of_shard(&world.rows), Ok(5));
         let gone = Content { gone: Some("3".into()), reason: Some("GDPR 17".into()), ..Content::default() };
         let erase = Action::Erase { room: ROOM, holds: 0, changed: 0 };
-        assert_eq!(world.run_at(2, CID, erase, &gone), Ok(5), "no book speaks of what officers erase");
+        assert_eq!(world.run_at(2, CID, erase, &gone), Ok(5), "the policy does not apply to erasure");
     }
 
     #[test]

@@ -83,11 +83,11 @@ mod tests {
         assert_eq!(world.act(BOB, LEAVE), Err(Refusal::DirectRoom), "at the first level");
         assert_eq!(at_2(&mut world, BOB, LEAVE), Ok(1));
         let heard = world.events.len();
-        assert_eq!(heard, 1, "nobody is told");
+        assert_eq!(heard, 1, "no event is sent");
         assert_eq!((listed(&world, BOB), listed(&world, ANN)), ([0; 3], [1; 3]));
         assert_eq!(world.say(ANN, "still there?"), Ok(2));
         world.reload();
-        assert_eq!((listed(&world, BOB), world.seqs(BOB)), ([0; 3], vec![1, 2]), "a look by its id shows all");
+        assert_eq!((listed(&world, BOB), world.seqs(BOB)), ([0; 3], vec![1, 2]), "a read by id shows all");
         let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("it is still his") };
         assert!(view.hidden);
         assert_eq!(at_2(&mut world, BOB, open(ANN)), Ok(1));

@@ -96,7 +96,7 @@ mod tests {
         assert_eq!(invited(&world), [(ROOM, "room".to_owned(), None, Some(Role::Guest))]);
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(6), "it is taken back");
         assert_eq!((invited(&world), world.act(BOB, join)), (vec![], Err(Refusal::RoomUnknown)));
-        assert_eq!(world.act(ANN, invite(BOB, Role::Guest)), Ok(7), "and is no way to bring somebody back");
+        assert_eq!(world.act(ANN, invite(BOB, Role::Guest)), Ok(7), "it does not re-add the user");
         assert_eq!(world.act(BOB, join), Ok(8));
         assert_eq!((invited(&world), world.seqs(BOB)), (vec![], vec![2, 3, 8]));
         assert_eq!(world.entry(BOB, 8).role, Some(Role::Guest));

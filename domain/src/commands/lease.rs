@@ -109,14 +109,14 @@ mod tests {
         assert_eq!(world.say(ANN, "anybody there?"), Ok(2));
         let now = say(&mut world, &[BACK, BACK]);
         assert_eq!((now.is_alone(), now.heard_us, now.alone_s), (false, 4, 8));
-        let first = now.cut.expect("the cut that is over");
+        let first = now.cut.expect("the ended partition");
         assert_eq!((first.index, first.since_us, first.back.map(|back| back.index)), (1, 5, Some(3)));
         for (index, kind, revision) in [(1, Kind::OfficeAlone, 7), (3, Kind::OfficeBack, 9)] {
             let Ok(Some(entry)) = leaf(&world.rows, SHARD, index) else { panic!("an entry") };
             assert_eq!((entry.header.kind, entry.header.epoch), (kind, Some(revision)));
         }
         let second = say(&mut world, &[ALONE]).cut.expect("the next cut");
-        assert_eq!(Some(second.since_us), first.back.map(|back| back.time_us), "cuts do not overlap");
+        assert_eq!(Some(second.since_us), first.back.map(|back| back.time_us), "partitions do not overlap");
         let (Ok(page), Ok(rest)) = (cuts(&world.rows, None, 1), cuts(&world.rows, Some(first.index), 1));
         assert_eq!((page.items, page.more, rest.items, rest.more), (vec![first], true, vec![second], false));
     }

@@ -153,7 +153,7 @@ mod tests {
         assert_eq!(telling(&mut world, 503, SEND, &[ALL, BOB]), 5);
         world.reload();
         assert_eq!(seen(&world, BOB), (vec![3, 4, 5], vec![5, 4, 3]));
-        assert_eq!(seen(&world, ANN), (vec![], vec![]), "nobody mentions themselves");
+        assert_eq!(seen(&world, ANN), (vec![], vec![]), "self-mentions are ignored");
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 4 }), Ok(4));
         assert_eq!(seen(&world, BOB), (vec![5], vec![5, 4, 3]));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(6));

@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(react(&mut world, CID, "x"), Err(Refusal::TargetUnknown), "it was said before");
         assert_eq!(react(&mut world, PersonId::from_bytes([9; 16]), "x"), Err(Refusal::RoomUnknown));
         assert_eq!(react(&mut world, BOB, "x"), Ok(5));
-        assert_eq!((world.seqs(BOB), world.seqs(CID)), (vec![2, 3, 4, 5], vec![4]), "nor hears of others' reactions");
+        assert_eq!((world.seqs(BOB), world.seqs(CID)), (vec![2, 3, 4, 5], vec![4]), "nor receives others' reactions");
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 3 }), Ok(6));
         assert_eq!(react(&mut world, ANN, "y"), Err(Refusal::TargetRedacted));
         assert_eq!(seen(&world, BOB), [], "a redaction hides them too");

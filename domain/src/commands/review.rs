@@ -275,7 +275,7 @@ mod tests {
         assert_eq!(content.written, Some(held.written_us.to_string()));
         assert_eq!(content.reviewer, Some(CID.to_string()));
         let [(_, decided)] = &queue(&world, true)[..] else { panic!("one") };
-        assert_eq!((decided.seq, decided.held.len()), (4, 0), "the room alone has the text");
+        assert_eq!((decided.seq, decided.held.len()), (4, 0), "only the room has the text");
         let gone = Content { gone: Some("4".into()), reason: Some("GDPR 17".into()), ..Content::default() };
         let erase = Action::Erase { room: ROOM, holds: 0, changed: 0 };
         assert_eq!(world.run_at(2, CID, erase, &gone), Ok(5));

@@ -13,7 +13,7 @@ use crate::dedup::DedupRow;
 use crate::dedup::small_bytes::SmallBytes;
 
 const VERSION: u8 = 2;
-const WHAT: &str = "block of requests";
+const WHAT: &str = "request block";
 /// Version and number.
 const HEAD: usize = 3;
 /// A block that reached so many bytes takes no more: an id that comes late writes its block again.

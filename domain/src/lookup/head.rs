@@ -21,7 +21,7 @@ pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Has
     for index in full..size {
         let leaf = leaf(rows, id, index)?;
         let leaf = leaf.unwrap_or_else(|| {
-            panic!("record entry {index} of shard {id} is lost: wipe this node and let it join again")
+            panic!("audit log entry {index} of shard {id} is missing: wipe this node and let it rejoin")
         });
         tail.push(leaf.hash());
         again.push(leaf.hash());
@@ -31,7 +31,7 @@ pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Has
     assert_eq!(
         partial,
         again.nodes(),
-        "the record of shard {id} does not fit its tree: wipe this node and let it join again"
+        "the audit log of shard {id} does not match its Merkle tree: wipe this node and let it rejoin"
     );
     Ok((head, tail))
 }

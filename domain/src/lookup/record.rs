@@ -77,7 +77,7 @@ impl RecordEntry {
     /// # Errors
     /// It is no entry, or one of a release that is newer.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
-        let mut r = Reader::sharing(bytes, "entry of the record");
+        let mut r = Reader::sharing(bytes, "audit log entry");
         r.version(VERSION)?;
         let state = ContentState::from_number(r.u8()?).ok_or(r.malformed())?;
         let changed_by = r.varint()?;

@@ -144,7 +144,7 @@ pub(super) fn effect(
     if result.is_ok() && changes_view {
         rescue::end_waits_for_voters(stage, view);
         view.revision += 1;
-        let cluster = view.cluster.expect("founded, by now");
+        let cluster = view.cluster.expect("bootstrapped by now");
         let &mut MetaView { raised_to, raised_us, revision, ref before, for_load_tests, .. } = view;
         let row = ClusterRow { cluster, raised_to, raised_us, revision, before: before.clone(), for_load_tests };
         stage.put(Table::Cluster, keys::SINGLE, Some(encode_cluster(&row)));

@@ -86,7 +86,7 @@ impl BrakeAction {
     /// # Errors
     /// When it is something else.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(content, "command about the brake");
+        let r = &mut Reader::new(content, "spam throttle command");
         let person = PersonId::from_bytes(r.array()?);
         let action = match kind {
             Kind::SendingStopped => {
@@ -150,7 +150,7 @@ impl Stop {
     /// # Errors
     /// When it is something else.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "row of what was stopped");
+        let r = &mut Reader::new(bytes, "spam throttle row");
         r.version(VERSION)?;
         let (what, talks, since_us) = (r.u64()?, r.varint()?, r.i64()?);
         let (released_by, released_us) = (PersonId::from_bytes(r.array()?), r.i64()?);

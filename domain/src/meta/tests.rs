@@ -144,7 +144,7 @@ fn a_record_that_is_ahead_revokes_no_tokens_that_are_yet_to_be_issued_and_a_repe
     assert_eq!(again, said);
     assert!(matches!(world.run_as(50, revoke(again)), MetaOutcome::Committed { repeated: true, .. }));
     assert_eq!(ask(&world, 50, 1_800_000_000), said, "also when the record is ahead no more");
-    assert_eq!(ask(&world, 1, now_s), now_s + 1, "the founding revoked nobody");
+    assert_eq!(ask(&world, 1, now_s), now_s + 1, "bootstrap revoked no tokens");
 }
 
 #[test]

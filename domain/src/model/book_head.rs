@@ -50,7 +50,7 @@ impl BookHead {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "row of what is in force");
+        let r = &mut Reader::new(bytes, "active policy row");
         let indexed = bytes.first() == Some(&INDEXED_VERSION);
         r.version(if indexed { INDEXED_VERSION } else { VERSION })?;
         let (in_force, last, last_ask, open_asks) = (r.varint()?, r.varint()?, r.varint()?, r.varint()?);

@@ -38,7 +38,7 @@ impl Cursor {
     }
 
     pub(crate) fn decode(key: &[u8], value: &[u8]) -> Result<Self, CodecError> {
-        let mut r = Reader::new(value, "cursor of a worker");
+        let mut r = Reader::new(value, "worker cursor");
         r.version(VERSION)?;
         let of = *key.last_chunk::<16>().ok_or(r.malformed())?;
         let (index, moved_us) = (r.u64()?, r.i64()?);

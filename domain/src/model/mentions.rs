@@ -68,7 +68,7 @@ pub(crate) fn encode(mentions: &[Mention]) -> Vec<u8> {
 }
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<Mention>, CodecError> {
-    let mut r = Reader::new(bytes, "row of mentions");
+    let mut r = Reader::new(bytes, "mentions row");
     r.version(VERSION)?;
     r.items(MAX_MENTIONS_KEPT, |r| {
         let (message, by, time_us) = (r.varint()?, r.varint()?, r.i64()?);
@@ -84,7 +84,7 @@ pub(crate) fn encode_people(people: &[PersonId]) -> Vec<u8> {
 }
 
 pub(crate) fn decode_people(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
-    let mut r = Reader::new(bytes, "row of people who are mentioned");
+    let mut r = Reader::new(bytes, "mentioned users row");
     r.version(VERSION)?;
     r.items(MAX_MENTIONED, |r| r.array().map(PersonId::from_bytes))
 }

@@ -12,7 +12,7 @@ pub(crate) fn encode(pins: &[u64]) -> Vec<u8> {
 }
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<u64>, CodecError> {
-    let mut r = Reader::new(bytes, "row of pins");
+    let mut r = Reader::new(bytes, "pins row");
     r.version(VERSION)?;
     r.items(MAX_PINS, Reader::varint)
 }

@@ -112,7 +112,7 @@ fn a_branch_follows_its_origin() {
     assert!(offices.origin(&[]).has_ended());
     assert_eq!(offices.entrance(ANN), Err(Refusal::ClosedForGood));
     let remove = Action::Remove { room: ROOM, person: BOB };
-    assert_eq!(World::with_bob(Role::Member).act(SYSTEM, remove), Err(Refusal::NotAllowed), "in branches alone");
+    assert_eq!(World::with_bob(Role::Member).act(SYSTEM, remove), Err(Refusal::NotAllowed), "only in branches");
 }
 
 // Promise walls-hold.

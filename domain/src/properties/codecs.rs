@@ -41,7 +41,7 @@ proptest! {
             prop_assert_eq!(&batch.encode()[..], &bytes[..], "one encoding for each batch");
         }
         bytes.truncate(cut);
-        prop_assert!(Batch::decode(&bytes.into()).is_err(), "a cut batch is none");
+        prop_assert!(Batch::decode(&bytes.into()).is_err(), "a truncated batch is invalid");
     }
 
     #[test]

@@ -347,7 +347,7 @@ fn the_third_level() {
         AccountAction::AskAct(Deed::ResetPassword(ANN)),
         AccountAction::MailReset { act: 1, hash: [2; 32] },
     ];
-    let book = Book::new(Chapters::default()).expect("a book");
+    let book = Book::new(Chapters::default()).expect("a policy");
     let rules = [
         MetaAction::Book(BookAction::AllowInRoom { person: ANN, room: ROOM, until_us: 0 }),
         MetaAction::Book(BookAction::Propose(Box::new(book))),

@@ -88,7 +88,7 @@ impl Fixture {
         self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(deed)))?;
         let Ok(open) = open_acts(&self.rows);
         let (number, act) = open.last().expect("it waits");
-        assert!(!matches!(deed, Deed::Rescue { .. }) || act.alone_us == 0, "no rescue takes effect by itself");
+        assert!(!matches!(deed, Deed::Rescue { .. }) || act.alone_us == 0, "a failover always needs approval");
         Ok(MetaAction::Account(AccountAction::ConfirmAct(*number)))
     }
 
@@ -164,7 +164,7 @@ fn a_shard_is_handed_over_once_and_the_formats_of_that_stay() {
         assert_eq!(company.run(PersonId::SYSTEM, action), Ok(()));
     }
     let view = company.view();
-    assert!(!view.is_site_fenced("bangalore") && view.is_fenced(1) && !view.is_fenced(9), "the office is built anew");
+    assert!(!view.is_site_fenced("bangalore") && view.is_fenced(1) && !view.is_fenced(9), "the office can be rebuilt");
     let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
     assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
     assert!(company.view().rescues.is_empty() && company.view().rescued.is_empty());
@@ -196,6 +196,6 @@ fn a_rescued_shard_gets_its_voters_first_and_waits_for_as_many_as_the_cluster_ca
         for action in [MetaAction::RegisterNode(node(9)), MetaAction::ActivateNode(9)] {
             assert_eq!(company.run(PersonId::SYSTEM, action), Ok(()));
         }
-        assert!(!company.view().awaits_voters(HOME), "a node that joins stops nobody");
+        assert!(!company.view().awaits_voters(HOME), "a joining node does not block writes");
     }
 }

@@ -94,7 +94,7 @@ fn check_room(rows: &MemRows, id: RoomId, entries: &[Entry], wishes: u64) -> Res
         let replies = entries.iter().filter(to_read).filter(|e| e.kind == Kind::Reply).count() as u64;
         prop_assert_eq!(counts[0].thread_messages, replies);
     }
-    prop_assert!(current == state.members, "somebody sees the members, unless there are none");
+    prop_assert!(current == state.members, "a member can list the members, unless there are none");
     Ok(())
 }
 

@@ -69,7 +69,7 @@ impl Follower {
 
 fn check(rows: &MemRows, person: PersonId, id: RoomId, follower: &Follower) -> Result<(), TestCaseError> {
     let Some(whole) = page(rows, person, id, 0) else {
-        prop_assert!(follower.got.is_empty(), "who gets no page hears nothing");
+        prop_assert!(follower.got.is_empty(), "a user without access receives no events");
         return Ok(());
     };
     let head = whole.head;
@@ -99,7 +99,7 @@ fn check(rows: &MemRows, person: PersonId, id: RoomId, follower: &Follower) -> R
     }
     if member.removed {
         let told = view.map_or((head, 0), |view| (view.head, view.members));
-        prop_assert_eq!(told, (head, 0), "who was removed is not told how a room goes on");
+        prop_assert_eq!(told, (head, 0), "a removed member sees no later activity");
     }
     Ok(())
 }

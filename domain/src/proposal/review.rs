@@ -161,7 +161,7 @@ impl ReviewItem {
     /// # Errors
     /// When it is something else.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "row of the review queue");
+        let r = &mut Reader::new(bytes, "review queue row");
         r.version(VERSION)?;
         let why = match r.u8()? {
             1 => ReviewReason::Held,

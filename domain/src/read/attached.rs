@@ -124,6 +124,6 @@ mod tests {
         let all = [7, 8, 9, 10];
         assert_eq!(look(ANN, &all), (vec![(third, vec![id(9)]), (first, vec![id(7)])], true));
         assert_eq!(look(ANN, &[10]).0, []);
-        assert_eq!(look(BOB, &all), (vec![], false), "they are somebody else's");
+        assert_eq!(look(BOB, &all), (vec![], false), "they belong to another user");
     }
 }

@@ -120,7 +120,7 @@ mod tests {
             world.say(ANN, "before").unwrap();
         }
         let since_us = world.shard.last_us() + 1;
-        assert_eq!(found(&world, since_us, 10), Busiest::default(), "nobody has written anything since");
+        assert_eq!(found(&world, since_us, 10), Busiest::default(), "no messages since then");
         for _ in 0..3 {
             world.say(BOB, "hello").unwrap();
         }

@@ -112,7 +112,7 @@ mod tests {
         loop {
             let Ok(page) = members(&world.rows, ANN, ROOM, after, limit);
             let page = page.expect("she is a member");
-            assert!(page.next.is_none_or(|next| after < Some(next)), "it goes on");
+            assert!(page.next.is_none_or(|next| after < Some(next)), "the cursor advances");
             pages.push(page.items.iter().map(|member| member.person).collect());
             after = page.next;
             if after.is_none() {

@@ -70,7 +70,7 @@ impl OfficeState {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "row of an office's state");
+        let r = &mut Reader::new(bytes, "office state row");
         r.version(VERSION)?;
         let (heard_us, alone_s, revision, last_back_us) = (r.i64()?, r.varint()?, r.varint()?, r.i64()?);
         let cut = (!r.rest().is_empty()).then(|| Cut::decode(r.rest())).transpose()?;
@@ -102,7 +102,7 @@ impl Cut {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "row of a cut");
+        let r = &mut Reader::new(bytes, "network partition row");
         r.version(VERSION)?;
         let (index, noted_us, since_us, revision) = (r.varint()?, r.i64()?, r.i64()?, r.varint()?);
         let back = if r.rest().is_empty() { None } else { Some(CutEnd { index: r.varint()?, time_us: r.i64()? }) };

@@ -41,7 +41,7 @@ pub(crate) fn encode(bookmarks: &[Bookmark]) -> Vec<u8> {
 }
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<Bookmark>, CodecError> {
-    let mut r = Reader::new(bytes, "row of saved messages");
+    let mut r = Reader::new(bytes, "saved messages row");
     r.version(VERSION)?;
     r.items(MAX_SAVED, |r| {
         Ok(Bookmark { seq: r.varint()?, saved_us: r.i64()?, remind_us: r.i64()?, send_us: r.i64()? })

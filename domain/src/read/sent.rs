@@ -175,7 +175,7 @@ mod tests {
     fn who_speaks_after_somebody_else_lately_answers() {
         let mut world = World::with_bob(Role::Member);
         let answers = |world: &World, since_us| answers(&world.rows, ROOM, BOB, since_us);
-        assert_eq!(answers(&world, 0), Ok(false), "nobody has said anything");
+        assert_eq!(answers(&world, 0), Ok(false), "no messages were sent");
         assert_eq!(world.say(ANN, "how are you?"), Ok(3));
         assert_eq!((answers(&world, 0), answers(&world, world.shard.last_us() + 1)), (Ok(true), Ok(false)));
         assert_eq!(world.say(BOB, "fine"), Ok(4));

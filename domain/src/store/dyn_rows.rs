@@ -9,7 +9,7 @@ use crate::store::rows::{Rows, Table};
 
 /// A read failed. The actual error is held by the [`ErrorTrap`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("rows can't be read")]
+#[error("cannot read from storage")]
 pub(crate) struct ReadFailed;
 
 /// Lends rows to a state machine, and holds the first error that a read returns.

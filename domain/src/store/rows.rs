@@ -389,6 +389,6 @@ impl Rows for MemRows {
 /// this replica diverge from the others, so it panics.
 pub(crate) fn expect_intact<T>(decoded: Result<T, CodecError>, table: Table) -> T {
     decoded.unwrap_or_else(|error| {
-        panic!("a row of table {table:?} is damaged ({error}): wipe this node and let it join again")
+        panic!("a row of table {table:?} is corrupt ({error}): wipe this node and let it rejoin")
     })
 }

@@ -98,7 +98,7 @@ fn an_operator_whom_a_token_switches_off_is_signed_out_once_and_locked_out_by_a_
     world.ok(BOT, DIRECTORY, ask.clone());
     world.ok(BEN, OPERATE, AccountAction::RefuseAct(3));
     world.ok(BOT, DIRECTORY, ask);
-    assert_eq!(epoch(&world), before + 1, "asking again and again keeps nobody out");
+    assert_eq!(epoch(&world), before + 1, "repeated requests do not block others");
     assert_eq!(world.refused(OLGA, OPERATE, AccountAction::RefuseAct(4)), Refusal::AboutYou);
     assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(4)), Refusal::OwnAct);
     assert!(!world.account(OLGA).attributes.has(Attribute::Inactive));

@@ -37,7 +37,7 @@ impl Added {
         if row.is_empty() {
             return Ok(None);
         }
-        let mut r = Reader::new(row, "row of a group's member");
+        let mut r = Reader::new(row, "group member row");
         r.version(ADDED_VERSION)?;
         let added = Self { by: PersonId::from_bytes(r.array()?), time_us: r.i64()? };
         r.end()?;

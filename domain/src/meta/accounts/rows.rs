@@ -187,7 +187,7 @@ impl Act {
     /// # Errors
     /// When it is something else.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "act row", |r| {
+        read(bytes, "approval request row", |r| {
             let state = match r.u8()? {
                 1 => ActState::Open,
                 2 => ActState::Done,

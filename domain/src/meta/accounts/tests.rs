@@ -164,7 +164,7 @@ fn people_are_found_by_what_is_unique_in_them_and_by_the_beginnings_of_words() {
     assert_eq!(pages, all, "page by page");
     let Ok(seen) = find_people(&world.rows, "mull", &[], 1, |person| Ok(person != ANN));
     assert_eq!(seen.items[0].person, BEN);
-    assert!(!seen.next.ends_with(ANN.as_bytes()), "a page ends with somebody whom it shows");
+    assert!(!seen.next.ends_with(ANN.as_bytes()), "a page ends with a user that it shows");
     world.ok(BEN, RuleId::DirectoryKeepsPeople, changed(BEN, Attribute::Name, "Ben Stone"));
     assert_eq!((found(&world, "mull"), found(&world, "stone")), (vec![ANN, CID], vec![BEN]));
     let taken = changed(BEN, Attribute::UserName, "Ann@Example.com");
@@ -232,7 +232,7 @@ fn one_person_comes_by_another_subject_and_keeps_what_the_directory_made() {
     assert_eq!((now.person, now.account.attributes.text(Attribute::UserName)), (before, "ann@example.com"));
     let Ok(Some(found)) = person_by_external_id(&world.rows, "id-ann") else { panic!("the directory finds the same") };
     assert_eq!(found.person, before);
-    assert!(world.account(ANN).attributes.has(Attribute::Inactive), "the id that nobody used is nobody's");
+    assert!(world.account(ANN).attributes.has(Attribute::Inactive), "the unused id is deactivated");
 }
 
 #[test]

@@ -117,7 +117,7 @@ impl BookAction {
     /// # Errors
     /// When it is something else.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(content, "command about the rule book");
+        let r = &mut Reader::new(content, "policy command");
         let person = |r: &mut Reader<'_>| r.array().map(PersonId::from_bytes);
         let action = match kind {
             Kind::BookProposed if content.len() <= MAX_BOOK_BYTES => {

@@ -106,7 +106,7 @@ mod tests {
             ..ContentRule::default()
         };
         let content = vec![rule("cards", [inside, outside]), rule("all", [Segments::EVERYBODY; 2])];
-        let book = Book::new(Chapters { content, ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { content, ..Chapters::default() }).expect("a policy");
         assert_eq!(book.speaks_of(inside), BTreeSet::from(["all", "cards"]));
         assert_eq!(book.speaks_of(dmz), BTreeSet::from(["all"]));
     }

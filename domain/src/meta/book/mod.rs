@@ -108,7 +108,7 @@ pub(super) fn put_up(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
         return Ok(Err(Refusal::InvalidAction));
     }
     let key = version.to_be_bytes();
-    let row = cx.stage.get(Table::Book, &key)?.expect("it can be put up");
+    let row = cx.stage.get(Table::Book, &key)?.expect("a valid policy");
     let BookRow { book, .. } = expect_intact(BookRow::decode(&row), Table::Book);
     let book = if cx.level >= SECOND_PEOPLE { book.with_contacts_in_rooms() } else { book };
     let row = BookRow { since_us: cx.time_us, book };

@@ -56,7 +56,7 @@ impl BookRow {
     }
 
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "rule book row", |r| {
+        read(bytes, "policy row", |r| {
             Ok(Self { since_us: r.i64()?, book: Book::decode(&Sealed::decode_bounded(r, MAX_BOOK_BYTES)?.open())? })
         })
     }
@@ -113,7 +113,7 @@ impl Ask {
     /// # Errors
     /// When it is something else.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        read(bytes, "row of a question for a contact", |r| {
+        read(bytes, "contact request row", |r| {
             let state = match r.u8()? {
                 1 => AskState::Open,
                 2 => AskState::Allowed,
@@ -124,7 +124,7 @@ impl Ask {
             let (asker, person, ended_by) = (person()?, person()?, person()?);
             let (asked_us, ended_us) = (r.i64()?, r.i64()?);
             let content = Sealed::decode_bounded(r, MAX_SEALED_BYTES)?.open();
-            let mut inner = Reader::new(&content, "question for a contact");
+            let mut inner = Reader::new(&content, "contact request");
             let (name, reason) = (inner.text(MAX_SUBJECT_BYTES)?.to_owned(), inner.text(MAX_REASON_BYTES)?.to_owned());
             inner.end()?;
             Ok(Self { state, asker, person, name, reason, asked_us, ended_by, ended_us })

@@ -98,28 +98,30 @@ pub struct Verdict<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum BookError {
     /// Too many of something.
-    #[error("the book has more than {1} {0}")]
+    #[error("the policy has more than {1} {0}")]
     TooMany(&'static str, usize),
     /// It is longer than a command can be.
-    #[error("the book is longer than {MAX_BOOK_BYTES} bytes: name fewer groups and people, or say less in notes")]
+    #[error("the policy is larger than {MAX_BOOK_BYTES} bytes: list fewer groups and users, or shorten the notes")]
     TooLong,
     /// A name or a note is too long, or empty.
     #[error(
-        "a segment or a rule has no name, or a longer one than {MAX_RULE_NAME_BYTES} bytes, or a note of more than {MAX_RULE_NOTE_BYTES}"
+        "each segment and rule needs a name of 1 to {MAX_RULE_NAME_BYTES} bytes, and a note can have at most \
+         {MAX_RULE_NOTE_BYTES} bytes"
     )]
     Name,
     /// A rule about files makes no sense.
     #[error(
-        "a rule about files has no name or a long one, too many types, or speaks of a segment that the book does not have"
+        "a file rule has a missing or overlong name, lists too many types, or refers to an undefined segment"
     )]
     Files,
     /// A content rule looks for nothing, or for too much.
     #[error(
-        "a content rule looks for nothing, or for something empty or very long; or a share is not 1 to 100 percent"
+        "a content rule has nothing to match or has an empty or overlong pattern, or a review share is outside 1 to \
+         100 percent"
     )]
     Content,
     /// A rule speaks of a segment that is not there.
-    #[error("a rule has nobody on one of its sides, or a segment that the book does not have")]
+    #[error("a rule has an empty side or refers to an undefined segment")]
     Side,
 }
 
@@ -135,12 +137,12 @@ impl Book {
         for (what, found, most) in [
             ("segments", segments.len(), MAX_SEGMENTS),
             ("rules", rules.len(), MAX_BOOK_RULES),
-            ("rules about files", chapters.files.len(), MAX_BOOK_RULES),
+            ("file rules", chapters.files.len(), MAX_BOOK_RULES),
             ("groups", groups, MAX_BOOK_GROUPS),
-            ("people", people, MAX_BOOK_PEOPLE),
+            ("users", people, MAX_BOOK_PEOPLE),
             ("common rooms", common_rooms.len(), MAX_COMMON_ROOMS),
             ("content rules", content.len(), MAX_CONTENT_RULES),
-            ("shares for reviewers", shares.len(), MAX_SHARES),
+            ("review shares", shares.len(), MAX_SHARES),
         ] {
             if found > most {
                 return Err(BookError::TooMany(what, most));
@@ -306,7 +308,7 @@ impl Book {
     /// # Errors
     /// When it is something else.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "rule book");
+        let r = &mut Reader::new(bytes, "policy");
         r.version(VERSION)?;
         let mut chapters = Chapters::default();
         for _ in 0..r.count(MAX_SEGMENTS)? {
@@ -408,7 +410,7 @@ mod tests {
             }],
             ..Chapters::default()
         };
-        Book::new(chapters).expect("a book")
+        Book::new(chapters).expect("a policy")
     }
 
     #[test]
@@ -456,7 +458,7 @@ mod tests {
             let shares = vec![Share { of: Segments::of(1), percent }];
             Book::new(Chapters { content, shares, ..book.chapters().clone() })
         };
-        let texts = with(vec![rule.clone()], 5).expect("a book");
+        let texts = with(vec![rule.clone()], 5).expect("a policy");
         assert_eq!(Book::decode(&texts.encode()), Ok(texts));
         assert_eq!(with(vec![rule], 101), Err(BookError::Content));
         assert_eq!(

@@ -100,7 +100,7 @@ impl World {
     fn with_wall() -> Self {
         let mut world = Self::new();
         assert_eq!(world.book(OLGA, OPERATE, BookAction::Propose(Box::new(wall()))), Ok(()));
-        assert_eq!(world.meta.view().book_version, 0, "one person alone changes nothing");
+        assert_eq!(world.meta.view().book_version, 0, "no change without approval");
         let Ok(open) = open_acts(&world.rows);
         let confirm = MetaAction::Account(AccountAction::ConfirmAct(open[0].0));
         assert_eq!(world.run(OLGA, OPERATE, confirm.clone()), Err(Refusal::OwnAct));
@@ -120,7 +120,7 @@ fn wall() -> Book {
     let between = [Segments::of(0), Segments::of(1)];
     let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between, note: String::new() }];
     let segments = vec![segment("research", RESEARCH), segment("sales", SALES)];
-    Book::new(Chapters { segments, rules, approvers: Segments::of(0), ..Chapters::default() }).expect("a book")
+    Book::new(Chapters { segments, rules, approvers: Segments::of(0), ..Chapters::default() }).expect("a policy")
 }
 
 // Promise walls-hold: Rules change by two people, and nothing is judged by an older rule book than the shard's.
@@ -209,12 +209,12 @@ fn people_from_outside_are_met_as_contacts_which_somebody_named_approves_and_whi
     let allow = |ask, until_us| BookAction::AllowContact { pair: [CID, BEN], until_us, ask };
     assert_eq!(world.book(BEN, RuleId::ApproversDecide, allow(1, until_us)), Err(Refusal::NotApprover));
     let other = BookAction::AllowContact { pair: [CID, OTTO], until_us, ask: 1 };
-    assert_eq!(world.book(OLGA, OPERATE, other), Err(Refusal::ContactUnknown), "nobody asked for these two");
-    assert_eq!(world.book(ANN, RuleId::ApproversDecide, allow(1, until_us)), Ok(()), "the book names research");
+    assert_eq!(world.book(OLGA, OPERATE, other), Err(Refusal::ContactUnknown), "no request for these two");
+    assert_eq!(world.book(ANN, RuleId::ApproversDecide, allow(1, until_us)), Ok(()), "the policy names research");
     assert_eq!(world.book(ANN, RuleId::ApproversDecide, allow(1, until_us)), Err(Refusal::ContactUnknown));
     let Ok(waiting) = asks(&world.rows, 0, 10, is_open);
     assert_eq!(waiting.items.iter().map(|(number, ask)| (*number, &ask.name[..])).collect::<Vec<_>>(), [(2, "nobody")]);
-    let Ok(Some(found)) = contact(&world.rows, [BEN, CID]) else { panic!("it is there, whoever is named first") };
+    let Ok(Some(found)) = contact(&world.rows, [BEN, CID]) else { panic!("the contact exists in either order") };
     assert!(found.holds(until_us - 1) && !found.holds(until_us) && found.by == ANN);
     assert_eq!(world.says([BEN, CID]), Meeting::Ask, "its time is over");
     assert_eq!(world.book(OLGA, OPERATE, allow(0, 0)), Ok(()));
@@ -231,7 +231,7 @@ fn people_from_outside_are_met_as_contacts_which_somebody_named_approves_and_whi
 fn a_book_names_approvers_by_their_zone_and_a_bot_is_where_its_owner_is() {
     let mut world = World::new();
     let approvers = Segments::zone(Zone::Dmz);
-    let book = Book::new(Chapters { approvers, ..Chapters::default() }).expect("a book");
+    let book = Book::new(Chapters { approvers, ..Chapters::default() }).expect("a policy");
     assert_eq!(world.book(OLGA, OPERATE, BookAction::Propose(Box::new(book))), Ok(()));
     assert_eq!(world.run(OTTO, OPERATE, MetaAction::Account(AccountAction::ConfirmAct(1))), Ok(()));
     let bot = PersonId::from_bytes([0xbb; 16]);
@@ -252,6 +252,6 @@ fn a_book_names_approvers_by_their_zone_and_a_bot_is_where_its_owner_is() {
     assert_eq!(world.book(BEN, RuleId::ApproversDecide, allow), Err(Refusal::NotApprover));
     for own in [ANN, bot] {
         let allow = BookAction::AllowContact { pair: [own, CID], until_us: 0, ask: 0 };
-        assert_eq!(world.book(ANN, RuleId::ApproversDecide, allow), Err(Refusal::NotApprover), "somebody else does");
+        assert_eq!(world.book(ANN, RuleId::ApproversDecide, allow), Err(Refusal::NotApprover), "another user must approve");
     }
 }

@@ -122,7 +122,7 @@ impl DeferredHead {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let mut r = Reader::new(bytes, "count of deferred commands");
+        let mut r = Reader::new(bytes, "deferred command count");
         r.version(VERSION)?;
         let head = Self { count: r.varint()?, changed_us: r.i64()? };
         r.end()?;

@@ -26,7 +26,7 @@ impl Rescue {
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "rescue row");
+        let r = &mut Reader::new(bytes, "failover row");
         r.version(VERSION)?;
         let rescue = Self {
             by: [Field::read(r)?, Field::read(r)?],
@@ -65,7 +65,7 @@ impl RescuedShard {
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "rescued shard row");
+        let r = &mut Reader::new(bytes, "failed-over shard row");
         r.version(VERSION)?;
         let (site, by) = (Field::read(r)?, [Field::read(r)?, Field::read(r)?]);
         let rescued = Self { site, by, gone: Field::read(r)?, heir: Heir::read(r)? };
@@ -83,7 +83,7 @@ impl RescueCount {
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let r = &mut Reader::new(bytes, "rescue count row");
+        let r = &mut Reader::new(bytes, "failover count row");
         r.version(VERSION)?;
         let count = Self { rescues: Field::read(r)?, lacks_voters: Field::read(r)? };
         r.end()?;

@@ -65,7 +65,7 @@ fn not_an_inch_more_is_shown_than_the_scope_covers() {
     let page = read(&world, std::slice::from_ref(&of_bob), &request()).expect("a page");
     assert_eq!(texts(&page), [(3, "with Bob".into(), ContentState::Shown)], "as he could see it");
     let gap = |from, to| Gap { from, to, reason: GapReason::Withheld };
-    assert_eq!((page.gaps, page.from, page.to, page.head), (vec![gap(1, 1)], 1, 4, 4), "nor how it goes on");
+    assert_eq!((page.gaps, page.from, page.to, page.head), (vec![gap(1, 1)], 1, 4, 4), "nor later activity");
     assert_eq!(read(&world, &[reach(Some(vec![CID]))], &request()), Err(Refusal::OutOfScope));
     let elsewhere = Reach { rooms: vec![RoomId::default()], ..reach(None) };
     assert_eq!(read(&world, &[elsewhere], &request()), Err(Refusal::OutOfScope));

@@ -74,7 +74,7 @@ impl RecordDeed {
     /// # Errors
     /// When it is something else.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
-        let mut r = Reader::sharing(bytes, "deed of the record");
+        let mut r = Reader::sharing(bytes, "audit event");
         let case = String::read(&mut r)?;
         let act = match r.u8()? {
             0 => None,

@@ -386,7 +386,7 @@ impl AuditAction {
     /// # Errors
     /// When it is none.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, crate::base::wire::CodecError> {
-        let mut r = crate::base::wire::Reader::new(content, "entry of the record's keepers");
+        let mut r = crate::base::wire::Reader::new(content, "compliance entry");
         let action = Self::read(kind, &mut r)?;
         r.end()?;
         Ok(action)

@@ -174,7 +174,7 @@ pub(in crate::meta::accounts) fn encode<T: Field>(value: &T) -> Vec<u8> {
 /// Reads what `encode` wrote.
 pub(in crate::meta::accounts) fn decode<T: Field>(bytes: &[u8]) -> Result<T, CodecError> {
     let content = unsealed(bytes)?;
-    let mut r = Reader::new(&content, "row of the record's keepers");
+    let mut r = Reader::new(&content, "compliance row");
     let value = T::read(&mut r)?;
     r.end()?;
     Ok(value)
@@ -187,7 +187,7 @@ fn seal(content: Bytes) -> Vec<u8> {
 }
 
 fn unsealed(bytes: &[u8]) -> Result<Bytes, CodecError> {
-    let mut r = Reader::new(bytes, "row of the record's keepers");
+    let mut r = Reader::new(bytes, "compliance row");
     r.version(VERSION)?;
     let sealed = Sealed::decode_bounded(&mut r, MAX_META_BYTES)?;
     r.end()?;

@@ -108,7 +108,7 @@ fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
 
     let looks = RecordFilter { person: Some(BEN), ..RecordFilter::default() };
     let entries = listed(&world, Listed::Deeds, &looks);
-    let entry = RecordDeed::decode(&entries[0].clone().into()).expect("a deed").entry;
+    let entry = RecordDeed::decode(&entries[0].clone().into()).expect("an audit event").entry;
     let content = entry.content().expect("in the clear");
     assert_eq!((entries.len(), entry.header.kind), (1, Kind::AuditorRead));
     assert_eq!(AuditAction::from_content(Kind::AuditorRead, &content).map(audit), Ok(look("2026-17", "mail of March")));
@@ -156,7 +156,7 @@ fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
 
     let told = |case: &str| {
         let rows = listed(&world, Listed::Deeds, &RecordFilter { case: case.into(), ..RecordFilter::default() });
-        let deed = |row: Vec<u8>| RecordDeed::decode(&row.into()).expect("a deed");
+        let deed = |row: Vec<u8>| RecordDeed::decode(&row.into()).expect("an audit event");
         let say = |deed: RecordDeed| (deed.entry.header.kind, deed.entry.header.actor, deed.act);
         rows.into_iter().map(deed).map(say).collect::<Vec<_>>()
     };
@@ -175,7 +175,7 @@ fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
     assert_eq!(told("2026-17"), of_case);
     let less = Deed::KeepLess { of: RetentionTarget::Everything, rule: Some(100) };
     assert_eq!(told("")[..2], [(Kind::ActConfirmed, OLGA, Some(less)), (Kind::RetentionSet, ANN, None)]);
-    assert_eq!(told("").len(), of_case.len() + 2, "who became an officer is no deed of the record's");
+    assert_eq!(told("").len(), of_case.len() + 2, "appointing an officer is not an audit event");
 }
 
 // Promise audits-are-scoped.
@@ -398,7 +398,7 @@ fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
     assert_eq!(rules(&world), []);
     world.ok(ANN, OFFICER, least(Some(100), true));
-    assert_eq!(rules(&world), [], "it is for good");
+    assert_eq!(rules(&world), [], "it is permanent");
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(3));
     for less in [least(None, false), least(Some(200), false), least(Some(99), true)] {
         assert_eq!(world.refused(ANN, OFFICER, less), Refusal::KeptByLaw);

@@ -21,7 +21,7 @@ fn how_much_is_said_is_counted_once_two_people_let_it_and_by_that_nobody_reads()
         may
     };
     let now_us = world.now_us;
-    assert!(!may(&world, 10 * day_us, now_us), "one person alone lets nobody count");
+    assert!(!may(&world, 10 * day_us, now_us), "statistics need a second approval");
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
     assert!(may(&world, 10 * day_us, now_us) && !may(&world, 8 * day_us, now_us) && !may(&world, 10 * day_us, ends_us));
     assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "who talks")), Refusal::OutOfScope);
@@ -50,14 +50,14 @@ fn who_has_a_scope_for_reviews_alone_reads_nothing_else() {
     assert_eq!(audit(ask.clone()).since(), REVIEWS_ALONE, "no earlier release can read it");
     let words = vec!["falcon".to_owned()];
     let rule = ContentRule { name: "falcon".into(), words, answer: ContentAction::Hold, ..ContentRule::default() };
-    let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a book");
+    let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a policy");
     let unreviewed = |world: &World| unreviewed(&world.rows, &book, world.now_us).unwrap_or_default();
-    assert!(unreviewed(&world)[0].people > 1, "nobody could release anything");
+    assert!(unreviewed(&world)[0].people > 1, "no reviewer could release anything");
     world.ok(ANN, OFFICER, audit(ask));
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
     let scopes = |wanted| scopes(&world.rows, BEN, "2026-17", world.now_us, wanted).map(|scopes| scopes.len());
     assert_eq!([Grant::Reviews, Grant::Reading, Grant::DirectExports].map(scopes), [Ok(1), Ok(0), Ok(0)]);
-    assert_eq!(unreviewed(&world)[0].some, [BEN], "nobody reviews themselves");
+    assert_eq!(unreviewed(&world)[0].some, [BEN], "self-review does not count");
     world.ok(BEN, LOOKS, look("2026-17", "what waits"));
     let (case, name, note) = ("2026-17".into(), "Mine".into(), String::new());
     assert_eq!(world.refused(BEN, LOOKS, audit(AuditAction::SaveCollection { case, name, note })), Refusal::OutOfScope);
