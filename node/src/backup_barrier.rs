@@ -66,7 +66,7 @@ impl BackupBarrier {
         {
             let mut state = self.0.lock();
             if state.not_before.is_some_and(|at| at > since) {
-                return Err("the shards have stood still a moment ago".to_owned());
+                return Err("the shards were paused too recently".to_owned());
             }
             // Waiting for a shard already delays it, so set the rest period now in case the call is cancelled.
             state.not_before = Some(until + MOST * GO_ON);
@@ -74,7 +74,7 @@ impl BackupBarrier {
         let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
         let led = led.filter(|replica| replica.leadership().borrow().serving);
         let held = timeout_at(until, try_join_all(led.map(hold))).await;
-        let held = held.unwrap_or_else(|_| Err("what is under way takes too long".to_owned()));
+        let held = held.unwrap_or_else(|_| Err("timed out waiting for in-flight writes".to_owned()));
         let shards = held.inspect_err(|_| self.0.lock().go_on(since))?;
         let stands = shards.iter().map(|held| {
             let (term, index) = *held.replica.progress().applied().borrow();
@@ -131,7 +131,7 @@ pub(crate) fn check_offices(node: &ClusterMember) -> Result<(), String> {
     }
     let (here, sites) = (&node.local.site, Vec::from_iter(sites).join(", "));
     Err(format!(
-        "a backup needs all shards at one moment, and {here} can't reach those in {sites}: see docs/cut-off.md"
+        "a consistent backup needs all shards, but {here} cannot reach the shards in {sites}: see docs/cut-off.md"
     ))
 }
 
@@ -148,6 +148,6 @@ async fn end(barrier: Weak<BackupBarrier>, id: u64, at: Instant) {
     if let Some(barrier) = barrier.upgrade()
         && barrier.let_go(id).is_some()
     {
-        tracing::warn!("nobody let the shards go on in time; they do by themselves");
+        tracing::warn!("backup barrier was not released in time; resuming writes");
     }
 }

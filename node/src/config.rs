@@ -181,17 +181,17 @@ impl NodeConfig {
     pub fn check(&self) -> Result<(), RunError> {
         let refuse = |why: String| Err(RunError::Config(why));
         if self.name.is_empty() || self.name.len() > 128 {
-            return refuse("name must have 1 to 128 bytes".to_owned());
+            return refuse("name must be 1 to 128 bytes long".to_owned());
         }
         if self.site.is_empty() || self.site.len() > 128 {
-            return refuse("site must have 1 to 128 bytes".to_owned());
+            return refuse("site must be 1 to 128 bytes long".to_owned());
         }
         if self.shards == 0 || self.shards > MAX_SHARDS {
             return refuse(format!("shards must be 1 to {MAX_SHARDS}, not {}", self.shards));
         }
         if self.bootstrap_expect as usize > self.seeds.len() {
             return refuse(format!(
-                "bootstrap-expect is {}, but only {} seeds are given: list every founding node, this one included",
+                "bootstrap-expect is {}, but only {} seeds are given: list every initial node, including this one",
                 self.bootstrap_expect,
                 self.seeds.len()
             ));
@@ -206,11 +206,12 @@ impl NodeConfig {
             ));
         }
         if self.snapshot_entries < 10 {
-            return refuse("snapshot-entries must be at least 10: each snapshot is a flush of the state".to_owned());
+            return refuse("snapshot-entries must be at least 10, because each snapshot flushes the state to disk".to_owned());
         }
         if self.snapshot_bytes_per_second < LEAST_SNAPSHOT_RATE {
             return refuse(format!(
-                "snapshot-bytes-per-second must be at least {LEAST_SNAPSHOT_RATE}: slower, a node never catches up"
+                "snapshot-bytes-per-second must be at least {LEAST_SNAPSHOT_RATE}: at a lower rate a node cannot \
+                 catch up"
             ));
         }
         if self.forget_within < LEAST_FORGET_WITHIN {
@@ -224,13 +225,13 @@ impl NodeConfig {
         ] {
             if given < least {
                 return refuse(format!(
-                    "{name} must be at least {least}, not {given}: with less a node only waits for its disk"
+                    "{name} must be at least {least}, not {given}: a lower value stalls the node on disk I/O"
                 ));
             }
         }
         if self.tls.is_none() && !self.allow_plaintext && !is_loopback(&self.listen) {
             return refuse(format!(
-                "{} is not a loopback address: give the node certificates, or ask for plaintext by name (allow-plaintext)",
+                "{} is not a loopback address: configure TLS certificates, or set allow-plaintext",
                 self.listen
             ));
         }
@@ -258,11 +259,11 @@ mod tests {
     fn says_what_to_do() {
         assert!(NodeConfig::new("n1", "boston", "/nonexistent").check().is_ok());
         assert!(refusal(|config| config.listen = "0.0.0.0:1".into()).contains("allow-plaintext"));
-        assert!(refusal(|config| config.bootstrap_expect = 3).contains("founding node"));
+        assert!(refusal(|config| config.bootstrap_expect = 3).contains("initial node"));
         assert!(refusal(|config| config.shards = 0).contains("shards"));
         assert!(refusal(|config| config.drain_wait = Duration::from_secs(91)).contains("at most 90"));
         assert!(refusal(|config| config.site.clear()).contains("site"));
-        assert!(refusal(|config| config.snapshot_bytes_per_second = 0).contains("never catches up"));
+        assert!(refusal(|config| config.snapshot_bytes_per_second = 0).contains("cannot catch up"));
         assert!(refusal(|config| config.memory.block_cache = 0).contains("block-cache-bytes"));
     }
 

@@ -80,14 +80,14 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
             let standings = others.into_iter().zip(standings).collect();
             let Some(why) = obstacle((ticket, node.local.id), &groups, &standings) else { return };
             if why != logged {
-                tracing::info!(why, "waits for its turn to stop");
+                tracing::info!(why, "waiting for this node's turn to stop");
                 logged = why;
             }
             sleep(PAUSE).await;
         }
     };
     if timeout(node.config.drain_wait, turn).await.is_err() {
-        tracing::warn!(why = logged, "stops out of turn: shards may stand still until a voter is back");
+        tracing::warn!(why = logged, "stopping out of turn: shards may be unavailable until a voter returns");
     }
 }
 
@@ -142,7 +142,7 @@ fn obstacle(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, Stand
             let what = match others.get(&voter.id)? {
                 Standing::Running { ticket: Some(ticket), .. } if (*ticket, voter.id) < own => "stops first",
                 Standing::Running { caught_up, .. } if !caught_up.contains(shard) => "has not caught up",
-                Standing::Away => "is away",
+                Standing::Away => "is unreachable",
                 Standing::Running { .. } | Standing::Broken => return None,
             };
             Some(format!("{} {what}", voter.name))

@@ -30,14 +30,14 @@ pub enum RunError {
     },
     /// A restore or a recovery was begun there, and not ended.
     #[error(
-        "a restore or a recovery into {} was begun and not ended, and a node that starts there would found an empty cluster: run the same \
-         command again; or, if this node is to join others that run, empty the directory first", .0.display()
+        "a restore or recovery into {} did not finish, and starting a node there would bootstrap an empty cluster. \
+         Run the same restore or recover command again. To join a running cluster instead, empty the directory first", .0.display()
     )]
     HalfMade(PathBuf),
     /// The data directory is of another cluster than the seeds.
     #[error(
-        "this data directory belongs to cluster {ours}, but seed {seed} belongs to another cluster, {theirs}: give this node \
-         its own data directory, or an empty one to join anew; nothing was changed"
+        "this data directory belongs to cluster {ours}, but seed {seed} belongs to another cluster, {theirs}. \
+         Nothing was changed. Use this node's own data directory, or an empty one to join as a new node"
     )]
     ForeignCluster {
         /// Of the directory.
@@ -49,9 +49,10 @@ pub enum RunError {
     },
     /// Other nodes have recorded a later state of this node than its data directory holds.
     #[error(
-        "this is an older copy of the data of node {node}: {witness} has noted {found}. What was acked since may be missing here, so the \
-         node must not vote; nothing was deleted. Put the newest data back; or, if `hansard cluster status` names a leader for each shard, \
-         start it with --rejoin {node} (HANSARD_REJOIN={node}): that puts these files aside, where they stay, and it joins anew as a standby"
+        "this is an older copy of the data of node {node}: {witness} has recorded {found}. Acknowledged writes may \
+         be missing, so the node must not vote. Nothing was deleted. Put the latest data back. Alternatively, if \
+         `hansard cluster status` shows a leader for every shard, start the node with --rejoin {node} \
+         (HANSARD_REJOIN={node}), which moves these files aside and joins as a new standby"
     )]
     OlderCopy {
         /// The node.
@@ -63,8 +64,9 @@ pub enum RunError {
     },
     /// The node was decommissioned.
     #[error(
-        "node {node} was decommissioned, as {witness} says, and its id is never used again: switch it off. For a new node in its place start \
-         it with --rejoin {node} (HANSARD_REJOIN={node}), which puts its files aside, or with an empty data directory"
+        "node {node} was decommissioned according to {witness}, and its id cannot be reused: shut it down. To \
+         replace it, start with an empty data directory or with --rejoin {node} (HANSARD_REJOIN={node}), which moves \
+         its files aside"
     )]
     Retired {
         /// The node.
@@ -74,8 +76,8 @@ pub enum RunError {
     },
     /// The cluster has risen to a feature level that this release can't serve.
     #[error(
-        "the cluster is at feature level {level}, and this program serves levels up to {NEWEST}: start Hansard {release} \
-         or later"
+        "the cluster is at feature level {level}, but this release supports levels up to {NEWEST}: start Hansard \
+         {release} or later"
     )]
     NewerLevel {
         /// The level.
@@ -85,8 +87,8 @@ pub enum RunError {
     },
     /// The other nodes seal with a key that this one lacks.
     #[error(
-        "{witness} seals with cluster key {key}, which this node lacks: give cluster_key (--cluster-key, HANSARD_CLUSTER_KEY) a copy of the \
-         other nodes' key file, and start it again"
+        "{witness} encrypts with cluster key {key}, which this node lacks: set cluster_key (--cluster-key, \
+         HANSARD_CLUSTER_KEY) to a copy of the other nodes' key file, then restart this node"
     )]
     OtherKey {
         /// What the key is called.
@@ -96,8 +98,8 @@ pub enum RunError {
     },
     /// A stored shard can't be served.
     #[error(
-        "the stored shards cannot be served: {0}; restart the node. If that does not help, keep its data directory, and see whether the \
-         others have all: `hansard cluster status` names a leader for each shard then. If so, start it with --rejoin and its id"
+        "the stored shards cannot be served: {0}; restart the node. If the error persists, keep the data directory \
+         and run `hansard cluster status`. If every shard has a leader, start the node with --rejoin and its id"
     )]
     Host(String),
 }
@@ -106,7 +108,7 @@ pub enum RunError {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HandshakeError {
     /// It belongs elsewhere.
-    #[error("this node belongs to cluster {ours}, not to {theirs}: check seeds and data directories")]
+    #[error("this node belongs to cluster {ours}, not to {theirs}: check the seeds and data directories")]
     ForeignCluster {
         /// Ours.
         ours: ClusterId,
@@ -114,28 +116,28 @@ pub(crate) enum HandshakeError {
         theirs: ClusterId,
     },
     /// This node belongs to no cluster yet.
-    #[error("this node belongs to no cluster yet, and cluster {theirs} was not offered to it")]
+    #[error("this node has not joined a cluster yet, and has not been invited to cluster {theirs}")]
     Unbound {
         /// Theirs.
         theirs: ClusterId,
     },
     /// This node belongs to no cluster yet, so it cannot serve a router.
-    #[error("this node belongs to no cluster yet: try again, or at another node")]
+    #[error("this node has not joined a cluster yet: try again, or use another node")]
     Homeless,
     /// The peer named no cluster.
-    #[error("the peer named no cluster")]
+    #[error("the peer sent no cluster id")]
     NoCluster,
     /// The peer did not identify itself.
-    #[error("the peer named no node that speaks")]
+    #[error("the peer sent no node id")]
     NoSender,
     /// It was decommissioned.
-    #[error("node {node} was decommissioned, and its id is never used again: give it an empty data directory")]
+    #[error("node {node} was decommissioned, and its id cannot be reused: start it with an empty data directory")]
     Retired {
         /// The calling node.
         node: u64,
     },
     /// It wants another node.
-    #[error("this is node {ours}, not {wanted}: the address has passed to another node")]
+    #[error("this is node {ours}, not {wanted}: the address has been reassigned")]
     WrongNode {
         /// This node.
         ours: u64,
@@ -143,7 +145,7 @@ pub(crate) enum HandshakeError {
         wanted: u64,
     },
     /// Its certificate does not entitle it.
-    #[error("a {wanted} certificate is needed here")]
+    #[error("a {wanted} certificate is required")]
     WrongRole {
         /// The role that is needed.
         wanted: hansard_runtime::net::Role,
@@ -152,7 +154,7 @@ pub(crate) enum HandshakeError {
     #[error("{0}")]
     WrongSite(String),
     /// The binding could not be written.
-    #[error("cannot write the cluster's id: {0}")]
+    #[error("cannot write the cluster id: {0}")]
     Storage(String),
 }
 
@@ -187,7 +189,7 @@ pub(crate) enum SourceError {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MetaError {
     /// There was no leader in time, or the leader could not be reached. Maybe done, maybe not.
-    #[error("meta did not answer in time: {0}")]
+    #[error("request to meta timed out: {0}")]
     Unknown(String),
     /// Meta said no.
     #[error("meta refused: {0}")]

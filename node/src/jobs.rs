@@ -49,25 +49,25 @@ enum Start {
 const TABLE: &[Row] = &[
     Row {
         name: "incarnation-exchange",
-        purpose: "tells the other nodes of this start, and admits replicas once a majority has noted it",
+        purpose: "announces this node's start, and enables its replicas once a majority has recorded it",
         period: |_| Some(exchange::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { exchange::run(&node.member, &node.incarnations).await })),
     },
     Row {
         name: "bootstrap",
-        purpose: "founds a cluster or joins one; ends once the node is part of it",
+        purpose: "bootstraps or joins a cluster; finishes once the node is a member",
         period: |_| Some(bootstrap::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { bootstrap::run(&node.member).await })),
     },
     Row {
         name: "cluster-check",
-        purpose: "stops the node if its data is of another cluster than the seeds; ends once that is settled",
+        purpose: "stops the node if its data and its seeds belong to different clusters; finishes once verified",
         period: |_| Some(cluster_check::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { cluster_check::run(&node.member).await })),
     },
     Row {
         name: "replica-hosting",
-        purpose: "opens and removes replicas as the placement says",
+        purpose: "opens and removes replicas to match the placement",
         period: |_| Some(hosting::PERIOD),
         start: Start::Spawn(|node| {
             Box::pin(async move {
@@ -78,7 +78,7 @@ const TABLE: &[Row] = &[
     },
     Row {
         name: "peer-probe",
-        purpose: "greets the other nodes, to learn their addresses, clocks and leaderships",
+        purpose: "probes the other nodes for their addresses, clocks and shard leaders",
         period: |_| Some(peer_probe::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { peer_probe::run(&node.member).await })),
     },
@@ -90,13 +90,13 @@ const TABLE: &[Row] = &[
     },
     Row {
         name: "replica-reports",
-        purpose: "asks the other nodes how far their replicas have applied",
+        purpose: "polls the other nodes for their replicas' applied indexes",
         period: |_| Some(replica_reports::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { replica_reports::run(&node.member).await })),
     },
     Row {
         name: "relays",
-        purpose: "routes connections through a third site while a direct link has failed",
+        purpose: "routes connections through a third site while a direct link is down",
         period: |_| Some(RELAY_PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { node.member.maintain_relays().await })),
     },
@@ -112,43 +112,43 @@ const TABLE: &[Row] = &[
     },
     Row {
         name: "rescue",
-        purpose: "counts the wait of an office's rescue, and chooses its shards' heirs while this node leads meta",
+        purpose: "times the waiting period of a forced failover, and selects surviving replicas while this node leads meta",
         period: |_| Some(rescue::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { rescue::run(&node.member, &node.placement.rescues).await })),
     },
     Row {
         name: "leader-balance",
-        purpose: "hands leaderships over to the nodes that should have them",
+        purpose: "transfers shard leadership to the preferred nodes",
         period: |_| Some(balance::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { balance::run(&node.member, &node.routers.directory).await })),
     },
     Row {
         name: "feature-level",
-        purpose: "raises the feature level once all nodes can serve it, while this node leads meta",
+        purpose: "raises the feature level once all nodes support it, while this node leads meta",
         period: |_| Some(levels::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { levels::rise(&node.member).await })),
     },
     Row {
         name: "expiry",
-        purpose: "confirms acts, ends contacts and locks accounts that are due, while this node leads meta",
+        purpose: "applies due approval requests, and expires contacts and accounts, while this node leads meta",
         period: |_| Some(expiry::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { expiry::run(&node.member).await })),
     },
     Row {
         name: "believed-time",
-        purpose: "decides what time the cluster believes, and records it while this node leads meta",
+        purpose: "computes the trusted cluster time, and records it while this node leads meta",
         period: |_| Some(time::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { time::run(&node.member).await })),
     },
     Row {
         name: "office-lease",
-        purpose: "asks meta's quorum how far it has committed, which renews the lease, if offices are set",
+        purpose: "renews the office lease by contacting meta's quorum, if offices are configured",
         period: |_| Some(lease::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { lease::renew(&node.member).await })),
     },
     Row {
         name: "meta-flush",
-        purpose: "makes what meta has applied durable, if this node is in an office",
+        purpose: "flushes meta's applied state to disk, if this node is in an office",
         period: |_| Some(lease::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { lease::keep_durable(&node.member).await })),
     },
@@ -160,37 +160,37 @@ const TABLE: &[Row] = &[
     },
     Row {
         name: "checkpoints",
-        purpose: "gathers signatures for the records that this node leads",
+        purpose: "collects checkpoint signatures for the shards that this node leads",
         period: |_| Some(gather::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { gather::run(&node.member, &node.checkpoints).await })),
     },
     Row {
         name: "leader-updates",
-        purpose: "tells the linked routers when a shard's leader changes",
+        purpose: "notifies connected routers when a shard's leader changes",
         period: |_| None,
         start: Start::Spawn(|node| Box::pin(async move { directory::tell_leaders(&node.routers.directory).await })),
     },
     Row {
         name: "directory-updates",
-        purpose: "tells the linked routers what meta applies, and, while leading meta, that it is fresh",
+        purpose: "sends meta's changes to connected routers and, while leading meta, confirms that they are current",
         period: |_| Some(directory::HEARTBEAT),
         start: Start::Spawn(|node| Box::pin(async move { directory::tell_meta(&node.member, &node.routers).await })),
     },
     Row {
         name: "leader-contact",
-        purpose: "keeps the age of this node's replicas known, where the cluster has offices",
+        purpose: "tracks how stale this node's replicas are, if offices are configured",
         period: |_| Some(leader_contact::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { leader_contact::run(&node.member).await })),
     },
     Row {
         name: "branch-rejoin",
-        purpose: "links branches to their origins and follows their members, in each shard that this node leads",
+        purpose: "links branches to their origins and syncs their members, in each shard that this node leads",
         period: |_| Some(rejoin::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { rejoin::run(&node.member).await })),
     },
     Row {
         name: "office-news",
-        purpose: "tells the routers of an office that it is alone and what it has revoked, while leading its first shard",
+        purpose: "notifies an office's routers of its isolation and local revocations, while leading its first shard",
         period: |_| Some(directory::HEARTBEAT),
         start: Start::Spawn(|node| {
             Box::pin(async move { office::news::run(&node.member, &node.deferrals, &node.routers.directory).await })
@@ -198,13 +198,13 @@ const TABLE: &[Row] = &[
     },
     Row {
         name: "office-rejoin",
-        purpose: "passes on to meta what an office did while it was alone, and records who was revoked and spoke there",
+        purpose: "forwards an isolated office's deferred changes to meta, and records revoked users who posted there",
         period: |_| Some(office::rejoin::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { office::rejoin::run(&node.member, &node.deferrals).await })),
     },
     Row {
         name: "log-bound",
-        purpose: "purges the Raft log beyond its limit in bytes",
+        purpose: "purges the Raft log when it exceeds its size limit",
         period: |_| Some(log_bound::PERIOD),
         start: Start::Spawn(|node| Box::pin(node.member.host.clone().bound_log())),
     },
@@ -224,55 +224,55 @@ const TABLE: &[Row] = &[
     },
     Row {
         name: "timers",
-        purpose: "sends scheduled messages and reminds people to confirm, in each shard that this node leads",
+        purpose: "sends scheduled messages and confirmation reminders, in each shard that this node leads",
         period: |_| Some(timers::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { timers::run(&node).await })),
     },
     Row {
         name: "failure-detector",
-        purpose: "declares nodes lost that have fallen silent",
+        purpose: "marks unresponsive nodes as lost",
         period: |config| Some(detector::period(config.tuning().silence)),
         // `Detector::start`, before any replica opens.
         start: Start::ByOwner,
     },
     Row {
         name: "listener",
-        purpose: "serves the calls of nodes, routers and workers",
+        purpose: "serves requests from nodes, routers and workers",
         period: |_| None,
         // `rpc::server::serve`; it outlives the other jobs in a drain.
         start: Start::ByOwner,
     },
     Row {
         name: "rule-book",
-        purpose: "follows the rule book, and where people belong by it, as meta changes",
+        purpose: "reloads the policy and users' segments when meta changes",
         period: |_| None,
         // `ShardHost`, with meta's replica.
         start: Start::ByOwner,
     },
     Row {
         name: "shard-sweep",
-        purpose: "records counted refusals and erases expired contents, in each shard that this node leads",
+        purpose: "records refusal counts and erases expired content, in each shard that this node leads",
         period: |_| Some(SWEEP_PERIOD),
         // `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
     Row {
         name: "cuts",
-        purpose: "records that an office is alone or back, in each shard with a home that this node leads",
+        purpose: "records the start and end of network partitions, in each office shard that this node leads",
         period: |_| Some(cuts::PERIOD),
         // `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
     Row {
         name: "beyond",
-        purpose: "lets writers' answers go when their entries have a copy outside the shard's home",
+        purpose: "acknowledges writes once an off-site replica has stored them",
         period: |_| None,
         // `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
     Row {
         name: "rule-enforcement",
-        purpose: "removes people from rooms as the rule book demands, in each shard that this node leads",
+        purpose: "removes users from rooms as the policy requires, in each shard that this node leads",
         period: |_| None,
         // `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,

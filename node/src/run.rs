@@ -270,7 +270,7 @@ async fn release(store: Store) {
 fn put_aside(config: &NodeConfig) -> Result<(), RunError> {
     let Some(node) = config.rejoin else { return Ok(()) };
     if let Some(path) = blocking(|| set_aside(&config.data, node))? {
-        tracing::warn!(node, path = %path.display(), "this node begins anew; what it had is kept until somebody deletes it");
+        tracing::warn!(node, path = %path.display(), "rejoining as a new node; the old data is kept until you delete it");
     }
     Ok(())
 }
@@ -305,7 +305,7 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
     });
     let store = opened?;
     if let Some(SealedWith { newest, older, clear }) = store.sealed_with() {
-        tracing::info!(key = %newest, ?older, clear, "what this node stores is sealed; older keys, or what is in the clear, are on their way out");
+        tracing::info!(key = %newest, ?older, clear, "encryption at rest is enabled; any data that is unencrypted or uses an older key will be rewritten");
     }
     Ok(store)
 }

@@ -190,7 +190,7 @@ impl Drop for Forget<'_> {
 }
 
 fn unavailable() -> Status {
-    let why = "no search index is within reach now; all else works, and nothing is missing from rooms";
+    let why = "search is unavailable because no search index is reachable; messages are not affected";
     status::retryable(Code::Unavailable, reason::SEARCH_UNAVAILABLE, why, status::DEFAULT_RETRY)
 }
 

@@ -53,7 +53,7 @@ async fn round(node: &Node, shard: ShardHandle) -> ShardId {
         .map(Ok)
         .try_for_each_concurrent(ROOMS_AT_ONCE, |timers| fire(node, &shard, timers));
     if let Err(error) = work.await {
-        tracing::debug!(shard = %shard.id(), %error, "timers wait for the next round");
+        tracing::debug!(shard = %shard.id(), %error, "failed to run timers; retrying");
     }
     shard.id()
 }

@@ -86,7 +86,7 @@ pub(crate) async fn read_here(
 ) -> Result<wire::ReadOriginResponse, Status> {
     let room = RoomId::from_slice(&asked.room).map_err(invalid)?;
     if asked.people.len() > MAX_PAGE {
-        return Err(invalid(format!("at most {MAX_PAGE} people can be asked about at once")));
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} users")));
     }
     let people: Result<Vec<_>, _> = asked.people.iter().map(|person| PersonId::from_slice(person)).collect();
     let (people, view) = (people.map_err(invalid)?, member.view().ok_or_else(elsewhere)?);
@@ -171,7 +171,7 @@ fn told(answer: wire::ReadOriginResponse) -> Option<OriginAnswer> {
 }
 
 fn elsewhere() -> Status {
-    Status::unavailable("this node can't speak for the room's shard now")
+    Status::unavailable("this node cannot currently serve the room's shard")
 }
 
 fn invalid(why: impl ToString) -> Status {

@@ -44,7 +44,7 @@ pub(crate) async fn run(member: &ClusterMember) {
                 let (view, shard) = (&*view, &shard);
                 let compare = |branch| async move {
                     if follow(member, view, shard, branch).await.is_none() {
-                        tracing::debug!(%branch, "a branch could not be compared with its origin");
+                        tracing::debug!(%branch, "failed to compare branch with its origin");
                     }
                 };
                 stream::iter(page.items).for_each_concurrent(AT_ONCE, compare).await;
@@ -78,7 +78,7 @@ async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, ro
     if !origin.rejoined {
         (has_ended || origins::link(member, view, origin.room, room, name).await).then_some(())?;
         shard.follow_origin(Action::RejoinBranch { room }).await.ok()?;
-        tracing::info!(branch = %room, origin = %origin.room, "a branch has rejoined its origin");
+        tracing::info!(branch = %room, origin = %origin.room, "branch rejoined its origin");
     }
     if has_ended && !closed {
         shard.follow_origin(Action::Close { room }).await.ok()?;

@@ -200,8 +200,8 @@ async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMa
             let Some(gathered) = due.get_mut(&shard) else { continue };
             if signed.root[..] != gathered.checkpoint.root {
                 let (size, advice) =
-                    (gathered.checkpoint.size, "compare both nodes' folders with `hansard audit verify`");
-                tracing::error!(%shard, size, node = other, advice, "a replica's record differs from this one");
+                    (gathered.checkpoint.size, "compare both nodes' data directories with `hansard audit verify`");
+                tracing::error!(%shard, size, node = other, advice, "audit log differs from another replica's");
             } else {
                 take(checkpoints, gathered, other, &signed.signature);
             }

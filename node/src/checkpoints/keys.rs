@@ -77,7 +77,7 @@ pub(crate) async fn announce(node: &ClusterMember, keys: &Keys) {
         let (Some(cluster), Some(row)) = (view.cluster, view.nodes.get(&node.local.id)) else { continue };
         let Some(news) = keys.news(cluster, row.key.as_ref()) else { continue };
         if let Err(error) = meta::propose(node, meta::by_system(node, news)).await {
-            tracing::warn!(%error, "meta does not know yet what this node signs with");
+            tracing::warn!(%error, "failed to register this node's signing key in meta");
         }
     }
 }

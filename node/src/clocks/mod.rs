@@ -65,7 +65,7 @@ struct ClockReading {
 /// The clock is far from that of a majority of the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "this node's clock is {} s {} that of most nodes",
+    "this node's clock is {} s {} the clocks of most nodes",
     .ahead_us.unsigned_abs() / 1_000_000,
     if *.ahead_us > 0 { "ahead of" } else { "behind" }
 )]
@@ -287,7 +287,7 @@ mod tests {
             judge(&others.iter().map(|s| s * SECOND).collect::<Vec<i64>>()).map(|wrong| wrong.ahead_us / SECOND)
         };
         assert_eq!(wrong(&[]), None);
-        assert_eq!(wrong(&[3_600]), None, "of two nobody can tell");
+        assert_eq!(wrong(&[3_600]), None, "two clocks have no majority");
         assert_eq!(wrong(&[3_600, 3_599]), Some(3_599));
         assert_eq!(wrong(&[-60, -60, 0, -60]), Some(-60));
         assert_eq!(wrong(&[0, 3_600]), None, "it is the other");
@@ -326,7 +326,7 @@ mod tests {
         assert!(clocks.wrong().is_some());
         clock.advance(COUNTS.as_micros() as i64);
         clocks.answered(2, clock.now_us() - 3_600 * SECOND, clock.uptime_us());
-        assert!(clocks.wrong().is_some(), "3 is silent, and nobody else bears it out");
+        assert!(clocks.wrong().is_some(), "3 is silent, and no other node confirms it");
         clock.set(clock.now_us() - 3_600 * SECOND);
         assert_eq!(clocks.wrong(), None, "it was set right");
     }
@@ -349,14 +349,14 @@ mod tests {
     #[test]
     fn a_node_that_has_just_started_waits_for_a_majority_where_another_contradicts_it() {
         let (clock, clocks) = clocks();
-        assert!(clocks.stamp().is_ok(), "it is alone");
+        assert!(clocks.stamp().is_ok(), "it is the only node");
         clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
         assert!(clocks.wrong().is_some());
         clocks.answered(3, NOW + SECOND, clock.uptime_us());
         assert_eq!(clocks.wrong(), None, "two of three");
         clock.advance(HESITATES.as_micros() as i64);
         clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
-        assert_eq!(clocks.wrong(), None, "nobody else has come, and of two nobody can tell");
+        assert_eq!(clocks.wrong(), None, "no node has joined, and two clocks have no majority");
     }
 
     // Promise holds-keep.
@@ -366,7 +366,7 @@ mod tests {
         let (all, noted) = (BTreeSet::from([1, 2, 3]), TimeBelief::since_entry(NOW));
         clock.set(NOW + 20 * 3_600 * SECOND);
         clocks.update_belief(&all, noted);
-        assert_eq!(clocks.trusted_us(), Some(NOW), "nobody else is heard");
+        assert_eq!(clocks.trusted_us(), Some(NOW), "no other node is reachable");
         clocks.answered(3, NOW + 5 * SECOND, clock.uptime_us());
         clocks.update_belief(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW + 5 * SECOND), "two of three have reached that");

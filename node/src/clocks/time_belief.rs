@@ -41,7 +41,7 @@ struct Since {
 
 /// Most clocks report a time that the cluster does not believe yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("most clocks say that it is {}, which is not believed yet", timestamp(*.said_us))]
+#[error("most clocks report {}, which the cluster does not trust yet", timestamp(*.said_us))]
 pub struct DoubtedTime {
     /// What most clocks say, microseconds UTC.
     pub said_us: i64,

@@ -29,17 +29,17 @@ pub(crate) async fn run(node: &ClusterMember) {
         match decide(&situation) {
             Decision::Found(nodes) => {
                 if let Err(error) = found(node, nodes).await {
-                    tracing::warn!(%error, "the founding did not succeed yet");
+                    tracing::warn!(%error, "cluster bootstrap failed; retrying");
                 }
             }
             Decision::Join(cluster, members) => {
                 if let Err(error) = join(node, cluster, &members).await {
-                    tracing::warn!(%error, "joining did not succeed yet");
+                    tracing::warn!(%error, "failed to join the cluster; retrying");
                 }
             }
             Decision::Wait(why) => {
                 let why = unless_expired(node, why);
-                node.lifecycle.health.set_ready(Err(format!("it waits for the cluster: {why}")));
+                node.lifecycle.health.set_ready(Err(format!("waiting for the cluster: {why}")));
                 if why != said {
                     tracing::info!(why, "waiting for the cluster");
                     said = why;
@@ -48,14 +48,14 @@ pub(crate) async fn run(node: &ClusterMember) {
         }
         tokio::time::sleep(PERIOD).await;
     }
-    tracing::info!(node = node.local.id, "part of the cluster");
+    tracing::info!(node = node.local.id, "joined the cluster");
 }
 
 /// Returns `why`, unless this node's certificate has expired, which is then reported instead. Peers reject an expired
 /// certificate with varying errors, or silently.
 pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
     match node.peer_clients.has_expired(node.seams.clock.now_us() / 1_000_000) {
-        true => "this node's own certificate has expired, so the others refuse it: renew it".to_owned(),
+        true => "this node's own certificate has expired, so other nodes refuse its connections: renew the certificate".to_owned(),
         false => why,
     }
 }
@@ -88,7 +88,7 @@ async fn found(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), String>
     let meta = node.start_meta().await?;
     meta.initialize(nodes).await.map_err(|error| error.to_string())?;
     failpoint::pass(Point::Founded);
-    tracing::info!(%cluster, "founded a cluster");
+    tracing::info!(%cluster, "bootstrapped a new cluster");
     Ok(())
 }
 

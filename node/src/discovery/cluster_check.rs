@@ -30,7 +30,7 @@ pub(crate) async fn run(node: &ClusterMember) {
             match judge(ours, &before, node.local.id, &answers) {
                 Some(Ok(())) => return,
                 Some(Err(error)) => {
-                    tracing::error!(%error, "this node must not go on");
+                    tracing::error!(%error, "fatal error; stopping this node");
                     node.lifecycle.fatal_error.send_replace(Some(error));
                     return;
                 }

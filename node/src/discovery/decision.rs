@@ -60,10 +60,11 @@ pub(crate) fn decide(situation: &Situation) -> Decision {
         ([only], None) => join(*only, &answers),
         ([only], Some(bound)) if *only == bound => join(bound, &answers),
         ([other], Some(bound)) => Decision::Wait(format!(
-            "this data directory belongs to cluster {bound}, the seeds to {other}: check seeds and data directories"
+            "this data directory belongs to cluster {bound}, but the seeds belong to {other}: check the seeds and \
+             data directories"
         )),
         (several, _) => {
-            Decision::Wait(format!("the seeds belong to {} different clusters: check the list", several.len()))
+            Decision::Wait(format!("the seeds belong to {} different clusters: check the seed list", several.len()))
         }
     }
 }
@@ -78,33 +79,33 @@ fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
     let silent: Vec<&str> = situation.seeds.iter().filter_map(|seed| seed.as_ref().err()).map(String::as_str).collect();
     if !silent.is_empty() {
         let (count, all) = (silent.len(), situation.seeds.len());
-        return wait(format!("{count} of {all} seeds do not answer yet ({})", silent.join("; ")));
+        return wait(format!("{count} of {all} seeds are unreachable ({})", silent.join("; ")));
     }
     if situation.expect == 0 {
-        return wait("no seed knows a cluster, and this node founds none (bootstrap-expect is 0)".to_owned());
+        return wait("no seed belongs to a cluster, and this node does not bootstrap one (bootstrap-expect is 0)".to_owned());
     }
     if let Some(other) = answers.iter().find(|answer| answer.expect != situation.expect) {
         return wait(format!(
-            "{} expects {} founders, this node {}: give all the same bootstrap-expect",
+            "{} expects {} initial nodes, but this node expects {}: set the same bootstrap-expect on all nodes",
             other.node, other.expect, situation.expect
         ));
     }
     if let Some(other) = answers.iter().find(|answer| answer.for_load_tests != situation.for_load_tests) {
-        let (theirs, ours) = if other.for_load_tests { ("has", "has not") } else { ("does not have", "has") };
+        let (theirs, ours) = if other.for_load_tests { ("has", "does not") } else { ("does not have", "does") };
         return wait(format!(
-            "{} {theirs} the setting for-load-tests, and this node {ours}: give it to all founders, or to none",
+            "{} {theirs} the setting for-load-tests, but this node {ours}: set it on all initial nodes or on none",
             other.node
         ));
     }
     let nodes: BTreeMap<u64, NodeInfo> = answers.iter().map(|answer| (answer.node.id, answer.node.clone())).collect();
     if nodes.len() != situation.expect as usize {
-        return wait(format!("the seeds are {} nodes, {} are expected", nodes.len(), situation.expect));
+        return wait(format!("the seeds resolve to {} nodes, but bootstrap-expect is {}", nodes.len(), situation.expect));
     }
     let founder = nodes.values().next().expect("at least one is expected");
     if founder.id == situation.id {
         return Decision::Found(nodes.into_values().collect());
     }
-    wait(format!("{founder} founds the cluster"))
+    wait(format!("{founder} is bootstrapping the cluster"))
 }
 
 #[cfg(test)]
@@ -122,7 +123,7 @@ mod tests {
     }
 
     fn silent() -> Seed {
-        Err("n9:1: no answer in time".to_owned())
+        Err("n9:1: timed out".to_owned())
     }
 
     fn of(id: u64, cluster: u8) -> Seed {
@@ -144,7 +145,7 @@ mod tests {
     #[test]
     fn nobody_founds_while_one_is_silent_expects_otherwise_or_is_twice_in_the_list() {
         let Decision::Wait(why) = decide_as(1, None, vec![empty(1), silent(), empty(3)]) else { panic!("it waits") };
-        assert_eq!(why, "1 of 3 seeds do not answer yet (n9:1: no answer in time)");
+        assert_eq!(why, "1 of 3 seeds are unreachable (n9:1: timed out)");
         let other = Ok(Greeting { expect: 5, ..empty(3).unwrap() });
         assert!(matches!(decide_as(1, None, vec![empty(1), empty(2), other]), Decision::Wait(_)));
         assert!(matches!(decide_as(1, None, vec![empty(1), empty(2), empty(2)]), Decision::Wait(_)));

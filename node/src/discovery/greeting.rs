@@ -36,10 +36,10 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
     let mut client = node.peer_clients.client(address).map_err(|error| silent(error.to_string()))?;
     let asked_us = clock.uptime_us();
     let answer = tokio::time::timeout(ANSWER, client.greet(request)).await;
-    let answer = answer.map_err(|_| silent("no answer in time".to_owned()))?;
+    let answer = answer.map_err(|_| silent("timed out".to_owned()))?;
     let answer = answer.map_err(|status| silent(cause(&status)))?.into_inner();
     let took = Duration::from_micros(u64::try_from(clock.uptime_us() - asked_us).unwrap_or_default());
-    let greeted = NodeInfo::from(answer.node.ok_or_else(|| silent("it does not say who it is".to_owned()))?);
+    let greeted = NodeInfo::from(answer.node.ok_or_else(|| silent("the peer did not identify itself".to_owned()))?);
     if !node.is_foreign(&answer.cluster) {
         if node.note_identity(greeted.clone()) {
             let leads = answer.leads.iter().filter_map(|led| Some((ShardId::from_slice(&led.shard).ok()?, led.term)));

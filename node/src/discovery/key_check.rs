@@ -24,7 +24,7 @@ pub(super) fn check(node: &ClusterMember, witness: &str, key: &str) {
         tracing::warn!(
             key,
             witness,
-            "another node seals with a cluster key that this one lacks: give it the key, and restart it"
+            "another node encrypts with a cluster key that this node lacks: add the key and restart this node"
         );
     }
 }

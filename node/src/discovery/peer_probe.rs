@@ -31,7 +31,7 @@ pub(crate) async fn run(node: &ClusterMember) {
                 let listed = &row.info;
                 let moved = listed.address != node.local.address || listed.site != node.local.site;
                 if moved && let Err(error) = register(node).await {
-                    tracing::warn!(%error, "meta did not take this node's new address yet");
+                    tracing::warn!(%error, "failed to register this node's new address in meta; retrying");
                 }
             }
         }
@@ -63,10 +63,10 @@ fn log_clock_change(node: &ClusterMember, told: &mut Option<WrongClock>) {
         (Some(wrong), None) => {
             tracing::error!(
                 ahead_s = wrong.ahead_us / 1_000_000,
-                "{wrong}: it leads nothing until the clock is set right"
+                "{wrong}: the node will not lead any shard until its clock is corrected"
             );
         }
-        (None, Some(_)) => tracing::info!("this node's clock agrees with that of most nodes again"),
+        (None, Some(_)) => tracing::info!("this node's clock is back in sync with most nodes"),
         _ => return,
     }
     *told = wrong;

@@ -41,10 +41,10 @@ pub(crate) async fn run(node: &ClusterMember) {
 fn tell_purpose(node: &ClusterMember, view: &MetaView) {
     match (node.config.for_load_tests, view.for_load_tests) {
         (true, false) => tracing::warn!(
-            "for-load-tests has no effect: this cluster was not founded for load tests, and never becomes one. Remove \
-             the setting; for load tests, found another cluster on empty data directories"
+            "for-load-tests has no effect: this cluster was not bootstrapped for load tests and cannot be converted. \
+             Remove the setting; for load tests, bootstrap a new cluster on empty data directories"
         ),
-        (false, true) => tracing::warn!("this cluster was founded for load tests, and stays so without for-load-tests"),
+        (false, true) => tracing::warn!("this cluster was bootstrapped for load tests; removing for-load-tests does not change that"),
         _ => {}
     }
 }
@@ -53,14 +53,14 @@ fn tell_purpose(node: &ClusterMember, view: &MetaView) {
 fn remark(standing: Option<Standing>) -> String {
     let Some(Standing::Alone { since_us, left }) = standing else { return String::new() };
     let since = timestamp_s(since_us / 1_000_000);
-    format!("its office is alone since {since}, and its lease runs for another {} s", left.as_secs())
+    format!("this office has been isolated since {since}; its lease expires in {} s", left.as_secs())
 }
 
 /// Whether all replicas can do their work, or what the first lacks that cannot. An office that is alone has work for
 /// the shards that are at home in it, and for no others.
 fn readiness(node: &ClusterMember, view: &MetaView, standing: Option<Standing>) -> Result<(), String> {
     let is_alone = match standing {
-        Some(Standing::Over { .. }) => return Err("meta does not answer, and its office's lease is over".to_owned()),
+        Some(Standing::Over { .. }) => return Err("meta is unreachable, and this office's lease has expired".to_owned()),
         standing => matches!(standing, Some(Standing::Alone { .. })),
     };
     let is_home = |place: &ShardPlace| place.home.as_ref().is_some_and(|home| home.site == node.local.site);
@@ -69,9 +69,9 @@ fn readiness(node: &ClusterMember, view: &MetaView, standing: Option<Standing>) 
     placed.chain((!is_alone).then_some(ShardId::META)).try_for_each(|shard| {
         let lacks = |what: &str| Err(format!("shard {} ({shard}) {what}", name_of(view, shard)));
         match node.host.replica(shard) {
-            None => lacks("is placed here, and is not open yet"),
-            Some(replica) if replica.status().leadership.leader.is_none() => lacks("has no leader that is known here"),
-            Some(replica) if replica.is_behind(BEHIND) => lacks("lacks entries here that its leader has committed"),
+            None => lacks("is assigned to this node but not open yet"),
+            Some(replica) if replica.status().leadership.leader.is_none() => lacks("has no known leader"),
+            Some(replica) if replica.is_behind(BEHIND) => lacks("is still catching up with its leader"),
             Some(_) => Ok(()),
         }
     })

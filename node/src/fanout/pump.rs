@@ -23,7 +23,7 @@ pub(crate) async fn pump(fanout: Arc<Fanout>, link: Arc<LinkFeed>, source: Arc<d
                 }
             }
             Err(error) => {
-                tracing::debug!(shard = %lag.shard, %error, "a feed's page could not be read; trying again");
+                tracing::debug!(shard = %lag.shard, %error, "failed to read a feed page; retrying");
                 tokio::time::sleep(RETRY).await;
                 link.lag(lag);
             }

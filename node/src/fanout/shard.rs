@@ -241,5 +241,5 @@ fn room_unknown() -> Status {
 }
 
 pub(super) fn too_many() -> Status {
-    status::new(Code::ResourceExhausted, reason::OVERLOADED, "this link has as many subscriptions as a node takes")
+    status::new(Code::ResourceExhausted, reason::OVERLOADED, "this link has reached the node's subscription limit")
 }

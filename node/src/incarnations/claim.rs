@@ -53,11 +53,11 @@ impl Claim {
         let found = match objection {
             Objection::Retired => return RunError::Retired { node, witness },
             Objection::OtherLife(life) if life.number <= last => {
-                format!("another process that went on from the same data (start {})", life.number)
+                format!("another process that started from the same data (start {})", life.number)
             }
-            Objection::OtherLife(life) => format!("a later start of it ({}, here the last one is {last})", life.number),
+            Objection::OtherLife(life) => format!("a later start of this node (start {}; this data ends at start {last})", life.number),
             Objection::HadSynced(record) => {
-                format!("that its log was synced up to record {record}, here it ends at {}", self.synced)
+                format!("that this node's log was synced up to record {record}, but this copy ends at {}", self.synced)
             }
         };
         RunError::OlderCopy { node, witness, found }
@@ -109,8 +109,8 @@ mod tests {
     fn who_goes_on_where_it_stopped_is_let_in() {
         let next = claim(&[life(3, 1), life(4, 1)], 70, 71);
         assert_eq!(next.objection(&noted(life(3, 1), 70)), None);
-        assert_eq!(next.objection(&noted(life(4, 1), 71)), None, "told before");
-        assert_eq!(next.objection(&noted(life(2, 9), 99)), None, "nobody else has heard of that one");
+        assert_eq!(next.objection(&noted(life(4, 1), 71)), None, "already reported");
+        assert_eq!(next.objection(&noted(life(2, 9), 99)), None, "no other node recorded that start");
     }
 
     // Promise stale-nodes-stay-out.

@@ -31,7 +31,7 @@ pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
         tokio::time::sleep(HASTE).await;
     }
     if let Err(error) = announce_and_admit(node, ledger).await {
-        tracing::error!(%error, "this node must not go on");
+        tracing::error!(%error, "fatal error; stopping this node");
         node.host.hold();
         node.lifecycle.fatal_error.send_replace(Some(error));
     }
@@ -149,7 +149,7 @@ pub(crate) async fn answer(
     request: wire::NoteLifeRequest,
 ) -> Result<wire::NoteLifeResponse, Status> {
     let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;
-    let asker = asker.ok_or_else(|| Status::invalid_argument("the asker does not say who it is"))?;
+    let asker = asker.ok_or_else(|| Status::invalid_argument("the caller did not identify itself"))?;
     let claim = Claim { lives: lives.into_iter().map(to_life).collect(), found, synced };
     let objection = if node.has_retired(asker.id) {
         Some(Objection::Retired)

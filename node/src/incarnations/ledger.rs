@@ -35,7 +35,7 @@ struct State {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NoteError {
     /// The ledger is full, because of unknown callers or a cluster that is too large.
-    #[error("{NODES} nodes are noted already")]
+    #[error("the limit of {NODES} tracked nodes has been reached")]
     Full,
     /// The process is about to end.
     #[error(transparent)]

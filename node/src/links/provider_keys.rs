@@ -50,7 +50,7 @@ mod tests {
             told_us,
         };
         let keys = |told: wire::ProviderKeys| String::from_utf8(kept.share(&told, 100).keys.to_vec()).unwrap();
-        assert_eq!(keys(told("a", "", 0)), "", "who starts first hears of none");
+        assert_eq!(keys(told("a", "", 0)), "", "the first router receives no keys");
         assert_eq!(keys(told("a", "one", 10)), "one");
         assert_eq!(keys(told("a", "", 0)), "one", "who starts while the provider is away");
         assert_eq!(keys(told("a", "older", 9)), "one");

@@ -66,7 +66,7 @@ impl NodeRegistry {
                 name = node.name,
                 from = one.info.address,
                 to = node.address,
-                "a node has moved"
+                "node address changed"
             );
         }
         (one.info, one.own, one.heard) = (node, true, Some(Instant::now()));
@@ -243,7 +243,7 @@ mod tests {
         let registry = NodeRegistry::new(SILENCE);
         registry.hear_of(at("old:1"));
         assert_eq!((registry.self_reported(7), registry.get(7)), (None, Some(at("old:1"))));
-        assert!(registry.note_identity(at("new:1"), || false), "nobody has heard from it there");
+        assert!(registry.note_identity(at("new:1"), || false), "the new address is unconfirmed");
         registry.hear_of(at("old:1"));
         assert_eq!(registry.self_reported(7), Some(at("new:1")));
         assert_eq!(registry.other_addresses(7), ["old:1"]);

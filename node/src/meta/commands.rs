@@ -38,7 +38,7 @@ pub(crate) fn other_name(node: &NodeInfo) -> String {
         node = node.id,
         name = node.name,
         known_as = name,
-        "two nodes have the same name: this one is known by another. Give each its own `name`"
+        "two nodes have the same name, so this node is registered under another: set a unique `name` on each"
     );
     name
 }

@@ -29,9 +29,9 @@ pub(crate) async fn run(node: &ClusterMember) {
         for (act, _) in open.into_iter().filter(|(_, act)| act.alone_us != 0 && act.alone_us <= now_us) {
             let confirm = by_system(node, MetaAction::Account(AccountAction::ConfirmAct(act)));
             match meta.propose(confirm).await {
-                Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(act, %refusal, "an act did not take effect"),
-                Ok(_) => tracing::info!(act, "an act took effect: its day is over, and nobody refused it"),
-                Err(error) => tracing::debug!(act, %error, "an act waits a little longer"),
+                Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(act, %refusal, "approval request failed to take effect"),
+                Ok(_) => tracing::info!(act, "approval request took effect after its one-day delay"),
+                Err(error) => tracing::debug!(act, %error, "failed to apply a due approval request; retrying"),
             }
         }
         end_contacts(node, &meta, now_us).await;
@@ -47,9 +47,9 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
         let changes = Attributes::default().with(Attribute::Inactive, [1]);
         let lock = MetaAction::Account(AccountAction::ChangeAccount { person, revision, changes });
         match meta.propose(by_system(node, lock)).await {
-            Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%person, %refusal, "an account is looked at again"),
-            Ok(_) => tracing::info!(%person, "an account has come to its end, and is locked"),
-            Err(error) => tracing::debug!(%error, "an account ends a little later"),
+            Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%person, %refusal, "account expiry was refused; retrying"),
+            Ok(_) => tracing::info!(%person, "account expired and was deactivated"),
+            Err(error) => tracing::debug!(%error, "failed to expire an account; retrying"),
         }
     }
 }
@@ -67,9 +67,9 @@ async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let Ok(over) = meta.read_applied(move |rows| book::overdue(rows, MAX_PAGE, now_us)).await else { return };
     for pair in over {
         match meta.propose(by_system(node, MetaAction::Book(BookAction::EndContact(pair)))).await {
-            Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "a contact did not end with its time"),
+            Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "contact expiry was refused"),
             Ok(_) => {}
-            Err(error) => tracing::debug!(%error, "a contact ends a little later"),
+            Err(error) => tracing::debug!(%error, "failed to expire a contact; retrying"),
         }
     }
 }

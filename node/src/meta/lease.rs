@@ -27,8 +27,8 @@ pub(crate) async fn renew(node: &ClusterMember) {
         let next = Instant::now() + PERIOD.min(silence / 4);
         lease.renew(async { timeout(ANSWER.min(silence), catch_up(node, &meta)).await == Ok(Some(())) }).await;
         match (std::mem::replace(&mut was_silent, lease.is_silent()), was_silent) {
-            (false, true) => tracing::warn!("meta does not answer: shards with a home go on until their lease ends"),
-            (true, false) => tracing::info!("meta answers again"),
+            (false, true) => tracing::warn!("meta is unreachable; office shards continue until their lease expires"),
+            (true, false) => tracing::info!("meta is reachable again"),
             _ => {}
         }
         sleep_until(next).await;

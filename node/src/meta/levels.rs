@@ -56,7 +56,7 @@ pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
         return Ok(());
     }
     let release = release_of(level).unwrap_or_default();
-    Err(format!("this cluster is at feature level {level}: start Hansard {release} or later on the node that asks"))
+    Err(format!("this cluster is at feature level {level}: start Hansard {release} or later on the joining node"))
 }
 
 /// Raises the level once all nodes can serve a higher one, and have been running for a day. Runs until it is aborted;
@@ -74,11 +74,11 @@ pub(crate) async fn rise(node: &ClusterMember) {
         match &next {
             Next::Rise(level) => {
                 if let Err(error) = raise(&meta, by_system(node, MetaAction::RaiseLevel(*level))).await {
-                    tracing::warn!(%error, feature_level = level, "the feature level did not rise; it is tried again");
+                    tracing::warn!(%error, feature_level = level, "failed to raise the feature level; retrying");
                 }
             }
             Next::Wait(why) if said.as_ref() != Some(why) => {
-                tracing::info!(feature_level = view.level(), why, "the feature level stays");
+                tracing::info!(feature_level = view.level(), why, "feature level cannot be raised yet");
                 said = Some(why.clone());
             }
             Next::Wait(_) | Next::Newest => {}
@@ -103,7 +103,7 @@ pub(crate) fn at_once(node: &ClusterMember, view: &MetaView) -> Result<Option<u6
 pub(crate) fn waits_for(node: &ClusterMember, view: &MetaView) -> String {
     match next(node, view, SETTLED) {
         Next::Wait(why) => why,
-        Next::Rise(level) => format!("level {level} comes into force in a moment"),
+        Next::Rise(level) => format!("level {level} is about to take effect"),
         Next::Newest => String::new(),
     }
 }
@@ -115,7 +115,7 @@ pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<Meta
     let outcome = meta.propose(MetaCommand { level, ..command }).await?;
     if let MetaOutcome::Committed { .. } = outcome {
         let brings = LEVELS.get(level as usize - 1).map(|level| level.brings);
-        tracing::info!(feature_level = level, brings, "the cluster has risen to a new feature level");
+        tracing::info!(feature_level = level, brings, "cluster feature level raised");
     }
     Ok(outcome)
 }
@@ -155,11 +155,11 @@ fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, set
     }
     let next = level + 1;
     let hindered = nodes.iter().filter_map(|(name, serves)| match serves {
-        None => Some(format!("{name} is not heard from: start it, or decommission it")),
+        None => Some(format!("{name} is unreachable: start it, or decommission it")),
         Some(LevelSupport { newest, release, .. }) if *newest < next => {
-            let release = if release.is_empty() { "one before it" } else { release };
+            let release = if release.is_empty() { "an earlier release" } else { release };
             let wanted = release_of(next).unwrap_or_default();
-            Some(format!("{name} must run release {wanted} or later, and runs {release}"))
+            Some(format!("{name} must run release {wanted} or later, but runs {release}"))
         }
         Some(_) => None,
     });
@@ -172,7 +172,7 @@ fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, set
         Some((up, name)) if up < settled => {
             let hours = settled.as_secs() / 3_600;
             Next::Wait(format!(
-                "{name} was started less than {hours} hours ago; `hansard cluster upgrade` does not wait"
+                "{name} was started less than {hours} hours ago; run `hansard cluster upgrade` to skip the wait"
             ))
         }
         _ => Next::Rise(nodes.iter().filter_map(|(_, serves)| Some(serves.as_ref()?.newest)).fold(newest, u64::min)),
@@ -205,7 +205,7 @@ mod tests {
         assert!(waits(decide(1, 2, nodes(2, Duration::ZERO), DAY)).contains("hansard cluster upgrade"));
         assert_eq!(decide(1, 2, nodes(2, Duration::ZERO), Duration::ZERO), Next::Rise(2), "an operator does not wait");
         let silent = vec![("a", serves(2, DAY)), ("b", None)];
-        assert!(waits(decide(1, 2, silent, Duration::ZERO)).starts_with("b is not heard from"));
+        assert!(waits(decide(1, 2, silent, Duration::ZERO)).starts_with("b is unreachable"));
     }
 
     #[test]

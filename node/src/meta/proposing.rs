@@ -74,7 +74,7 @@ async fn propose_at(
     let request = wire::ProposeMetaRequest { cluster: node.binding.to_wire(), command: command.encode(), newest_level };
     let mut client = node.peer_clients.client(&target.address).map_err(|error| error.to_string())?;
     let answer = tokio::time::timeout(ATTEMPT, client.propose_meta(request)).await;
-    let answer = answer.map_err(|_| format!("{target} did not answer in time"))?;
+    let answer = answer.map_err(|_| format!("request to {target} timed out"))?;
     let answer = answer.map_err(|status| format!("{target}: {}", status.message()))?.into_inner();
     if answer.outcome.is_empty() {
         return Ok(Err((answer.leader != 0).then_some(answer.leader)));

@@ -30,7 +30,7 @@ pub(crate) async fn run(node: &ClusterMember) {
             match noted(node, &meta).await {
                 Ok(Some(noted)) => judge(node, &meta, noted).await,
                 Ok(None) => {}
-                Err(error) => tracing::error!(%error, "it is not known what time the cluster believes that it is"),
+                Err(error) => tracing::error!(%error, "failed to read the trusted cluster time"),
             }
             log_doubt(node, &mut believes);
         }
@@ -59,9 +59,9 @@ async fn judge(node: &ClusterMember, meta: &MetaShard, noted: BelievedTime) {
         return;
     }
     match meta.propose(by_system(node, MetaAction::NoteTime(to_note))).await {
-        Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%refusal, "another time was noted meanwhile"),
+        Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%refusal, "trusted cluster time was updated concurrently"),
         Ok(_) => {}
-        Err(error) => tracing::debug!(%error, "the time is noted a little later"),
+        Err(error) => tracing::debug!(%error, "failed to record the trusted cluster time; retrying"),
     }
 }
 
@@ -71,9 +71,9 @@ fn log_doubt(node: &ClusterMember, believes: &mut bool) {
     match disbelieved {
         Some(found) if *believes => tracing::error!(
             leapt_s = (found.said_us - found.believed_us) / 1_000_000,
-            "{found}: until it is, nothing is erased by its age, and no act takes effect by itself, that was not due before"
+            "{found}: retention and delayed approval requests ignore the clock jump until it is trusted"
         ),
-        None if !*believes => tracing::info!("what the clocks say is believed again"),
+        None if !*believes => tracing::info!("node clocks are trusted again"),
         _ => {}
     }
     *believes = disbelieved.is_none();

@@ -27,10 +27,10 @@ pub(crate) use shards::bytes as shard_bytes;
 pub(crate) fn register_counters(metrics: &Metrics) -> Counters {
     let made = Counters::default();
     metrics.register(|registry| {
-        registry.register("node_proposals", "Commands of people that were committed", made.proposals.clone());
-        registry.register("node_refusals", "Calls of routers that were refused, by reason", made.refusals.clone());
-        registry.register("node_calls", "Calls of routers", made.calls.clone());
-        registry.register("node_terms", "Raft terms begun, of all shards here", made.terms.clone());
+        registry.register("node_proposals", "User commands committed", made.proposals.clone());
+        registry.register("node_refusals", "Router requests refused, by reason", made.refusals.clone());
+        registry.register("node_calls", "Requests received from routers", made.calls.clone());
+        registry.register("node_terms", "Raft terms started, across all shards on this node", made.terms.clone());
     });
     made
 }
@@ -58,30 +58,30 @@ impl Collector for NodeState {
         // A failure ends the node, and is told there.
         let state_bytes = node.member.store.state_bytes().unwrap_or(0);
         for (name, help, value) in [
-            ("node_fsyncs", "Syncs of the log, for all shards", store.fsyncs),
+            ("node_fsyncs", "Log fsyncs, across all shards", store.fsyncs),
             ("node_log_written_bytes", "Bytes written to the log", store.log_bytes_written),
-            ("node_log_batches", "Synced batches", store.batches),
-            ("node_log_records", "Records in those batches", store.records),
+            ("node_log_batches", "Log batches synced", store.batches),
+            ("node_log_records", "Log records synced", store.records),
             ("node_state_written_bytes", "Bytes written to the state engine", store.state_bytes_written),
-            ("node_state_flushes", "Flushes of the state", store.flushes),
-            ("node_snapshot_sent_bytes", "Bytes of snapshots sent to other nodes", transfers.sent_bytes()),
-            ("node_snapshot_taken_bytes", "Bytes of snapshots taken in from other nodes", transfers.taken_bytes()),
-            ("node_history_sent_bytes", "Bytes of old entries sent to nodes that catch up", transfers.history_bytes()),
+            ("node_state_flushes", "State engine flushes", store.flushes),
+            ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
+            ("node_snapshot_taken_bytes", "Snapshot bytes received from other nodes", transfers.taken_bytes()),
+            ("node_history_sent_bytes", "Bytes of old log entries sent to nodes that are catching up", transfers.history_bytes()),
         ] {
             let counter = ConstCounter::new(value);
             counter.encode(encoder.encode_descriptor(name, help, None, counter.metric_type())?)?;
         }
         for (name, help, value) in [
-            ("node_links", "Routers that are linked", node.routers.links.count() as i64),
-            ("node_subscriptions", "Rooms that routers are fed", fanout.subscriptions.load(Ordering::Relaxed)),
-            ("node_subscriptions_lagging", "Of these, fed from storage", fanout.lagging.load(Ordering::Relaxed)),
+            ("node_links", "Connected routers", node.routers.links.count() as i64),
+            ("node_subscriptions", "Room subscriptions from routers", fanout.subscriptions.load(Ordering::Relaxed)),
+            ("node_subscriptions_lagging", "Lagging room subscriptions served from storage", fanout.lagging.load(Ordering::Relaxed)),
             ("node_leaders", "Shards that this node leads", shards::led(&node) as i64),
-            ("node_log_bytes", "Bytes of the log on disk, of all shards", store.log_bytes as i64),
-            ("node_log_queue_depth", "Operations that wait for the log", store.queue_depth as i64),
-            ("node_disk_free_bytes", "Free bytes of the disk", store.free_bytes as i64),
-            ("node_disk_bytes", "Bytes of the disk", disk_bytes(&node.member.config.data).unwrap_or(0) as i64),
-            ("node_state_bytes", "Bytes of the state on disk, without the log", state_bytes as i64),
-            ("node_accepting", "Whether the disk has room for messages", i64::from(node.member.store.accepting())),
+            ("node_log_bytes", "Log size on disk in bytes, across all shards", store.log_bytes as i64),
+            ("node_log_queue_depth", "Operations queued for the log writer", store.queue_depth as i64),
+            ("node_disk_free_bytes", "Free disk space in bytes", store.free_bytes as i64),
+            ("node_disk_bytes", "Total disk size in bytes", disk_bytes(&node.member.config.data).unwrap_or(0) as i64),
+            ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),
+            ("node_accepting", "Whether there is enough disk space to accept messages", i64::from(node.member.store.accepting())),
             (
                 "node_known_leaders",
                 "Shards whose leader this node knows",
@@ -95,10 +95,10 @@ impl Collector for NodeState {
         let leapt_us = node.member.clocks.disbelieved().map_or(0, |found| found.said_us - found.believed_us);
         for (name, help, us) in [
             ("node_clock_seconds", "This node's wall clock, Unix time", Some(node.member.seams.clock.now_us())),
-            ("node_clock_ahead_seconds", "How far it is ahead of the middle one of all nodes", ahead_us),
+            ("node_clock_ahead_seconds", "Offset of this node's clock from the median of all nodes", ahead_us),
             (
                 "node_clocks_disbelieved_seconds",
-                "How far most clocks are ahead of what the cluster believes",
+                "How far most clocks are ahead of the trusted cluster time",
                 Some(leapt_us),
             ),
         ] {
@@ -108,9 +108,9 @@ impl Collector for NodeState {
         }
         let timings = node.member.host.timings();
         for (name, help, took) in [
-            ("node_fsync", "Syncs of the log", &node.member.store.stats().sync_durations),
-            ("node_commit", "From a proposal here until it is committed and applied", &timings.commits),
-            ("node_apply", "Applying what is committed together", &timings.applies),
+            ("node_fsync", "Log fsync duration", &node.member.store.stats().sync_durations),
+            ("node_commit", "Time from proposal until commit and apply on this node", &timings.commits),
+            ("node_apply", "Time to apply a batch of committed entries", &timings.applies),
         ] {
             durations(&mut encoder, name, help, took)?;
         }

@@ -19,9 +19,9 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
     let alone = standing.map(|_| f64::from(u8::from(left.is_some())));
     let lease = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.alone_s as f64));
     for (name, help, value) in [
-        ("node_office_alone", "Whether this node's office gets no answer from meta", alone),
-        ("node_office_lease_seconds", "For how long this node's office may go on alone", lease),
-        ("node_office_lease_left_seconds", "How much of that is left, while it is alone", left),
+        ("node_office_alone", "Whether this node's office is isolated from meta", alone),
+        ("node_office_lease_seconds", "How long this node's office may operate while isolated", lease),
+        ("node_office_lease_left_seconds", "Lease time remaining while the office is isolated", left),
     ] {
         let mut samples = encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
         if let Some(value) = value {

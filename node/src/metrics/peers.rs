@@ -16,7 +16,7 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
     let kind = ConstGauge::new(0i64).metric_type();
     let present = || view.nodes.values().filter(|row| row.state != NodeState::Decommissioned);
 
-    let help = "Whether this node hears another one of the cluster, or is it";
+    let help = "Whether this node can reach the labelled node; always 1 for itself";
     let mut samples = encoder.encode_descriptor("node_hears", help, None, kind)?;
     for row in present() {
         let heard = ConstGauge::new(i64::from(node.reachable(row.info.id)));
@@ -26,11 +26,11 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
         heard.encode(samples.encode_family(&labels)?)?;
     }
 
-    let help = "Shards of the cluster, meta included";
+    let help = "Shards in the cluster, including meta";
     let shards = ConstGauge::new(view.shards.len() as i64 + 1);
     shards.encode(encoder.encode_descriptor("node_shards", help, None, kind)?)?;
 
-    let help = "Accounts of which something is stopped that went to many, until an operator lets it go on";
+    let help = "Accounts blocked by the spam throttle until an operator releases them";
     let now_us = node.seams.clock.now_us();
     let stopped = ConstGauge::new(view.stopped.values().filter(|ends_us| now_us < **ends_us).count() as i64);
     stopped.encode(encoder.encode_descriptor("node_accounts_stopped", help, None, kind)?)?;
@@ -41,7 +41,7 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
         let nearest = nearest.entry(&row.info.site).or_insert(f64::INFINITY);
         *nearest = nearest.min(took.as_secs_f64());
     }
-    let help = "Time of a question and its answer between two sites, by the nearest node there";
+    let help = "Round-trip time between two sites, measured to the nearest node";
     let mut samples = encoder.encode_descriptor("node_round_trip", help, Some(&Unit::Seconds), kind)?;
     for (site, took) in nearest {
         ConstGauge::new(took).encode(samples.encode_family(&[("from", node.local.site.as_str()), ("to", site)])?)?;

@@ -31,11 +31,11 @@ type Reading = fn(&Node, &Replica) -> Option<i64>;
 const READINGS: [(&str, &str, Reading); 10] = [
     ("node_shard_term", "The shard's Raft term", |_, replica| Some(replica.leadership().borrow().term as i64)),
     ("node_shard_leads", "Whether this node leads the shard", |_, replica| Some(i64::from(replica.is_leader()))),
-    ("node_shard_applied_index", "The newest entry applied", |_, replica| Some(replica.status().applied_index as i64)),
-    ("node_shard_record_entries", "Entries of the shard's record", |_, replica| {
+    ("node_shard_applied_index", "Index of the last applied entry", |_, replica| Some(replica.status().applied_index as i64)),
+    ("node_shard_record_entries", "Entries in the shard's audit log", |_, replica| {
         Some(replica.status().record.size as i64)
     }),
-    ("node_shard_apply_lag_entries", "Entries committed and not applied", |_, replica| {
+    ("node_shard_apply_lag_entries", "Entries committed but not yet applied", |_, replica| {
         Some(replica.lag().apply as i64)
     }),
     ("node_shard_snapshot_lag_entries", "Entries applied since the last snapshot", |_, replica| {
@@ -43,12 +43,12 @@ const READINGS: [(&str, &str, Reading); 10] = [
     }),
     (
         "node_shard_replication_lag_entries",
-        "Entries that the slowest follower lacks, by its own word; told by the leader",
+        "Entries by which the slowest follower lags; reported by the leader",
         |node, replica| replica_reports::replication_lag(&node.member, replica).map(|entries| entries as i64),
     ),
     (
         "node_checkpoint_behind_seconds",
-        "For how long the shard's record has had entries that no checkpoint covers; told by the leader",
+        "How long the shard's audit log has had entries without a checkpoint; reported by the leader",
         |node, replica| {
             let behind_us = |since_us| node.member.seams.clock.now_us().saturating_sub(since_us).max(0);
             let since_us = node.checkpoints.uncovered_us(replica.id());
@@ -57,13 +57,13 @@ const READINGS: [(&str, &str, Reading); 10] = [
     ),
     (
         "node_shard_alone",
-        "Whether the record of a shard with a home says that its office is alone; told by the leader",
+        "Whether the shard's audit log marks its home office as isolated; reported by the leader",
         |node, replica| {
             node.member.host.get(replica.id()).filter(|_| replica.is_leader())?.standing()?;
             office::state(&replica.rows()).ok().map(|state| i64::from(state.is_alone()))
         },
     ),
-    ("node_shard_waiting_acks", "Answers that wait for a copy outside the shard's home", |node, replica| {
+    ("node_shard_waiting_acks", "Acknowledgements waiting for an off-site replica", |node, replica| {
         let shard = node.member.host.get(replica.id())?;
         shard.standing().map(|_| shard.waiting_answers() as i64)
     }),
@@ -76,7 +76,7 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     for (name, help, read) in READINGS {
         one_each(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
     }
-    let help = "Bytes of the state that the shard takes on this disk, by what its entries weigh";
+    let help = "Estimated size of the shard's state on disk in bytes";
     let bytes = shares(state_bytes, &hosted);
     one_each(encoder, "node_shard_bytes", help, hosted.iter().map(Replica::id).zip(bytes.into_iter().map(Some)))?;
 
@@ -85,7 +85,7 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     let help = "The revision of placement and revocations that this node has applied";
     let revision = encoder.encode_descriptor("node_directory_revision", help, None, kind)?;
     ConstGauge::new(view.revision as i64).encode(revision)?;
-    let mut names = encoder.encode_descriptor("node_shard_name", "1 for each shard here, with its name", None, kind)?;
+    let mut names = encoder.encode_descriptor("node_shard_name", "Always 1; maps each shard on this node to its name", None, kind)?;
     for shard in hosted.iter().map(Replica::id) {
         let labels = [("shard", shard.to_string()), ("name", name_of(&view, shard))];
         ConstGauge::new(1i64).encode(names.encode_family(&labels)?)?;

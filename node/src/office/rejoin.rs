@@ -100,7 +100,7 @@ async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
             applied.ok()?.ok().map(|_| true)
         }
         outcome => {
-            tracing::warn!(kind, ?outcome, "meta refuses what this office did while it was alone");
+            tracing::warn!(kind, ?outcome, "meta refused a change made while this office was isolated");
             Some(false)
         }
     }

@@ -161,14 +161,14 @@ mod tests {
         });
         let (mut tokens, mut people, mut last) = (BTreeSet::new(), BTreeSet::new(), Directory::default());
         while let Some(part) = untold.take() {
-            assert!(last.revision == 0 && !last.fresh, "nothing is said of the whole before it is told");
+            assert!(last.revision == 0 && !last.fresh, "a partial update has no revision and is not fresh");
             assert!(part.encoded_len() < PART_BYTES + 1_024);
             for revoked in &part.revoked {
                 let new = match revoked.token_id.is_empty() {
                     true => people.insert(revoked.person.clone()),
                     false => tokens.insert(revoked.token_id.clone()),
                 };
-                assert!(new, "told once");
+                assert!(new, "sent once");
             }
             last = part;
         }

@@ -53,10 +53,10 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         let Some((shard, heir)) = next else { continue };
         match node.host.transfer_leader(shard, heir).await {
             Ok(()) => {
-                tracing::info!(%shard, heir, leaves, "handed a leadership over");
+                tracing::info!(%shard, heir, leaves, "transferred leadership");
                 pause = if leaves { BREATH } else { PERIOD };
             }
-            Err(error) => tracing::debug!(%shard, heir, leaves, %error, "a leadership was not handed over"),
+            Err(error) => tracing::debug!(%shard, heir, leaves, %error, "leadership transfer failed"),
         }
         (stable, tries) = (0, tries + 1);
     }

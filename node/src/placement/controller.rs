@@ -66,7 +66,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
                 tracing::warn!(
                     nodes = view().living().count(),
                     most = MAX_NODES,
-                    "the cluster knows many nodes, and no new one can join beyond the bound: decommission those that are gone"
+                    "the cluster is close to its node limit: decommission nodes that no longer exist"
                 );
             }
             audit(node, directory, &view(), turn).await;
@@ -77,7 +77,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
             Ok(true) => pause = BREATH,
             Ok(false) => {}
             Err(why) => {
-                tracing::warn!(why, "a step of the cluster's upkeep did not succeed; it is tried again");
+                tracing::warn!(why, "placement step failed; retrying");
                 pause = PERIOD * 2;
             }
         }
@@ -86,21 +86,21 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
 
 /// Puts the first state into meta: the cluster's id, its nodes, and shards spread over them.
 async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
-    let cluster = node.binding.cluster().ok_or("this node leads meta without a cluster")?;
+    let cluster = node.binding.cluster().ok_or("this node leads meta but has no cluster id")?;
     let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.random_bytes())).collect();
     let nodes = meta.status().voters;
     let level = greeting::founding_level(node, &nodes).await;
     let for_load_tests = node.config.for_load_tests;
     if for_load_tests && level < LOAD_TESTS {
         return Err(format!(
-            "a cluster for load tests waits until all founders say that they serve feature level {LOAD_TESTS}"
+            "a load-test cluster requires all initial nodes to support feature level {LOAD_TESTS}"
         ));
     }
     // A command of the first level names no level: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
     let command = meta::by_system(node, steps::found(cluster, shards, nodes, for_load_tests));
     done(propose(node, MetaCommand { level, ..command }).await)?;
-    tracing::info!(%cluster, shards = node.config.shards, feature_level = level, for_load_tests, "the cluster is founded");
+    tracing::info!(%cluster, shards = node.config.shards, feature_level = level, for_load_tests, "cluster bootstrap complete");
     Ok(())
 }
 
@@ -114,7 +114,7 @@ async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, 
     }
     // A shard without a leader is tried again on its next turn.
     if let Err(why) = align_members(node, directory, view, place, AUDIT).await {
-        tracing::debug!(shard = %place.shard, why, "a shard's voters could not be compared with its placement");
+        tracing::debug!(shard = %place.shard, why, "failed to compare shard voters with the placement");
     }
 }
 
@@ -142,7 +142,7 @@ async fn step(
     }
     if let Some(id) = steps::awaited(view, node.config.bootstrap_expect, |id| node.reachable(id)) {
         put(node, MetaAction::ActivateNode(id)).await?;
-        tracing::info!(node = id, "a node takes its share of the restored cluster");
+        tracing::info!(node = id, "activated a node of the restored cluster");
         return Ok(true);
     }
     let done = match steps::next_step(view, |id| node.reachable(id)) {
@@ -160,7 +160,7 @@ async fn step(
                 }
             }
             put(node, MetaAction::RetireNode(id)).await?;
-            tracing::info!(node = id, "a node is decommissioned; it may be switched off");
+            tracing::info!(node = id, "node decommissioned; it can be shut down");
             Ok(())
         }
     };
@@ -175,7 +175,7 @@ async fn move_shard(
     wanted: ShardPlace,
 ) -> Result<(), String> {
     let (shard, voters) = (wanted.shard, &wanted.voters);
-    let place = view.place(shard).ok_or("the shard is not placed")?;
+    let place = view.place(shard).ok_or("the shard has no placement")?;
     let cluster = node.binding.to_wire();
     let fresh: Vec<NodeId> = wanted.replicas().filter(|id| !place.has_replica(*id)).collect();
     for fresh in infos(view, &fresh)? {
@@ -215,25 +215,25 @@ pub(crate) async fn move_replica(
 ) -> Result<(), String> {
     // Waiting for the controller's lock may have taken long enough to lose the leadership.
     if !meta.leadership().borrow().serving {
-        return Err("this node does not lead meta any more; ask again".to_owned());
+        return Err("this node no longer leads meta; try again".to_owned());
     }
     let view = meta.view().borrow().clone();
-    let place = view.place(shard).ok_or("there is no such shard")?;
+    let place = view.place(shard).ok_or("no such shard")?;
     if !place.voters.contains(&from) && place.voters.contains(&to) {
         // An earlier attempt already made the move.
         return Ok(());
     }
     if !place.voters.contains(&from) || place.voters.contains(&to) {
-        return Err("the replica is not on the first node, or there is one on the second already".to_owned());
+        return Err("the source node has no replica, or the target node already has one".to_owned());
     }
     let wanted = Step::MoveReplica { shard, from, to }.place_after(&view, |id| node.reachable(id));
-    let wanted = wanted.ok_or("there is no such shard")?;
+    let wanted = wanted.ok_or("no such shard")?;
     if shard != ShardId::META {
         return move_shard(node, directory, &view, wanted).await;
     }
     match meta_voters::move_meta(node, meta, &view, &wanted.voters).await? {
         true => Ok(()),
-        false => Err("meta's leader was to go, so it has handed over first; ask again".to_owned()),
+        false => Err("meta's leader had to transfer leadership before its replica could move; try again".to_owned()),
     }
 }
 

@@ -101,7 +101,7 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
         }
         match node.host.start(shard).await {
             Ok(replica) => found_group(node, view, place, &replica).await,
-            Err(error) => tracing::error!(%shard, %error, "a replica cannot be opened"),
+            Err(error) => tracing::error!(%shard, %error, "failed to open replica"),
         }
     }
     let open: BTreeSet<ShardId> = node.host.shards().into_iter().filter(|shard| *shard != ShardId::META).collect();
@@ -125,9 +125,9 @@ async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, 
     match replica.initialize(voters).await {
         Ok(()) => {
             failpoint::pass(Point::ShardBegan);
-            tracing::info!(%shard, "began a shard");
+            tracing::info!(%shard, "initialised shard");
         }
-        Err(error) => tracing::warn!(%shard, %error, "a shard cannot be begun yet"),
+        Err(error) => tracing::warn!(%shard, %error, "failed to initialise shard; retrying"),
     }
 }
 
@@ -138,14 +138,14 @@ async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view
         Ok(false) if hosting.may_remove(shard) => {}
         Ok(_) => return,
         Err(why) => {
-            return tracing::debug!(%shard, why, "a replica that is placed elsewhere stays until its shard can be asked");
+            return tracing::debug!(%shard, why, "keeping a moved replica until its shard is reachable");
         }
     }
     // It may have been requested since.
     match node.host.remove_unless(shard, || !hosting.may_remove(shard)).await {
-        Ok(true) => tracing::info!(%shard, "removed a replica that has moved away"),
+        Ok(true) => tracing::info!(%shard, "removed a replica that moved to another node"),
         Ok(false) => return,
-        Err(error) => tracing::warn!(%shard, %error, "a replica that has moved away cannot be removed yet"),
+        Err(error) => tracing::warn!(%shard, %error, "failed to remove a moved replica; retrying"),
     }
     routers.fanout.forget(shard);
     hosting.forget(shard);

@@ -27,7 +27,7 @@ const ROUND: Duration = Duration::from_millis(300);
 
 /// These nodes, as meta knows them.
 pub(super) fn infos(view: &MetaView, ids: &[NodeId]) -> Result<Vec<wire::NodeInfo>, String> {
-    let find = |id: &NodeId| view.nodes.get(id).map(|row| info_of(row).into()).ok_or(format!("node {id} is not known"));
+    let find = |id: &NodeId| view.nodes.get(id).map(|row| info_of(row).into()).ok_or(format!("unknown node {id}"));
     ids.iter().map(find).collect()
 }
 
@@ -94,7 +94,7 @@ async fn ask_leader(
             }
         }
         if Instant::now() >= until {
-            return Err(format!("shard {shard} has no leader that does it: {why}"));
+            return Err(format!("no leader of shard {shard} completed the request: {why}"));
         }
         tokio::time::sleep(ROUND).await;
     }
@@ -116,7 +116,7 @@ async fn ask(
     shard: ShardId,
     question: &LeaderRequest,
 ) -> Result<LeaderReply, String> {
-    let info = node.lookup(target).ok_or_else(|| format!("node {target} is not known"))?;
+    let info = node.lookup(target).ok_or_else(|| format!("unknown node {target}"))?;
     let mut peer = node.peer_clients.client(&info.address).map_err(|error| error.to_string())?;
     let (shard, cluster) = (bytes(shard), node.binding.to_wire());
     let answer = match question {
@@ -135,7 +135,7 @@ async fn ask(
 }
 
 async fn in_time<T>(within: Duration, answer: impl Future<Output = Result<T, Status>>) -> Result<T, String> {
-    let answer = tokio::time::timeout(within, answer).await.map_err(|_| "no answer in time".to_owned())?;
+    let answer = tokio::time::timeout(within, answer).await.map_err(|_| "timed out".to_owned())?;
     answer.map_err(|status| status.message().to_owned())
 }
 

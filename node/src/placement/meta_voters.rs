@@ -155,7 +155,7 @@ pub(super) async fn move_meta(
             voters.contains(&voter.id) && node.reachable(voter.id) && meta.may_hand_over(voter.id).is_ok()
         };
         let heir =
-            status.voters.iter().find(takes_over).ok_or("no voter that stays is within reach and has the log")?;
+            status.voters.iter().find(takes_over).ok_or("no remaining voter is reachable and up to date")?;
         return meta.transfer_leader(heir.id).await.map(|()| false).map_err(|error| error.to_string());
     }
     let voters: BTreeSet<u64> = voters.iter().copied().collect();
@@ -165,7 +165,7 @@ pub(super) async fn move_meta(
         return Err(MembershipError::Behind { node: *behind }.to_string());
     }
     if !has_quorum(&voters, answers) {
-        return Err("too few of the voters that stay are within reach; start them, and ask again".to_owned());
+        return Err("too few of the remaining voters are reachable; start them and try again".to_owned());
     }
     meta.set_voters(voters.clone()).await.map_err(|error| error.to_string())?;
     record_voters(node, view, &voters).await.map(|_| true)

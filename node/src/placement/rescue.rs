@@ -66,7 +66,7 @@ impl Rescues {
     fn note(&self, site: &str, obstacle: String) {
         if let Some(seen) = self.0.lock().get_mut(site).filter(|seen| seen.obstacle != obstacle) {
             if !obstacle.is_empty() {
-                tracing::warn!(office = site, waits_for = obstacle, "a rescue cannot go on yet");
+                tracing::warn!(office = site, waits_for = obstacle, "forced failover is blocked");
             }
             seen.obstacle = obstacle;
         }
@@ -78,8 +78,8 @@ impl Rescues {
             let left = if rescue.begun { Duration::ZERO } else { self.left(node, site, rescue) };
             let obstacle = self.0.lock().get(site).map(|seen| seen.obstacle.clone()).filter(|why| !why.is_empty());
             let waits_for = match left.is_zero() {
-                true => obstacle.unwrap_or_else(|| "the nodes outside to say how far their copies go".to_owned()),
-                false => "the end of the office's lease".to_owned(),
+                true => obstacle.unwrap_or_else(|| "the off-site replicas to report their log positions".to_owned()),
+                false => "the office's lease to expire".to_owned(),
             };
             wire::RescueStatus {
                 office: site.clone(),
@@ -97,8 +97,8 @@ impl Rescues {
 fn awaiting_voters(node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueStatus> {
     let down = steps::active(view).filter(|row| !node.reachable(row.info.id)).map(|row| row.info.name.as_str());
     let waits_for = match down.collect::<Vec<_>>().join(", ") {
-        down if down.is_empty() => "copies to their new voters".to_owned(),
-        down => format!("their new voters, while there is no answer of {down}: start what is down, or decommission it"),
+        down if down.is_empty() => "replication to their new voters".to_owned(),
+        down => format!("their new voters (no response from {down}): start or decommission the unreachable nodes"),
     };
     let mut offices = BTreeMap::new();
     for shard in view.shards.iter().map(|place| place.shard).filter(|shard| view.awaits_voters(*shard)) {
@@ -120,7 +120,7 @@ fn warn_of_few_voters(view: &MetaView, warned: &mut BTreeSet<ShardId>) {
         let voters = place.voters.len();
         if voters < REPLICAS && !view.awaits_voters(place.shard) && warned.insert(place.shard) {
             let shard = name_of(view, place.shard);
-            tracing::warn!(shard, voters, "a rescued shard does not outlive the loss of a node: join more nodes");
+            tracing::warn!(shard, voters, "a failed-over shard cannot tolerate the loss of a node: add more nodes");
         }
     }
 }
@@ -166,8 +166,8 @@ pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
         let Some(meta) = node.host.meta() else { continue };
         let view = meta.view().borrow().clone();
         if view.is_fenced(node.local.id) {
-            let error = RunError::Retired { node: node.local.id, witness: "the rescue of its office".to_owned() };
-            tracing::error!(%error, "this node must not go on");
+            let error = RunError::Retired { node: node.local.id, witness: "the forced failover of its office".to_owned() };
+            tracing::error!(%error, "fatal error; stopping this node");
             node.host.hold();
             node.lifecycle.fatal_error.send_replace(Some(error));
             return;
@@ -184,7 +184,7 @@ pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
 
 /// Ends the wait, or hands the shards over. `Err`: what it waits for.
 async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Rescue) -> Result<(), String> {
-    let site = SiteName::new(office).expect("an act has named the office");
+    let site = SiteName::new(office).expect("the approval request validated the name");
     let commit = async |action| put(node, MetaAction::Rescue(action)).await.map_err(|why| format!("meta: {why}"));
     if !rescue.begun {
         return commit(RescueAction::Begin { site, fenced_us: rescue.fenced_us }).await;
@@ -194,10 +194,10 @@ async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Resc
         let Some(heir) = choose(view, shard, &ends) else {
             let shard = name_of(view, shard);
             waits =
-                Err(format!("a copy of shard {shard}, which no node outside has: restore the cluster from a backup"));
+                Err(format!("a replica of shard {shard}, which no off-site node has: restore the cluster from a backup"));
             continue;
         };
-        tracing::info!(office, %shard, heir = heir.node, index = heir.last.1, "handing a shard over");
+        tracing::info!(office, %shard, heir = heir.node, index = heir.last.1, "failing over shard");
         commit(RescueAction::HandOver { site, shard, heir }).await?;
     }
     waits
@@ -232,7 +232,7 @@ async fn fence_all(
     }
     match silent.is_empty() {
         true => Ok(ends),
-        false => Err(format!("an answer of {}: start what is down, or decommission it", silent.join(", "))),
+        false => Err(format!("a response from {}: start or decommission the unreachable nodes", silent.join(", "))),
     }
 }
 
@@ -241,11 +241,11 @@ async fn ask(node: &ClusterMember, id: NodeId, request: wire::FenceShardsRequest
         if id == node.local.id {
             return fence(node, request).await;
         }
-        let address = node.lookup(id).ok_or_else(|| Status::unavailable("its address is not known"))?.address;
+        let address = node.lookup(id).ok_or_else(|| Status::unavailable("the node's address is unknown"))?.address;
         Ok(node.peer_clients.client(&address)?.fence_shards(request).await?.into_inner())
     };
     let answer = tokio::time::timeout(ANSWER, asked).await.ok()?;
-    let answer = answer.inspect_err(|why| tracing::debug!(node = id, %why, "a node has not fenced its replicas")).ok();
+    let answer = answer.inspect_err(|why| tracing::debug!(node = id, %why, "node has not fenced its replicas")).ok();
     // Another node may have got its address.
     answer.filter(|answer| answer.node == id)
 }
@@ -256,11 +256,11 @@ pub(crate) async fn fence(
     request: wire::FenceShardsRequest,
 ) -> Result<wire::FenceShardsResponse, Status> {
     if request.shards.len() > MAX_SHARDS {
-        return Err(Status::invalid_argument("there are not so many shards"));
+        return Err(Status::invalid_argument("too many shards in the request"));
     }
     let mut ends = Vec::new();
     for shard in request.shards {
-        let id = ShardId::from_slice(&shard).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))?;
+        let id = ShardId::from_slice(&shard).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))?;
         if let Some(end) = node.host.fence(id).await.map_err(|error| Status::unavailable(error.to_string()))? {
             ends.push(wire::LogEnd { shard, last_term: end.last.0, last_index: end.last.1, term: end.term });
         }

@@ -34,7 +34,7 @@ pub(crate) async fn drop_abandoned(store: Store, keep: Duration) {
             match blocking(|| store.abandon(shard, partial)) {
                 Ok(()) => drop(seen.remove(&shard)),
                 // A failure has called the fatal hook.
-                Err(error) => return tracing::error!(%shard, %error, "an abandoned snapshot cannot be dropped"),
+                Err(error) => return tracing::error!(%shard, %error, "failed to drop an abandoned snapshot"),
             }
         }
     }
@@ -68,7 +68,7 @@ mod tests {
             writer.write(&chunk).expect("it is taken");
             drop(writer);
             sleep(KEEP - Duration::from_secs(11)).await;
-            writer = target.resume(target.partial().expect("it is kept while it grows")).expect("it goes on");
+            writer = target.resume(target.partial().expect("it is kept while it grows")).expect("the transfer resumes");
         }
         // While somebody takes it in, it is not touched, however long that takes.
         sleep(KEEP * 3).await;

@@ -204,7 +204,7 @@ mod tests {
         let (first, second) = (detector.opened(7), detector.opened(7));
         assert!(!detector.lost(7));
         detector.not_connected(7, &refusal());
-        assert!(!detector.lost(7), "it still talks to us: what refuses is not its process");
+        assert!(!detector.lost(7), "it still sends to us, so another process refused the connection");
         drop(first);
         assert!(!detector.lost(7));
         changed.mark_unchanged();

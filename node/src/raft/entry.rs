@@ -24,7 +24,7 @@ const MEMBERSHIP: u8 = 2;
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum PayloadError {
     /// Written by a newer release.
-    #[error("log payload version {0} is newer than this release reads ({PAYLOAD_VERSION}): start the newer release")]
+    #[error("log payload version {0} is newer than this release supports ({PAYLOAD_VERSION}): start the newer release")]
     Version(u8),
     /// Not a kind that this release knows.
     #[error("log payload kind {0} is unknown")]
@@ -126,7 +126,7 @@ pub fn decode_payload(bytes: Bytes) -> Result<Payload, PayloadError> {
         return Err(PayloadError::Version(version));
     }
     match kind {
-        BLANK if bytes.len() > 2 => Err(PayloadError::Malformed("bytes after a blank")),
+        BLANK if bytes.len() > 2 => Err(PayloadError::Malformed("trailing bytes after a blank entry")),
         BLANK => Ok(Payload::Blank),
         BATCH => Ok(Payload::Normal(Proposal::stored(bytes))),
         MEMBERSHIP => membership::decode(&bytes[2..]).map(Payload::Membership),

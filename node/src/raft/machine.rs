@@ -42,7 +42,7 @@ pub enum MachineError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// An entry is no batch of this kind of shard.
-    #[error("a committed entry cannot be decoded: {0}; keep the data directory and upgrade or report this")]
+    #[error("cannot decode a committed entry: {0}; keep the data directory, and upgrade or report a bug")]
     Batch(String),
 }
 
@@ -167,14 +167,14 @@ fn stamp_here(batch: &mut Arc<Batch>) {
 fn room_batch(decoded: Decoded) -> Result<Arc<Batch>, MachineError> {
     match decoded {
         Decoded::Room(batch) => Ok(batch),
-        Decoded::Meta(_) => Err(MachineError::Batch("a meta batch in a shard of rooms".to_owned())),
+        Decoded::Meta(_) => Err(MachineError::Batch("meta batch in a room shard".to_owned())),
     }
 }
 
 fn meta_batch(decoded: Decoded) -> Result<Arc<MetaBatch>, MachineError> {
     match decoded {
         Decoded::Meta(batch) => Ok(batch),
-        Decoded::Room(_) => Err(MachineError::Batch("a batch for rooms in meta".to_owned())),
+        Decoded::Room(_) => Err(MachineError::Batch("room batch in meta".to_owned())),
     }
 }
 

@@ -45,7 +45,7 @@ pub(super) fn encode(membership: &Membership, out: &mut Vec<u8>) {
 pub(super) fn decode(bytes: &[u8]) -> Result<Membership, PayloadError> {
     let mut rest = bytes;
     let membership = read(&mut rest)?;
-    if rest.is_empty() { Ok(membership) } else { Err(PayloadError::Malformed("bytes after the membership")) }
+    if rest.is_empty() { Ok(membership) } else { Err(PayloadError::Malformed("trailing bytes after the membership")) }
 }
 
 /// A membership and the entry that set it, as the applied mark keeps them.
@@ -71,7 +71,7 @@ pub(crate) fn decode_stored(bytes: &[u8]) -> Result<StoredMembership, PayloadErr
         Err(_) => return Ok(StoredMembership::default()),
         Ok([0]) => None,
         Ok([1]) => Some(log_id(take_u64(&mut rest)?, take_u64(&mut rest)?)),
-        Ok(_) => return Err(PayloadError::Malformed("stored membership's log id")),
+        Ok(_) => return Err(PayloadError::Malformed("invalid log id in the stored membership")),
     };
     Ok(StoredMembership::new(set_by, decode(rest)?))
 }
@@ -107,11 +107,11 @@ fn read(rest: &mut &[u8]) -> Result<Membership, PayloadError> {
     if joint.is_empty() && nodes.is_empty() {
         return Ok(Membership::default());
     }
-    Membership::new(joint, nodes).map_err(|_| PayloadError::Malformed("a voter without a node, or no voter"))
+    Membership::new(joint, nodes).map_err(|_| PayloadError::Malformed("membership has no voters, or a voter without a node"))
 }
 
 fn ascends(last: Option<&u64>, id: u64) -> Result<(), PayloadError> {
-    if last.is_none_or(|last| *last < id) { Ok(()) } else { Err(PayloadError::Malformed("ids that do not ascend")) }
+    if last.is_none_or(|last| *last < id) { Ok(()) } else { Err(PayloadError::Malformed("ids are not in ascending order")) }
 }
 
 fn put_count(count: usize, out: &mut Vec<u8>) {
@@ -120,7 +120,7 @@ fn put_count(count: usize, out: &mut Vec<u8>) {
 }
 
 fn take<'a>(rest: &mut &'a [u8], count: usize) -> Result<&'a [u8], PayloadError> {
-    let (head, tail) = rest.split_at_checked(count).ok_or(PayloadError::Malformed("membership ends too early"))?;
+    let (head, tail) = rest.split_at_checked(count).ok_or(PayloadError::Malformed("membership is truncated"))?;
     *rest = tail;
     Ok(head)
 }
@@ -136,5 +136,5 @@ fn take_u64(rest: &mut &[u8]) -> Result<u64, PayloadError> {
 fn take_text(rest: &mut &[u8]) -> Result<String, PayloadError> {
     let length = usize::from(take_u16(rest)?);
     let bytes = take(rest, length)?;
-    String::from_utf8(bytes.to_vec()).map_err(|_| PayloadError::Malformed("a node's text is not UTF-8"))
+    String::from_utf8(bytes.to_vec()).map_err(|_| PayloadError::Malformed("node details are not valid UTF-8"))
 }

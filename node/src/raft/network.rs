@@ -172,7 +172,7 @@ fn network_error(error: &(impl std::error::Error + 'static)) -> RPCError<Types> 
 }
 
 fn foreign() -> RPCError<Types> {
-    RPCError::Network(NetworkError::from_string("the peer answered another kind of request"))
+    RPCError::Network(NetworkError::from_string("unexpected response type from the peer"))
 }
 
 impl RaftNetworkV2<Types> for Client {
@@ -246,7 +246,7 @@ impl RaftNetworkV2<Types> for Client {
             let _slot = self.transfers.slot(self.shard).await;
             outgoing.gets_on();
             let sending = sending.send(&self.transfers, vote, &outgoing);
-            let late = |_| Err(StreamingError::Network(NetworkError::from_string("the snapshot took too long")));
+            let late = |_| Err(StreamingError::Network(NetworkError::from_string("snapshot transfer timed out")));
             tokio::time::timeout(option.soft_ttl(), sending).await.unwrap_or_else(late)
         };
         let result = tokio::select! {

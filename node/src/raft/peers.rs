@@ -54,7 +54,7 @@ pub enum PeerError {
         node: u64,
     },
     /// No answer in time. The request may have arrived.
-    #[error("no answer from node {node} in {after:?}")]
+    #[error("no response from node {node} within {after:?}")]
     Late {
         /// The node.
         node: u64,
@@ -62,7 +62,7 @@ pub enum PeerError {
         after: Duration,
     },
     /// This node's own replica may not take part. Nothing was sent.
-    #[error("this node's replica may not take part yet")]
+    #[error("this node's replica is not admitted to consensus yet")]
     NotAdmitted,
     /// The node does not serve the shard. Nothing was done.
     #[error("node {node} does not serve the shard: {reason}")]
@@ -292,7 +292,7 @@ impl Pending {
         let reason = match response.answer {
             Some(Answer::Unavailable(reason)) => reason,
             Some(answer) => return Ok(answer),
-            None => "an empty answer".to_owned(),
+            None => "empty response".to_owned(),
         };
         Err(PeerError::Unavailable { node: self.node, reason })
     }
@@ -306,9 +306,9 @@ async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, beat: Duration
             Ok(()) => (pause, logged) = (MIN_PAUSE, false),
             Err(error) => {
                 if is_wrong_reach(&error) && !std::mem::replace(&mut logged, true) {
-                    tracing::error!(node = peer.id, error = error.message(), "a node is not reached");
+                    tracing::error!(node = peer.id, error = error.message(), "cannot connect to node");
                 }
-                tracing::debug!(node = peer.id, %error, "no consensus link");
+                tracing::debug!(node = peer.id, %error, "failed to open consensus link");
                 detector.not_connected(peer.id, &error);
                 let woken = tokio::time::timeout(pause, peer.changed.notified()).await.is_ok();
                 pause = if woken { MIN_PAUSE } else { (pause * 2).min(MAX_PAUSE) };

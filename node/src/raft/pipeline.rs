@@ -302,7 +302,7 @@ mod tests {
         assert!(commits.stall(1_000, 1_003, after(61)));
         assert!(commits.stall(1_000, 1_003, after(99)), "until the follower is needed no more");
         assert!(!commits.stall(1_003, 1_005, after(100)), "others commit again");
-        assert!(!commits.stall(1_006, 1_008, after(120)), "and go on");
+        assert!(!commits.stall(1_006, 1_008, after(120)), "and resume");
         assert!(commits.stall(1_006, 1_008, after(130)));
         assert!(!commits.stall(1_008, 1_008, after(131)));
         assert!(!commits.stall(1_008, 1_009, after(150)), "what waits now has not waited before");
@@ -330,7 +330,7 @@ mod tests {
         assert_eq!(notices.take((2, 1), now), leaves((2, 1), 1));
         assert_eq!((notices.take((0, 2), now), notices.leaves_at()), (None, Some(now + RIDE)));
         assert_eq!(notices.take((0, 3), now + RIDE / 2), None);
-        assert_eq!(notices.leaves_at(), Some(now + RIDE), "newer news leaves no later");
+        assert_eq!(notices.leaves_at(), Some(now + RIDE), "a newer update is sent no later");
         assert_eq!(notices.leave(), leaves((0, 3), 3), "and is the newest");
         assert_eq!((notices.leave(), notices.leaves_at()), (None, None));
     }
@@ -344,8 +344,8 @@ mod tests {
         assert_eq!(notices.leaves_at(), Some(now + RIDE), "since there was something to tell");
         let half = now + RIDE / 2;
         assert_eq!(notices.take((1, 8), half), leaves((1, 8), 8));
-        assert_eq!((notices.leave(), notices.leaves_at()), (None, None), "it told what waited, too");
+        assert_eq!((notices.leave(), notices.leaves_at()), (None, None), "the pending update was included");
         assert_eq!(notices.take((1, 8), half + RIDE), leaves((1, 8), 8));
-        assert_eq!(notices.take((1, 9), half + RIDE), leaves((1, 9), 8), "newer news has a time of its own");
+        assert_eq!(notices.take((1, 9), half + RIDE), leaves((1, 9), 8), "a newer update has its own deadline");
     }
 }

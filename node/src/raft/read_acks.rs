@@ -97,6 +97,6 @@ mod tests {
         assert!(!confirmed(&heard, 7, asked, voters), "one of the new three");
         heard.taken(5, 7, asked);
         assert!(confirmed(&heard, 7, asked, voters));
-        assert!(confirmed(&heard, 7, asked, &[&[1]]), "nobody else is asked");
+        assert!(confirmed(&heard, 7, asked, &[&[1]]), "no other node is asked");
     }
 }

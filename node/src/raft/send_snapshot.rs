@@ -58,7 +58,7 @@ impl<'a> Sending<'a> {
             prints: prints.iter().cloned().map(from_print).collect(),
         };
         let offered = tokio::time::timeout(OFFER, self.client.offer_snapshot(self.peer.request(offer))).await;
-        let offered = offered.map_err(|_| failed("the offer of a snapshot was not answered in time"))?;
+        let offered = offered.map_err(|_| failed("snapshot offer timed out"))?;
         let wire::OfferSnapshotResponse { taken, comparable, same } = offered.map_err(unreachable)?.into_inner();
         Ok(Offered { taken: to_taken(taken), comparable, same })
     }
@@ -71,14 +71,14 @@ impl<'a> Sending<'a> {
         outgoing: &Outgoing,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         if transfers.purged_index() > outgoing.source.mark().index {
-            return Err(failed("the log that follows the snapshot was purged meanwhile: a newer one is to be sent"));
+            return Err(failed("the log after this snapshot has been purged; a newer snapshot is required"));
         }
         let Offered { taken, comparable, .. } = self.offer(&[]).await?;
         let (shard, peer) = (self.shard, self.peer);
         let (chunks, stream) = mpsc::channel(AHEAD);
         let reader = outgoing.source.reader_after(taken);
         if reader.taken() != SnapshotProgress::default() {
-            tracing::info!(%shard, peer = peer.node().id, chunks = taken.chunks, "a snapshot goes on where it stopped");
+            tracing::info!(%shard, peer = peer.node().id, chunks = taken.chunks, "resuming snapshot transfer");
         }
         let head = head(shard, &vote, self.meta, reader.taken(), outgoing.level);
         let mut client = self.client.clone();

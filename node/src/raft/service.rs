@@ -89,17 +89,17 @@ impl<G: Groups> Dispatcher<G> {
     #[expect(clippy::disallowed_methods, reason = "ends with the request")]
     async fn take(&mut self, request: wire::ConsensusRequest) -> Result<(), StreamClosed> {
         let id = request.id;
-        let Some(shard) = shard_id(&request.shard) else { return self.refuse(id, "not a shard id").await };
-        let Some(call) = request.call else { return self.refuse(id, "an empty request").await };
+        let Some(shard) = shard_id(&request.shard) else { return self.refuse(id, "invalid shard id").await };
+        let Some(call) = request.call else { return self.refuse(id, "empty request").await };
         let Some(group) = self.groups.group(shard) else {
             self.appends.remove(&shard);
-            return self.refuse(id, "the shard is not served here, or not yet").await;
+            return self.refuse(id, "the shard is not running on this node").await;
         };
         match call {
             Call::Append(append) => self.append(shard, group, id, append).await,
             other => {
                 let Ok(permit) = self.others.clone().try_acquire_owned() else {
-                    return self.refuse(id, "too many requests under way").await;
+                    return self.refuse(id, "too many requests in flight").await;
                 };
                 let (answers, detector) = (self.answers.clone(), self.standing.detector().clone());
                 let floor = self.groups.floor(shard);
@@ -123,7 +123,7 @@ impl<G: Groups> Dispatcher<G> {
         let queue = self.appends.entry(shard).or_insert_with(|| start_appends(group.clone(), self.answers.clone()));
         let append = match queue.try_send((id, append)) {
             Ok(()) => return Ok(()),
-            Err(mpsc::error::TrySendError::Full(_)) => return self.refuse(id, "too many appends under way").await,
+            Err(mpsc::error::TrySendError::Full(_)) => return self.refuse(id, "too many appends in flight").await,
             Err(mpsc::error::TrySendError::Closed((_, append))) => append,
         };
         // The queue belonged to a group that has stopped. Start a new one for the current group.
@@ -197,7 +197,7 @@ async fn append_one(group: Group, id: u64, append: wire::Append) -> (wire::Conse
                 AppendEntriesResponse::HigherVote(vote) => Err(StreamAppendError::HigherVote(vote)),
                 AppendEntriesResponse::Conflict => match previous {
                     Some(at) => Err(StreamAppendError::Conflict(at)),
-                    None => return (unavailable(id, &WireError("nothing conflicts with nothing".to_owned())), false),
+                    None => return (unavailable(id, &WireError("conflict reported without a previous log id".to_owned())), false),
                 },
             };
             let answer = Answer::Append(convert::from_appended(&result));
@@ -243,7 +243,7 @@ async fn serve(group: &Group, detector: &Detector, shard: ShardId, floor: Option
             }
             Err(error) => Err(text(error)),
         },
-        Call::Append(_) => Err("appends have a queue of their own".to_owned()),
+        Call::Append(_) => Err("append request received outside the append queue".to_owned()),
     };
     answer.unwrap_or_else(Answer::Unavailable)
 }

@@ -160,7 +160,7 @@ pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
             return;
         }
         if !store.has_room_for_log() {
-            tracing::warn!(shard = %store.id(), "the disk lacks the room to keep the log for a replica that catches up");
+            tracing::warn!(shard = %store.id(), "not enough disk space to retain the log for a lagging replica");
             return;
         }
         if let Ok(Err(_)) = tokio::time::timeout(LOOK.min(keep - waited), held.wait_for(|held| *held == 0)).await {

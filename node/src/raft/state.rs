@@ -150,8 +150,8 @@ impl StateMachine {
         }
         let level = self.machine.level();
         if level > self.store.level() {
-            let why = "earlier releases cannot serve this node's data from now on";
-            tracing::info!(shard = %self.shard, feature_level = level, why, "a new feature level is in force");
+            let why = "earlier releases can no longer open this node's data";
+            tracing::info!(shard = %self.shard, feature_level = level, why, "new feature level is active");
             blocking(|| self.store.raise_level(level)).map_err(io::Error::other)?;
         }
         let mark = AppliedMark { term, index, membership: self.membership_bytes.clone() };
@@ -184,7 +184,7 @@ pub enum StartError {
     #[error(transparent)]
     Machine(#[from] MachineError),
     /// The membership beside the mark.
-    #[error("the applied mark's membership: {0}")]
+    #[error("invalid membership in the applied mark: {0}")]
     Membership(#[from] super::entry::PayloadError),
 }
 
@@ -227,7 +227,7 @@ impl RaftStateMachine<Types> for StateMachine {
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: SnapshotHandle) -> Result<(), io::Error> {
         let mark = blocking(|| snapshot.install(&self.store)).map_err(io::Error::other)?;
         if Some(log_id(mark.term, mark.index)) != meta.last_log_id {
-            return Err(io::Error::other("the snapshot's rows are not of the entry that its head names"));
+            return Err(io::Error::other("the snapshot's rows do not match the log id in its header"));
         }
         self.rows = self.store.rows();
         let machine = Machine::load(self.shard, &self.rows, &self.view, self.cache_bytes);

@@ -39,7 +39,7 @@ pub fn offer_snapshot<S: Stores>(
     offer: wire::OfferSnapshotRequest,
 ) -> Result<wire::OfferSnapshotResponse, Status> {
     let shard = read_shard(&offer.shard)?;
-    let last = offer.last.ok_or_else(|| Status::invalid_argument("a snapshot is of an entry"))?;
+    let last = offer.last.ok_or_else(|| Status::invalid_argument("the snapshot has no last log id"))?;
     let (_, store) = find(shards, shard)?;
     let here = store.partial().filter(|partial| partial.last == (last.term, last.index));
     let mut same = Vec::new();
@@ -54,7 +54,7 @@ pub fn offer_snapshot<S: Stores>(
 
 /// Builds the chunk from local rows, if they match its fingerprint.
 fn same_chunk(store: &ShardStore, print: wire::SnapshotPrint) -> Result<Option<Bytes>, Status> {
-    let hash = <[u8; 32]>::try_from(&print.sha256[..]).map_err(|_| Status::invalid_argument("not a SHA-256"))?;
+    let hash = <[u8; 32]>::try_from(&print.sha256[..]).map_err(|_| Status::invalid_argument("invalid SHA-256 hash"))?;
     let print = ChunkPrint { number: print.number, first: print.first.into(), last: print.last.into(), hash };
     blocking(|| store.same_chunk(&print)).map_err(|error| Status::unavailable(error.to_string()))
 }
@@ -70,7 +70,7 @@ pub async fn install_snapshot<S: Stores>(
 ) -> Result<wire::InstallSnapshotResponse, Status> {
     let Head { shard, vote, meta, after, level } = match next(&mut chunks).await? {
         Some(Chunk::Head(head)) => read_head(head)?,
-        _ => return Err(Status::invalid_argument("a snapshot starts with its head")),
+        _ => return Err(Status::invalid_argument("the snapshot does not start with a header")),
     };
     let (group, store) = find(&*shards, shard)?;
     let last = meta.last_log_id.as_ref().map(parts).unwrap_or_default();
@@ -89,21 +89,21 @@ pub async fn install_snapshot<S: Stores>(
             }
             Some(Chunk::Same(print)) => {
                 let rows = same_chunk(&store, print)?;
-                let rows = rows.ok_or_else(|| Status::unavailable("rows that were here are others by now"))?;
+                let rows = rows.ok_or_else(|| Status::unavailable("local rows changed during the snapshot transfer"))?;
                 transfers.taking.pass_same(rows.len()).await;
                 blocking(|| writer.write(&rows)).map_err(|error| Status::data_loss(error.to_string()))?;
             }
             Some(Chunk::Tail(tail)) => break tail,
-            _ => return Err(Status::data_loss("the snapshot ends without its tail")),
+            _ => return Err(Status::data_loss("the snapshot has no trailer")),
         }
     };
     if tail != send_snapshot::tail(writer.taken()) {
         writer.give_up();
-        return Err(Status::data_loss("the snapshot's tail does not fit its chunks"));
+        return Err(Status::data_loss("the snapshot's trailer does not match its chunks"));
     }
     if writer.complete_at() != Some(last) {
         writer.give_up();
-        return Err(Status::data_loss("the snapshot's rows are incomplete, or not of the entry that its head names"));
+        return Err(Status::data_loss("the snapshot's rows are incomplete or do not match the log id in its header"));
     }
     failpoint::pass(Point::SnapshotReceived);
     let snapshot = Snapshot { meta, snapshot: SnapshotHandle::Incoming(Box::new(writer)) };
@@ -139,13 +139,13 @@ pub(super) struct Head {
 pub(super) fn read_head(head: wire::SnapshotHead) -> Result<Head, Status> {
     let level = u64::from(head.format);
     if !(FIRST..=NEWEST).contains(&level) {
-        let why = format!("the snapshot is of feature level {level}, and this node serves levels up to {NEWEST}");
+        let why = format!("the snapshot requires feature level {level}, but this node supports levels up to {NEWEST}");
         return Err(Status::failed_precondition(why));
     }
     let bad = |error: convert::WireError| Status::invalid_argument(error.to_string());
     let shard = read_shard(&head.shard)?;
-    let membership = head.membership.ok_or_else(|| Status::invalid_argument("a snapshot has a membership"))?;
-    let last = head.last.ok_or_else(|| Status::invalid_argument("a snapshot is of an entry"))?;
+    let membership = head.membership.ok_or_else(|| Status::invalid_argument("the snapshot has no membership"))?;
+    let last = head.last.ok_or_else(|| Status::invalid_argument("the snapshot has no last log id"))?;
     let meta = SnapshotMeta {
         last_log_id: Some(convert::to_log_id(last)),
         last_membership: convert::to_membership(membership).map_err(bad)?,
@@ -154,11 +154,11 @@ pub(super) fn read_head(head: wire::SnapshotHead) -> Result<Head, Status> {
 }
 
 fn read_shard(bytes: &Bytes) -> Result<ShardId, Status> {
-    let id: [u8; 16] = Bytes::as_ref(bytes).try_into().map_err(|_| Status::invalid_argument("not a shard id"))?;
+    let id: [u8; 16] = Bytes::as_ref(bytes).try_into().map_err(|_| Status::invalid_argument("invalid shard id"))?;
     Ok(ShardId::from_bytes(id))
 }
 
 fn find<S: Stores>(shards: &S, shard: ShardId) -> Result<(Group, ShardStore), Status> {
     let found = shards.group(shard).zip(shards.store(shard));
-    found.ok_or_else(|| Status::unavailable("the shard is not served here"))
+    found.ok_or_else(|| Status::unavailable("the shard is not running on this node"))
 }

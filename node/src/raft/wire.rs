@@ -193,7 +193,7 @@ pub(super) fn to_membership(membership: wire::Membership) -> Result<StoredMember
         membership.nodes.into_iter().map(|node| (node.id, NodeInfo::from(node).into())).collect();
     let members = Membership::new(voters, nodes).map_err(|error| WireError(error.to_string()))?;
     if !membership::fits(&members) {
-        return Err(WireError("a membership is larger than any that can be kept".to_owned()));
+        return Err(WireError("the membership is too large to store".to_owned()));
     }
     Ok(StoredMembership::new(log_id, members))
 }

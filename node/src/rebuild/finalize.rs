@@ -107,11 +107,11 @@ impl Rebuild {
         let meta = load(&self.store.shard(ShardId::META)?, self.cache_bytes)?;
         let Machine::Meta(state, _) = &meta else { unreachable!("META is meta") };
         let before = state.view().cluster.ok_or_else(|| {
-            RebuildError::Wrong("the shard of the cluster itself is missing: there is nothing to go on from".to_owned())
+            RebuildError::Wrong("the meta shard is missing, so the cluster cannot be rebuilt".to_owned())
         })?;
         let shards = self.store.shards();
         if let Some(place) = state.view().places().find(|place| !shards.contains(&place.shard)) {
-            return Err(RebuildError::Wrong(format!("nothing came of shard {}: use another backup", place.shard)));
+            return Err(RebuildError::Wrong(format!("no data was restored for shard {}: use another backup", place.shard)));
         }
         let settling = Settling { rebuild: &self, told, entropy, before, drawn: entropy.next_u64() };
         for shard in shards {
@@ -193,13 +193,13 @@ impl Settling<'_> {
         batches: impl IntoIterator<Item = Decoded>,
         check: impl Fn(&Outcomes) -> Option<String>,
     ) -> Result<(), RebuildError> {
-        let mut mark = store.rows().applied().ok_or_else(|| RebuildError::log(store.id(), &"it has no rows"))?;
+        let mut mark = store.rows().applied().ok_or_else(|| RebuildError::log(store.id(), &"the shard has no rows"))?;
         let first = (mark.term + 1, mark.index + 1);
         for batch in batches {
             mark = self.next_mark(&mark, first);
             let effects = apply(store, machine, vec![batch], mark.clone())?;
             if let Some(refusal) = effects.outcomes.iter().find_map(&check) {
-                return Err(RebuildError::Wrong(format!("shard {} can't go on: {refusal}", store.id())));
+                return Err(RebuildError::Wrong(format!("cannot resume shard {}: {refusal}", store.id())));
             }
         }
         Ok(())

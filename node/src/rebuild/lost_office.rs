@@ -112,7 +112,7 @@ impl OfficeRecovery {
                     Code::Unimplemented => return Err(failed("the node runs an earlier release; upgrade it")),
                     _ => return Err(failed(status.message())),
                 },
-                Err(_) => failed("the node did not answer in time"),
+                Err(_) => failed("the request to the node timed out"),
             };
             if Instant::now() >= *deadline.get_or_insert(Instant::now() + PATIENCE) {
                 return Err(error);

@@ -65,11 +65,11 @@ pub enum RebuildError {
     #[error(transparent)]
     Config(#[from] RunError),
     /// There is data already.
-    #[error("{} holds a node's data: give an empty directory, or move that data away", .0.display())]
+    #[error("{} already holds a node's data: use an empty directory, or move that data elsewhere", .0.display())]
     Occupied(PathBuf),
     /// The restored state does not fit on the disk.
     #[error(
-        "{} has {} MiB free, and {} MiB are needed: make room, or name a directory on a larger disk",
+        "{} has {} MiB free, but {} MiB are needed: free up space, or use a directory on a larger disk",
         data.display(), *free >> 20, *needed >> 20
     )]
     Full {
@@ -87,7 +87,7 @@ pub enum RebuildError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The input is not a valid set of a shard's rows.
-    #[error("the rows of shard {shard}: {source}")]
+    #[error("cannot load the rows of shard {shard}: {source}")]
     Rows {
         /// The shard.
         shard: ShardId,
@@ -95,7 +95,7 @@ pub enum RebuildError {
         source: SnapshotError,
     },
     /// The input is not a valid log of a shard.
-    #[error("the log of shard {shard}: {why}")]
+    #[error("cannot load the log of shard {shard}: {why}")]
     Log {
         /// The shard.
         shard: ShardId,
@@ -131,8 +131,8 @@ impl RebuildError {
 /// Ends the process, because a failed write is never retried. No node uses this data yet.
 fn abort(what: &str) {
     eprintln!(
-        "hansard: storage failed: {what}; nothing is in its place yet: check the disk and its free space, and run this again, which first \
-         empties what is left"
+        "hansard: storage failed: {what}; no data has been installed. Check the disk and its free space, then run \
+         the command again, which removes the partial data first"
     );
     std::process::abort();
 }
@@ -246,7 +246,7 @@ mod tests {
         fs::create_dir_all(&left).unwrap();
         let Ok(first) = begin(0) else { panic!("there is room") };
         assert!(!left.exists(), "an aborted one has left it");
-        assert_eq!(first.store.level(), NEWEST, "rows that come are sealed, if there is a key");
+        assert_eq!(first.store.level(), NEWEST, "restored rows are encrypted if there is a key");
         assert!(matches!(refuse_a_half(&data), Err(RunError::HalfMade(_))));
         assert!(matches!(begin(0), Err(RebuildError::Open(OpenError::Locked(_)))));
         first.give_up().unwrap();

@@ -105,7 +105,7 @@ impl Remains {
             }
         }
         let missing =
-            || RebuildError::Wrong("none of these directories has the shard of the cluster itself".to_owned());
+            || RebuildError::Wrong("none of these directories contains the meta shard".to_owned());
         let meta = shards.get(&ShardId::META).ok_or_else(missing)?;
         let view = view(&stores[meta.at].shard(ShardId::META)?, meta.newest.1)?;
         for (shard, left) in &mut shards {
@@ -158,7 +158,7 @@ impl Remains {
     /// # Errors
     /// It is not here, or damaged.
     pub fn copy(&self, shard: ShardId, into: &Rebuild) -> Result<(), RebuildError> {
-        let left = self.shards.get(&shard).ok_or_else(|| RebuildError::log(shard, &"nothing is left of it"))?;
+        let left = self.shards.get(&shard).ok_or_else(|| RebuildError::log(shard, &"no data remains"))?;
         let store = self.stores[left.at].shard(shard)?;
         let mut replay = match begins(&store) {
             Some(first) if store.rows().applied().is_none() => into.nothing(shard, first)?,
@@ -181,7 +181,7 @@ fn open(directory: &Path, cluster: Option<ClusterId>, keys: Option<Arc<Keyring>>
     let found = Preview::of(&RealDisk::new(directory))?;
     if found.is_none_or(|found| found.identity.cluster.is_none()) {
         let why = format!(
-            "{} is not the data directory of a node that belonged to a cluster, or its node runs: stop it first",
+            "{} is not the data directory of a cluster member, or its node is still running: stop it first",
             directory.display()
         );
         return Err(RebuildError::Wrong(why));

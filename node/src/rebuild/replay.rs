@@ -121,7 +121,7 @@ impl Replay {
             return Ok(());
         }
         if entry.index != self.next && self.beyond.is_none() {
-            let why = format!("entry {} stands where {} was to come", entry.index, self.next);
+            let why = format!("found entry {}, expected entry {}", entry.index, self.next);
             return Err(RebuildError::log(shard, &why));
         }
         let payload = decode_payload(entry.payload.clone()).map_err(|error| RebuildError::log(shard, &error))?;

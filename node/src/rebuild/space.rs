@@ -9,7 +9,7 @@ use super::{RebuildError, WORK};
 
 /// Refuses a data directory whose disk can't hold so much, and what a node needs to take messages.
 pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
-    let io = |source| RebuildError::Io { what: format!("looking at the disk of {}", data.display()), source };
+    let io = |source| RebuildError::Io { what: format!("checking the free space in {}", data.display()), source };
     let there = data.ancestors().find(|dir| dir.exists()).unwrap_or(Path::new("."));
     // What an aborted attempt has left goes before the next one begins.
     let left = taken(&data.join(WORK)).map_err(io)?;
@@ -22,7 +22,7 @@ pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
 /// Estimates the bytes that `copied` of a directory's `held` shards take. All shards share the same files, so each is
 /// assumed to be the same size.
 pub(super) fn share(directory: &Path, copied: usize, held: usize) -> Result<u64, RebuildError> {
-    let what = || format!("looking at the size of {}", directory.display());
+    let what = || format!("measuring the size of {}", directory.display());
     let bytes = taken(directory).map_err(|source| RebuildError::Io { what: what(), source })?;
     Ok(bytes / held.max(1) as u64 * copied as u64)
 }

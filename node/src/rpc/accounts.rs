@@ -79,7 +79,7 @@ pub(super) async fn change(
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
         MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
-        MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("meta gave an answer of another kind")),
+        MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("unexpected response type from meta")),
     };
     let about = move |rows: &ShardRows| {
         let action = match &action {
@@ -182,7 +182,7 @@ pub(super) async fn credentials(
         return Ok(wire::CredentialPage { credentials: found.into_iter().map(shown).collect() });
     }
     if wanted.ids.len() > MAX_PAGE {
-        return Err(invalid(format!("at most {MAX_PAGE} credentials can be asked for at once")));
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} credentials")));
     }
     let mut ids: Vec<CredentialId> = wanted.ids.iter().map(|id| id_of_bytes("ids", id)).collect::<Result<_, _>>()?;
     if !wanted.session.is_empty() {
@@ -255,7 +255,7 @@ fn note_use(node: &Arc<Node>, id: CredentialId) {
     tokio::spawn(async move {
         let used = MetaAction::Account(AccountAction::UseCredential(id));
         if let Err(error) = meta::propose(&node.member, meta::by_system(&node.member, used)).await {
-            tracing::debug!(%error, "the use of a credential was not noted");
+            tracing::debug!(%error, "failed to record credential use");
         }
     });
 }
@@ -268,7 +268,7 @@ pub(super) async fn groups(
 ) -> Result<wire::GroupPage, Status> {
     let ids: Vec<GroupId> = wanted.groups.iter().map(|id| id_of_bytes("groups", id)).collect::<Result<_, _>>()?;
     if ids.len() > MAX_PAGE {
-        return Err(invalid(format!("at most {MAX_PAGE} groups can be asked for at once")));
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} groups")));
     }
     let (limit, asked) = (limit(wanted.limit), wanted.clone());
     if !asked.query.is_empty() {
@@ -332,7 +332,7 @@ pub(super) async fn notes(
 ) -> Result<wire::NotesPage, Status> {
     let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     if people.len() > MAX_PAGE {
-        return Err(invalid(format!("at most {MAX_PAGE} people can be asked for at once")));
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} users")));
     }
     let kind = u8::try_from(wanted.kind).ok().and_then(NotesKind::from_number);
     let kind = kind.ok_or_else(|| invalid("no such kind"))?;

@@ -44,7 +44,7 @@ pub(super) async fn scan(
     wanted: &wire::ScanKeeping,
 ) -> Result<wire::KeepingPage, Status> {
     let listed = u8::try_from(wanted.what).ok().and_then(Listed::from_number);
-    let listed = listed.ok_or_else(|| invalid("there is no such list"))?;
+    let listed = listed.ok_or_else(|| invalid("unknown list type"))?;
     let kind = match wanted.kind {
         0 => None,
         number => u16::try_from(number).ok().and_then(Kind::from_number),
@@ -189,7 +189,7 @@ async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Re
             node.throttles.refused_looks.note(person, Instant::now());
             Err(status::from_refusal(refusal))
         }
-        Ok(MetaOutcome::Enrolled { .. }) => Err(status::unknown_outcome("meta gave an answer of another kind")),
+        Ok(MetaOutcome::Enrolled { .. }) => Err(status::unknown_outcome("unexpected response type from meta")),
         Err(error) => Err(status::unknown_outcome(error.to_string())),
     }
 }

@@ -60,7 +60,7 @@ pub(super) async fn known_reaches(
 /// Refuses more than `MAX_COLLECTED_AT_ONCE` seqs in one request.
 pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
     match seqs.len() > MAX_COLLECTED_AT_ONCE {
-        true => Err(invalid(format!("at most {MAX_COLLECTED_AT_ONCE} messages can be asked for at once"))),
+        true => Err(invalid(format!("a request can name at most {MAX_COLLECTED_AT_ONCE} messages"))),
         false => Ok(()),
     }
 }
@@ -127,7 +127,7 @@ fn direct_refused(why: Status) -> Status {
     if !status::has_reason(&why, reason) {
         return why;
     }
-    let text = "this is a direct talk, which your scopes in this case do not export: a records officer can ask for one that does, by \
-                `hansard audit scope give --exports-direct`";
+    let text = "your scopes in this case do not allow exporting direct messages: a records officer can request one that \
+         does with `hansard audit scope give --exports-direct`";
     status::new(Code::PermissionDenied, reason, text)
 }

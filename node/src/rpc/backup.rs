@@ -56,7 +56,7 @@ impl Backup {
     }
 
     fn replica(&self, shard: &[u8]) -> Result<Replica, Status> {
-        let shard = ShardId::from_slice(shard).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))?;
+        let shard = ShardId::from_slice(shard).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))?;
         let replica = self.node.member.host.replica(shard).filter(|_| !self.node.member.is_draining());
         replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))
     }
@@ -110,9 +110,9 @@ impl BackupService for Backup {
         self.admit(&request)?;
         let replica = self.replica(&request.into_inner().shard)?;
         let full =
-            |_| Status::resource_exhausted(format!("{READERS} shards are being read here already: try again later"));
+            |_| Status::resource_exhausted(format!("this node is already serving {READERS} shard backups: try again later"));
         let reading = self.readers.clone().try_acquire_owned().map_err(full)?;
-        let unreadable = |error: &dyn std::fmt::Display| Status::unavailable(format!("rows cannot be read: {error}"));
+        let unreadable = |error: &dyn std::fmt::Display| Status::unavailable(format!("cannot read from storage: {error}"));
         let mut reader = blocking(|| replica.store().snapshot()).map_err(|error| unreadable(&error))?;
         let (sender, chunks) = mpsc::channel(AHEAD);
         tokio::spawn(async move {
@@ -134,7 +134,7 @@ impl BackupService for Backup {
                     Ok(_) => return,
                     Err(_) => {
                         let shard = replica.id();
-                        tracing::warn!(%shard, "somebody who copies a shard takes its rows too slowly, and has to begin anew");
+                        tracing::warn!(%shard, "backup client is reading too slowly; aborting the shard transfer");
                         return;
                     }
                 }
@@ -150,7 +150,7 @@ impl BackupService for Backup {
         let mut applied = replica.progress().applied();
         let reached = tokio::time::timeout(CATCHING_UP, applied.wait_for(|(_, index)| *index >= to)).await;
         let Ok(Ok(newest)) = reached.map(|reached| reached.map(|applied| applied.1)) else {
-            return Err(Status::unavailable("the replica here has not come as far"));
+            return Err(Status::unavailable("this node's replica has not reached the requested index"));
         };
         let end = if to == 0 { newest } else { to };
         Ok(Response::new(Box::pin(stream::try_unfold(after + 1, move |next| {
@@ -162,7 +162,7 @@ impl BackupService for Backup {
                 let page = blocking(|| replica.store().log().read(next, end + 1, PAGE));
                 let page = page.map_err(|error| Status::unavailable(error.to_string()))?;
                 if page.first().is_none_or(|first| first.index != next) {
-                    return Err(Status::out_of_range(format!("the log begins after entry {next} by now")));
+                    return Err(Status::out_of_range(format!("entry {next} has been purged from the log")));
                 }
                 let after = next + page.len() as u64;
                 Ok(Some((wire::ReadLogResponse { entries: page.iter().map(|entry| entry.encoded()).collect() }, after)))

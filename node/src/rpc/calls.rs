@@ -253,7 +253,7 @@ async fn as_of(cx: ReadContext<'_>, asked: &Call) -> Result<wire::AsOf, Status> 
             let page = follower_reads::read_as_of(&shard, history_of(&shard, cx.who, wanted)?).await?;
             Ok(wire::AsOf { history: Some(history_page(page, Duration::ZERO)), ..answer })
         }
-        _ => Err(crate::error::invalid("only reads of rooms are answered as of an earlier time")),
+        _ => Err(crate::error::invalid("only room reads can be served as of an earlier time")),
     }
 }
 
@@ -271,7 +271,7 @@ fn check_epoch(view: &MetaView, shard: ShardId, known: u64) -> Result<(), Status
 }
 
 pub(super) fn nobody() -> Status {
-    crate::error::invalid("the call names no principal")
+    crate::error::invalid("the call has no principal")
 }
 
 fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Principal, Status> {
@@ -282,11 +282,11 @@ fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Pr
 
 fn check_person(person: PersonId, epoch: u64, view: &MetaView, deferred: &Waiting) -> Result<(), Status> {
     if person == PersonId::SYSTEM {
-        return Err(crate::error::invalid("the system is nobody's principal"));
+        return Err(crate::error::invalid("the system user cannot be a principal"));
     }
     // A router may have taken over the epoch of somebody who is cut off here.
     if epoch < view.epoch_of(person).epoch.max(deferred.epoch_of(person)) || epoch == LOCKED_OUT {
-        let why = "the person's sessions were revoked after this one was admitted";
+        let why = "the user's sessions were revoked after this session started";
         return Err(status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, why));
     }
     Ok(())
@@ -313,7 +313,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::EraseContents(wanted) => audit::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
         Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
         Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
-        _ => Err(crate::error::invalid("this call is not for a shard of rooms")),
+        _ => Err(crate::error::invalid("a room shard cannot serve this call")),
     }
 }
 

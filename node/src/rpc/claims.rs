@@ -24,9 +24,9 @@ pub(super) async fn claim(
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let has_slots = node.member.view().is_some_and(|view| view.level() >= OFFICES);
     let action = match wanted.slot.filter(|_| has_slots) {
-        Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("there is no such slot"))? },
+        Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("invalid slot"))? },
         None => {
-            Action::Claim { method: u16::try_from(wanted.method).map_err(|_| invalid("method is no number of one"))? }
+            Action::Claim { method: u16::try_from(wanted.method).map_err(|_| invalid("invalid method number"))? }
         }
     };
     let Principal { person: actor, operator, .. } = principal;
@@ -34,7 +34,7 @@ pub(super) async fn claim(
         shard.submit(ProposeRequest { request, actor, operator, action, content: wanted.content.clone() }).await;
     if !wanted.knows_slots && matches!(answer, Ok(Answer::Committed { seq: 1.., .. })) {
         // That router would derive a second room from the request.
-        return Err(status::unknown_outcome("this request was begun at a router that knows offices: repeat it there"));
+        return Err(status::unknown_outcome("this request was first sent to a router that supports offices: retry it there"));
     }
     proposed(node, answer, shard.uncopied().any())
 }

@@ -32,7 +32,7 @@ const TEXT_BYTES: usize = 1_024;
 /// Grants or renews a router's lease on a task that only one router should run.
 pub(super) async fn take_turn(node: &Node, wanted: &wire::TakeTurn) -> Result<wire::Turn, Status> {
     if wanted.router.len() != 16 || wanted.what.len() > TEXT_BYTES {
-        return Err(invalid("a turn is for a router that names itself by 16 bytes"));
+        return Err(invalid("the router id must be 16 bytes, and the task name must be within its length limit"));
     }
     confirm(node).await?;
     Ok(wire::Turn { own: node.routers.turns.take(wanted, Instant::now()) })
@@ -42,7 +42,7 @@ pub(super) async fn take_turn(node: &Node, wanted: &wire::TakeTurn) -> Result<wi
 pub(super) async fn count_guess(node: &Node, tried: &wire::CountGuess) -> Result<wire::Guess, Status> {
     let wire::CountGuess { account, address, right, most } = tried;
     if account.len() > TEXT_BYTES || address.len() > TEXT_BYTES {
-        return Err(invalid("nobody has so long a name"));
+        return Err(invalid("the account name or address is too long"));
     }
     match office::standing_in(&node.member) {
         Some((first, _)) => first.read_index().await.map_err(reply::reading)?,
@@ -74,7 +74,7 @@ pub(super) async fn count_leavers(
 ) -> Result<wire::Leavers, Status> {
     let who = principal.filter(|who| who.provision).ok_or_else(nobody)?;
     if wanted.people.len() > LEAVERS {
-        return Err(invalid("say whether so many people may leave in parts"));
+        return Err(invalid("too many users to deprovision in one request: split the request"));
     }
     let people = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<Vec<PersonId>, _>>()?;
     let held = mass_lockout::is_suspect(
@@ -97,7 +97,7 @@ async fn confirm(node: &Node) -> Result<(), Status> {
 /// Takes a router's identity provider keys and returns the newest known set.
 pub(super) fn share_keys(node: &Node, told: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
     if told.origin.len() > ORIGIN_BYTES || told.keys.len() > KEYS_BYTES {
-        return Err(invalid("no provider has so many keys"));
+        return Err(invalid("the identity provider's key set or origin is too large"));
     }
     Ok(node.routers.provider_keys.share(told, node.member.seams.clock.now_us()))
 }

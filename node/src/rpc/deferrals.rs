@@ -121,6 +121,6 @@ pub(super) async fn as_in_office(
 
 /// A command may have been committed by then, so its outcome is unknown.
 fn unreadable(error: StoreError) -> Status {
-    tracing::error!(%error, "rows could not be read");
-    status::unknown_outcome("the node cannot read its rows")
+    tracing::error!(%error, "cannot read from storage");
+    status::unknown_outcome("the node cannot read from storage")
 }

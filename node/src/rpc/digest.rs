@@ -49,7 +49,7 @@ pub(super) async fn addressees(
     wanted: &wire::ListAddresseesRequest,
 ) -> Result<wire::ListAddresseesResponse, Status> {
     if wanted.people.len() > MAX_PAGE {
-        return Err(Status::invalid_argument(format!("at most {MAX_PAGE} people can be asked for at once")));
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PAGE} users")));
     }
     let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after).map_err(wrong)?;
     let ids: Result<Vec<PersonId>, _> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect();
@@ -107,7 +107,7 @@ pub(super) async fn waiting(
     wanted: &wire::ReadWaitingRequest,
 ) -> Result<wire::ReadWaitingResponse, Status> {
     if wanted.people.len() > MAX_PEOPLE {
-        return Err(Status::invalid_argument(format!("at most {MAX_PEOPLE} people can be asked for at once")));
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_PEOPLE} users")));
     }
     let shard: ShardId = id_of_bytes("shard", &wanted.shard).map_err(wrong)?;
     let ids: Result<Vec<PersonId>, _> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect();
@@ -225,7 +225,7 @@ pub(super) async fn mail_reset(
 ) -> Result<wire::MailResetResponse, Status> {
     let person: PersonId = id_of_bytes("person", &wanted.person).map_err(wrong)?;
     let hash: [u8; 32] =
-        wanted.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash has 32 bytes"))?;
+        wanted.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash must be 32 bytes"))?;
     let elsewhere = |leader: Option<u64>| wire::MailResetResponse { leader: leader.unwrap_or(0), ..Default::default() };
     let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
     let look = move |rows: &ShardRows| -> Result<_, StoreError> {

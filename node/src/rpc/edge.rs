@@ -58,7 +58,7 @@ impl Service<http::Request<Body>> for Edge {
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         if request.uri().path() != LINK {
-            return Box::pin(ready(Ok(Status::unimplemented("routers call Link alone").into_http())));
+            return Box::pin(ready(Ok(Status::unimplemented("routers can only call Link").into_http())));
         }
         let mut grpc = Grpc::new(BytesIn::<wire::LinkResponse>::default())
             .max_decoding_message_size(self.largest_in)
@@ -84,7 +84,7 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
         if let Some(hello) = hello(&mut requests).await {
             match handshake::site(peer.as_ref(), &hello.site) {
                 Ok(()) => link::serve(&node, hello, requests, &outbox).await,
-                Err(error) => tracing::warn!(%error, "a router is not linked"),
+                Err(error) => tracing::warn!(%error, "refused a router link"),
             }
         }
         outbox.close();
@@ -110,14 +110,14 @@ async fn hello(requests: &mut Streaming<Bytes>) -> Option<wire::LinkHello> {
     let first = match tokio::time::timeout(HELLO, requests.message()).await {
         Ok(Ok(first)) => first,
         Ok(Err(error)) => {
-            tracing::debug!(%error, "a link ended before its hello");
+            tracing::debug!(%error, "router link closed before its hello");
             return None;
         }
         Err(_) => None,
     };
     let hello = first.and_then(|first| wire::LinkRequest::decode(first).ok()?.hello);
     if hello.is_none() {
-        tracing::warn!("a link said no hello");
+        tracing::warn!("router link sent no hello");
     }
     hello
 }

@@ -32,7 +32,7 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
         id_of_bytes("request", &request).map_err(|error| Status::invalid_argument(error.to_string()))?;
     if [&worker, &case, &reason, &what].iter().any(|text| text.len() > MAX_REASON_BYTES) {
         return Err(Status::invalid_argument(format!(
-            "a text has more than {MAX_REASON_BYTES} bytes: say it in fewer words"
+            "a text field is longer than {MAX_REASON_BYTES} bytes: shorten it"
         )));
     }
     let elsewhere =
@@ -42,12 +42,13 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
     if let Some(wire::Counting { from_us, until_us }) = counting {
         let (case, now_us) = (case.clone(), node.member.seams.clock.now_us());
         if until_us > now_us {
-            return Err(Status::failed_precondition("it is counted once the month is over: ask again then"));
+            return Err(Status::failed_precondition("statistics are only available for completed months: try again after the month ends"));
         }
         match replica.read(move |rows: &ShardRows| audit::may_count(rows, &case, from_us..until_us, now_us)).await {
             Ok(true) => {}
             Ok(false) => {
-                let text = "nobody may count how much is said: two people let it by `hansard audit scope give --figures-alone`, for a case and a time";
+                let text = "message statistics require an approved scope for a case and a period: request one with `hansard \
+                     audit scope give --figures-alone`";
                 return Err(Status::permission_denied(text));
             }
             Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),

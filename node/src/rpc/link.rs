@@ -69,7 +69,7 @@ pub(super) async fn serve(
         return tracing::debug!(
             router = hello.router,
             site = hello.site,
-            "a router of a rescued office was turned away"
+            "refused a router from a failed-over office"
         );
     }
     let before = view.iter().flat_map(|view| &view.before);
@@ -81,10 +81,10 @@ pub(super) async fn serve(
     };
     outbox.welcome(welcome, hello.protocol);
     let Some(link) = node.routers.directory.open(&hello, outbox.clone()) else {
-        tracing::warn!("too many routers are linked; one was turned away");
+        tracing::warn!("refused a router: too many router links");
         return;
     };
-    tracing::info!(router = link.router, site = hello.site, "a router linked");
+    tracing::info!(router = link.router, site = hello.site, "router connected");
     let rooms = Arc::new(StoredRooms(node.member.host.clone()));
     let pump = tokio::spawn(fanout::pump(node.routers.fanout.clone(), link.feed.clone(), rooms));
     let mut reader = Reader { node, link: link.clone(), bounds: Bounds::new() };
@@ -104,14 +104,14 @@ pub(super) async fn serve(
             Err(error) => Err(error),
         };
         if let Err(error) = taken {
-            tracing::debug!(%error, "a link broke");
+            tracing::debug!(%error, "router link failed");
             break;
         }
     }
     node.routers.directory.close(&link);
     node.routers.fanout.drop_link(&link.feed);
     pump.abort();
-    tracing::info!(router = link.router, "a router's link ended");
+    tracing::info!(router = link.router, "router disconnected");
 }
 
 impl Reader<'_> {
@@ -250,7 +250,7 @@ impl PendingCall {
                 }
             };
             let outcome = tokio::time::timeout(deadline, work).await;
-            answer(outcome.unwrap_or(Err(ProposeError::Unknown { reason: "no commit in time" })));
+            answer(outcome.unwrap_or(Err(ProposeError::Unknown { reason: "the commit timed out" })));
         });
     }
 
@@ -293,11 +293,11 @@ fn refuse(id: u64, status: Status) -> wire::NodeReply {
 }
 
 fn overloaded() -> Status {
-    let why = "too many calls for this shard are under way; nothing was done";
+    let why = "too many requests in flight for this shard; nothing was done";
     status::retryable(Code::ResourceExhausted, reason::OVERLOADED, why, status::DEFAULT_RETRY)
 }
 
 fn late() -> Status {
-    let why = "no answer in time; the outcome is unknown: send again with the same request id";
+    let why = "the request timed out; the outcome is unknown: retry with the same request id";
     status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, why, status::DEFAULT_RETRY)
 }

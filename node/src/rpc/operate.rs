@@ -179,7 +179,7 @@ async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -
         let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
         match meta::propose(&node.member, command).await.map_err(|error| not_done(error.to_string()))? {
             MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
-            _ => tracing::info!(%shard, ?order, "an operator's order is kept"),
+            _ => tracing::info!(%shard, ?order, "recorded an operator's placement override"),
         }
     }
     Ok(wire::Done::default())
@@ -193,7 +193,8 @@ fn may_lead(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
         false => {
             let shard = name_of(view, shard);
             Err(unfit(format!(
-                "{name} has no replica of shard {shard}, so it can't lead it: `hansard cluster move` gives it one"
+                "{name} has no replica of shard {shard}, so it cannot lead it: move a replica there with `hansard \
+                 cluster move`"
             )))
         }
     }
@@ -207,13 +208,14 @@ fn may_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result
     let shard = name_of(view, shard);
     match (has(from), has(to)) {
         (true, false) if undone.is_some() => Err(unfit(format!(
-            "shard {shard} is at home in {}, and a voter on {name} does not fit its form, so the cluster would move it \
-             back: take another node, or change the office by `hansard cluster office set`",
+            "the home office of shard {shard} is {}, and its form does not allow a voter on {name}, so the cluster \
+             would move the voter back: choose another node, or reconfigure the office with `hansard cluster office \
+             set`",
             undone.and_then(|place| place.home.as_ref()).map_or("", |home| &home.site),
         ))),
         (true, false) | (false, true) => Ok(()),
-        (true, true) => Err(unfit(format!("{name} has a replica of shard {shard} already"))),
-        (false, false) => Err(unfit(format!("node {from} has no replica of shard {shard} that could be moved"))),
+        (true, true) => Err(unfit(format!("{name} already has a replica of shard {shard}"))),
+        (false, false) => Err(unfit(format!("node {from} has no replica of shard {shard} to move"))),
     }
 }
 

@@ -41,7 +41,7 @@ impl Peer {
     /// Refuses snapshots while the disk is nearly full: an incoming snapshot is stored beside the rows that it replaces
     /// until it is complete.
     fn has_room(&self) -> Result<(), Status> {
-        let full = || Status::unavailable("the disk of this node is nearly full: it takes no snapshots in");
+        let full = || Status::unavailable("this node's disk is nearly full, so it cannot accept snapshots");
         self.0.member.store.accepting().then_some(()).ok_or_else(full)
     }
 }
@@ -128,7 +128,7 @@ impl PeerService for Peer {
         let node = &self.0;
         if shard == ShardId::META && !node.member.is_founded() {
             let cluster = hansard_domain::ClusterId::from_slice(&request.cluster);
-            node.member.binding.offer(cluster.map_err(|_| Status::invalid_argument("cluster must have 16 bytes"))?)?;
+            node.member.binding.offer(cluster.map_err(|_| Status::invalid_argument("the cluster id must be 16 bytes"))?)?;
             node.member.start_meta().await.map_err(Status::unavailable)?;
             return Ok(Response::new(wire::HostShardResponse {}));
         }
@@ -175,7 +175,7 @@ impl PeerService for Peer {
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
-        let change = request.change.ok_or_else(|| Status::invalid_argument("no change is asked for"))?;
+        let change = request.change.ok_or_else(|| Status::invalid_argument("the request specifies no change"))?;
         let elsewhere = membership::adjust(&self.0.member, shard, change).await?;
         Ok(Response::new(wire::AdjustShardResponse { done: elsewhere.is_none(), leader: elsewhere.unwrap_or(0) }))
     }
@@ -259,7 +259,7 @@ impl PeerService for Peer {
         self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
         let person = PersonId::from_slice(&request.person);
-        let person = person.map_err(|_| Status::invalid_argument("a person's id has 16 bytes"))?;
+        let person = person.map_err(|_| Status::invalid_argument("a user id must be 16 bytes"))?;
         let elsewhere = refusals::note_here(&self.0, shard, person, refusals::of_reason(&request.reason)).await;
         let elsewhere = elsewhere.map_err(|error| status::to_tonic(&reply::proposing(error)))?;
         Ok(Response::new(wire::NoteRefusalResponse { done: elsewhere.is_none(), leader: elsewhere.unwrap_or(0) }))
@@ -280,7 +280,7 @@ impl PeerService for Peer {
             return Ok(Response::new(elsewhere(led.leader.filter(|leader| *leader != self.0.member.local.id))));
         }
         let refusal = brake::count(&self.0.member, &self.0.throttles.brake, &meta, &request).await;
-        let refusal = refusal.map_err(|()| Status::invalid_argument("this cannot be counted"))?;
+        let refusal = refusal.map_err(|()| Status::invalid_argument("the spam throttle cannot count this request"))?;
         let refusal = refusal.map_or(0, |refusal| refusal.number().into());
         Ok(Response::new(wire::CountSendingResponse { done: true, leader: 0, refusal }))
     }
@@ -323,12 +323,12 @@ impl PeerService for Peer {
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
         if request.records.len() > MAX_SHARDS + 1 {
-            return Err(Status::invalid_argument("there are no so many records"));
+            return Err(Status::invalid_argument("too many audit logs in the request"));
         }
         Ok(Response::new(checkpoints::answer(&self.0.member, &self.0.checkpoints.keys, request).await))
     }
 }
 
 fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {
-    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))
+    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))
 }

@@ -98,7 +98,7 @@ pub(super) async fn resolve(
             ..wire::PersonView::default()
         }),
         MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
-        MetaOutcome::Committed { .. } => Err(status::unknown_outcome("meta gave an answer of another kind")),
+        MetaOutcome::Committed { .. } => Err(status::unknown_outcome("unexpected response type from meta")),
     }
 }
 
@@ -129,7 +129,7 @@ pub(super) async fn read(
     wanted: &wire::ReadPeople,
 ) -> Result<wire::PersonPage, Status> {
     if wanted.people.len() > MAX_PAGE {
-        return Err(invalid(format!("at most {MAX_PAGE} people can be asked for at once")));
+        return Err(invalid(format!("a request can name at most {MAX_PAGE} users")));
     }
     let ids: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let only_open = wanted.only_open;

@@ -49,10 +49,10 @@ pub(super) async fn read_policy(
     who: Principal,
     wanted: &wire::ReadPolicy,
 ) -> Result<wire::PolicyView, Status> {
-    match wanted.about.as_ref().ok_or_else(|| invalid("nothing is asked of the policy"))? {
+    match wanted.about.as_ref().ok_or_else(|| invalid("the policy query is empty"))? {
         About::Version(version) => book_of(node, who, *version).await,
         About::Pair(pair) => explain(node, who, pair).await,
-        About::Contacts(_) | About::Asks(_) => Err(invalid("contacts are read by `ListContacts`")),
+        About::Contacts(_) | About::Asks(_) => Err(invalid("use `ListContacts` to read contacts")),
         About::RulesOf(person) => {
             only_operators(who)?;
             rules_of(node, id_of_bytes("rules_of", person)?).await
@@ -92,7 +92,7 @@ async fn book_of(node: &Node, who: Principal, wanted: u64) -> Result<wire::Polic
 /// person, so nothing is hidden.
 async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Result<wire::PolicyView, Status> {
     let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
-    let pair: [PersonId; 2] = people.try_into().map_err(|_| invalid("the policy speaks of two people"))?;
+    let pair: [PersonId; 2] = people.try_into().map_err(|_| invalid("exactly two users are required"))?;
     let (at_us, now_us, about_others) = (wanted.at_us, node.member.seams.clock.now_us(), !pair.contains(&who.person));
     if about_others || at_us != 0 {
         only_operators(who)?;

@@ -40,7 +40,7 @@ pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Res
     let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number);
     let action = match kind.map(|kind| AccountAction::from_content(kind, &wanted.content)) {
         Some(Ok(AccountAction::Push(action))) if action.is_of_worker() => action,
-        _ => return Err(Status::invalid_argument("this is no action of the push worker")),
+        _ => return Err(Status::invalid_argument("the push worker cannot perform this action")),
     };
     let done = wire::ChangePushResponse { done: true, ..Default::default() };
     let elsewhere =
@@ -108,7 +108,7 @@ pub(super) async fn subscribers(
     let now_us = node.member.seams.clock.now_us();
     let people: Option<Vec<PersonId>> = wanted.people.iter().map(|id| PersonId::from_slice(id).ok()).collect();
     let people = people.filter(|people| people.len() <= MAX_SUBSCRIBERS_AT_ONCE).ok_or_else(|| {
-        Status::invalid_argument(format!("`people` has at most {MAX_SUBSCRIBERS_AT_ONCE} ids of 16 bytes"))
+        Status::invalid_argument(format!("`people` must contain at most {MAX_SUBSCRIBERS_AT_ONCE} ids of 16 bytes each"))
     })?;
     let look = move |rows: &ShardRows| {
         let mut subscribers = Vec::new();

@@ -51,7 +51,7 @@ pub(super) async fn release(
     let said = Verdict { file, state: FileState::Clean, signatures_s: 0, scanner: OFFICER.to_owned(), found };
     let said = said.to_string();
     if Verdict::read(&said).is_none() {
-        return Err(invalid("`file` is the place of a file in its message, from 1 on, and `reason` one line"));
+        return Err(invalid("`file` must be the file's position in its message, starting at 1, and `reason` must be a single line"));
     }
     let (action, content) =
         (Action::ReleaseFile { room, target: wanted.seq }, Content { verdict: Some(said), ..Content::default() });
@@ -59,7 +59,7 @@ pub(super) async fn release(
     if has_sent(node, shard, who, action).await? {
         refusals::note(node, who, Refusal::OwnAct).await;
         let text =
-            "you sent this file yourself, or a bot of yours did: another records officer or operator must release it";
+            "you or one of your bots sent this file: another records officer or operator must release it";
         return Err(status::new(Code::FailedPrecondition, Refusal::OwnAct.reason(), text));
     }
     let what = format!("releases file {file} of message {} in room {room}", wanted.seq);

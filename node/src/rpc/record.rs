@@ -126,7 +126,7 @@ impl RecordService for Record {
     ) -> Result<Response<wire::MoveCursorResponse>, Status> {
         self.admit(&request)?;
         let wire::MoveCursorRequest { keeper, cursor, end } = request.into_inner();
-        let cursor = cursor.ok_or_else(|| Status::invalid_argument("no cursor is given"))?;
+        let cursor = cursor.ok_or_else(|| Status::invalid_argument("the cursor is missing"))?;
         let (keeper, of) = (shard_id(&keeper)?, shard_id(&cursor.shard)?);
         let action = if end { Action::EndCursor { of } } else { Action::MoveCursor { of, index: cursor.index } };
         let content = Content { name: Some(cursor.worker.clone()), ..Content::default() };
@@ -324,7 +324,7 @@ impl RecordService for Record {
 async fn subtrees(replica: &Replica, wanted: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
     let hashes: u64 = wanted.iter().map(|run| u64::from(run.count)).sum();
     if wanted.len() > MOST_RUNS || hashes > MOST_HASHES || wanted.iter().any(|run| run.height >= u64::BITS) {
-        let why = format!("at most {MOST_RUNS} runs and {MOST_HASHES} hashes of heights below 64 can be asked for");
+        let why = format!("a request can name at most {MOST_RUNS} runs and {MOST_HASHES} hashes, with heights below 64");
         return Err(Status::invalid_argument(why));
     }
     let (shard, size) = (replica.id(), replica.progress().record_size());
@@ -362,7 +362,7 @@ impl Follower {
             }
             match tokio::time::timeout_at(until, applied.changed()).await {
                 Ok(Ok(())) => {}
-                Ok(Err(_)) => return Err(Status::unavailable("the replica here has stopped")),
+                Ok(Err(_)) => return Err(Status::unavailable("this node's replica has stopped")),
                 Err(_) => return Ok(Vec::new()),
             }
         }
@@ -375,9 +375,9 @@ fn live_replica(node: &Node, shard: ShardId) -> Result<Replica, Status> {
     let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
     let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
     let leads = replica.leadership().borrow().leader;
-    leads.map(|_| replica).ok_or_else(|| Status::unavailable("the replica here knows no leader"))
+    leads.map(|_| replica).ok_or_else(|| Status::unavailable("this node's replica has no known leader"))
 }
 
 fn shard_id(wire: &[u8]) -> Result<ShardId, Status> {
-    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))
+    ShardId::from_slice(wire).map_err(|_| Status::invalid_argument("a shard id must be 16 bytes"))
 }

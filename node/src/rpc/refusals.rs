@@ -23,9 +23,9 @@ pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     let why = match tokio::time::timeout(SEARCH, note_at_leader(node, home, person, reason)).await {
         Ok(Ok(())) => return,
         Ok(Err(why)) => why,
-        Err(_) => "its leader was not found in time".to_owned(),
+        Err(_) => "timed out finding the shard's leader".to_owned(),
     };
-    tracing::warn!(shard = %home.shard, why, "a refusal was not recorded");
+    tracing::warn!(shard = %home.shard, why, "failed to record a refusal");
 }
 
 /// Tries the leader, then the node that it hints at, then all voters, until one records the refusal. An attempt with an

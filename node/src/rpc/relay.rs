@@ -43,12 +43,12 @@ impl Relay {
         let mut nodes = self.node.member.other_nodes().into_iter();
         let target = nodes.find(|node| Some(node.address.as_str()) == tunnel::target(&head.headers));
         let target =
-            target.ok_or_else(|| Status::permission_denied("the address belongs to no node of this cluster"))?;
-        let full = |_| Status::resource_exhausted("this node relays too many connections");
+            target.ok_or_else(|| Status::permission_denied("the address does not belong to a node of this cluster"))?;
+        let full = |_| Status::resource_exhausted("this node is relaying too many connections");
         let permit = self.tunnels.try_acquire_owned().map_err(full)?;
         match tokio::time::timeout(CONNECT, self.node.member.relays.direct().connect(&target.address)).await {
             Ok(Ok(connection)) => Ok(tunnel::serve(body, connection, permit)),
-            _ => Err(Status::unavailable("this node does not reach it either")),
+            _ => Err(Status::unavailable("the relay node cannot reach the target either")),
         }
     }
 }

@@ -79,8 +79,8 @@ pub(super) fn reading(error: ReadError) -> Status {
             status::retryable(Code::ResourceExhausted, reason::OVERLOADED, error.to_string(), status::DEFAULT_RETRY)
         }
         ReadError::Store(error) => {
-            tracing::error!(%error, "rows could not be read");
-            status::new(Code::Internal, reason::INTERNAL, "the node cannot read its rows")
+            tracing::error!(%error, "cannot read from storage");
+            status::new(Code::Internal, reason::INTERNAL, "the node cannot read from storage")
         }
     }
 }

@@ -66,13 +66,13 @@ pub(super) async fn decide(
 ) -> Result<wire::ReviewPage, Status> {
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    let decide = wanted.decide.as_ref().ok_or_else(|| invalid("there is no decision"))?;
+    let decide = wanted.decide.as_ref().ok_or_else(|| invalid("the decision is missing"))?;
     let (room, item) = (id_of_bytes::<RoomId>("room", &decide.room)?, decide.item);
     let (decision, said) = match decide.decision {
         1 => (Decision::Released, "releases"),
         2 => (Decision::Rejected, "rejects"),
         3 => (Decision::Seen, "has seen"),
-        _ => return Err(invalid("there is no such decision")),
+        _ => return Err(invalid("unknown decision")),
     };
     let look = AuditAction::Look { case, reason, room: Some(room), what: format!("{said} {item} of the review queue") };
     let reaches = audit::reaches(node, principal, request, look, Grant::Reviews).await?;

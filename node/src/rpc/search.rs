@@ -43,7 +43,7 @@ pub(super) async fn sights(
     let after: Option<RoomId> = if asked.after.is_empty() { None } else { Some(id("after", &asked.after)?) };
     let wanted: Vec<RoomId> = asked.rooms.iter().map(|room| id("rooms", room)).collect::<Result<_, _>>()?;
     if wanted.len() > ROOMS {
-        return Err(Status::invalid_argument(format!("at most {ROOMS} rooms can be asked for at once")));
+        return Err(Status::invalid_argument(format!("a request can name at most {ROOMS} rooms")));
     }
     let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
     let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
@@ -103,7 +103,7 @@ pub(super) async fn messages(
 ) -> Result<wire::ReadMessagesResponse, Status> {
     let (shard, person): (ShardId, PersonId) = (id("shard", &asked.shard)?, id("person", &asked.person)?);
     if asked.messages.len() > MAX_FOUND {
-        return Err(Status::invalid_argument(format!("at most {MAX_FOUND} messages can be asked for at once")));
+        return Err(Status::invalid_argument(format!("a request can name at most {MAX_FOUND} messages")));
     }
     let wanted: Vec<(RoomId, u64)> =
         asked.messages.iter().map(|place| Ok((id("room", &place.room)?, place.seq))).collect::<Result<_, Status>>()?;
@@ -161,14 +161,14 @@ pub(super) fn offered(
     tokio::spawn(async move {
         let Ok(Ok(Some(hello))) = tokio::time::timeout(SILENCE, told.message()).await else { return };
         if let Err(error) = super::handshake::site(peer.as_ref(), &hello.site) {
-            tracing::warn!(worker = hello.worker, %error, "a search index is turned away");
+            tracing::warn!(worker = hello.worker, %error, "refused a search worker");
             return;
         }
         let Some((searcher, mut asked)) = node.search_workers.open(&hello) else {
-            tracing::warn!(worker = hello.worker, "too many workers offer to search; one was turned away");
+            tracing::warn!(worker = hello.worker, "refused a search worker: too many are connected");
             return;
         };
-        tracing::info!(worker = hello.worker, site = hello.site, "a search index is there");
+        tracing::info!(worker = hello.worker, site = hello.site, "search worker connected");
         let listen = async {
             let mut next = Some(hello);
             while let Some(message) = next {

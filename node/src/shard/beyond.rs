@@ -23,7 +23,7 @@ const MAX_WAITING: usize = 32_768;
 /// While answers wait, the shard's terms are looked at this often: no event says that they have changed.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
-const NO_COPY: ProposeError = ProposeError::Unknown { reason: "no copy outside the office in time" };
+const NO_COPY: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
 
 /// How long a check for finality waits for a copy that is on its way.
 const FINALITY_WAIT: Duration = Duration::from_secs(1);

@@ -176,7 +176,7 @@ impl ShardHandle {
     async fn say(&self, (action, reason): (Action, Option<String>)) {
         match (&action, &reason) {
             (_, Some(reason)) => tracing::warn!(shard = %self.id(), reason, "the office is isolated"),
-            (Action::OfficeBack { .. }, _) => tracing::info!(shard = %self.id(), "the office is back"),
+            (Action::OfficeBack { .. }, _) => tracing::info!(shard = %self.id(), "the office has reconnected"),
             _ => {}
         }
         let item = self.own(action, &Content { reason, ..Content::default() }, RuleId::ClusterKeepsItself);

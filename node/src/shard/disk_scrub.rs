@@ -39,7 +39,7 @@ impl ShardHost {
         loop {
             sleep(look).await;
             if let Err(error) = blocking(|| self.expire_left_behind()) {
-                tracing::error!(%error, "it is not known what replicas have left behind here");
+                tracing::error!(%error, "failed to check for data left by removed replicas");
             }
             if !self.whole_store().has_to_forget() {
                 (patience, since) = (within / 2, None);
@@ -50,9 +50,9 @@ impl ShardHost {
                 continue;
             }
             match self.forget_now(within / 2, look).await {
-                Ok(took) => tracing::info!(?took, "what was erased is on this disk no more"),
+                Ok(took) => tracing::info!(?took, "removed erased data from disk"),
                 // The store has reported the failure and terminates the process.
-                Err(error) => tracing::error!(%error, "the disk does not forget what was erased"),
+                Err(error) => tracing::error!(%error, "failed to remove erased data from disk"),
             }
             (patience, since) = (within / 2, None);
         }
@@ -83,7 +83,8 @@ impl ShardHost {
                 let log_of = kept.len();
                 tracing::warn!(
                     log_of,
-                    "what was erased is on this disk longer than it should be: is there room to write files anew?"
+                    "removal of erased data from disk is overdue; check that there is enough free space to rewrite \
+                     files"
                 );
             }
             sleep(look).await;

@@ -61,8 +61,8 @@ impl ShardHandle {
             Ok(leave)
         };
         let unread = |error| {
-            tracing::warn!(%error, "rooms could not be looked at for the rule book");
-            ProposeError::Unknown { reason: "rows cannot be read" }
+            tracing::warn!(%error, "failed to check rooms against the policy");
+            ProposeError::Unknown { reason: "cannot read from storage" }
         };
         let leave = self.read_applied(look).await.map_err(unread)?;
         let removals = leave.into_iter().map(|(room, person)| self.remove_by_book(epoch, room, person));
@@ -90,16 +90,16 @@ impl ShardHandle {
                 (!between.bars()).then_some((
                     refusal,
                     match refusal {
-                        Refusal::ContactNeeded => "Somebody in this room needs an approved contact with this person",
-                        _ => "Somebody in this room must not meet this person",
+                        Refusal::ContactNeeded => "A member of this room needs an approved contact with this user",
+                        _ => "A member of this room is not allowed to communicate with this user",
                     },
                 ))
             }
             (Action::Join { .. }, Outcome::Refused(refusal)) if told => Some((
                 refusal,
                 match refusal {
-                    Refusal::ContactNeeded => "You need an approved contact with somebody who is in this room",
-                    _ => "Somebody is in this room whom you must not meet",
+                    Refusal::ContactNeeded => "You need an approved contact with a member of this room",
+                    _ => "You are not allowed to communicate with a member of this room",
                 },
             )),
             _ => None,
@@ -149,7 +149,7 @@ impl ShardHandle {
                 match self.look_at_all(epoch).await {
                     Ok(()) => done = epoch,
                     Err(error) => {
-                        tracing::debug!(%error, "the rule book is not in force in all rooms yet");
+                        tracing::debug!(%error, "policy is not enforced in all rooms yet");
                         tokio::time::sleep(AGAIN).await;
                     }
                 }
@@ -168,7 +168,7 @@ impl ShardHandle {
                     Ok(people) if epoch.book > 0 && self.leads().serving => {
                         self.room_policy.invalidate_occupancy();
                         if let Err(error) = self.look_at_rooms_of(epoch, &people).await {
-                            tracing::debug!(%error, "people who have moved are not parted from others yet");
+                            tracing::debug!(%error, "policy is not enforced yet for users whose segments changed");
                             done = PolicyEpoch::default();
                         }
                         moved.push_back((Instant::now() + SETTLED, people));
@@ -183,7 +183,7 @@ impl ShardHandle {
 
     /// Commits the barrier for the rule book's version, if the shard lacks it, then checks every room.
     async fn look_at_all(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
-        let unread = |_| ProposeError::Unknown { reason: "rows cannot be read" };
+        let unread = |_| ProposeError::Unknown { reason: "cannot read from storage" };
         if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < epoch.book {
             let (action, content) = (Action::TakeBook { version: epoch.book }, bytes::Bytes::new());
             let barrier =
@@ -209,9 +209,9 @@ impl ShardHandle {
         let mut after = None;
         loop {
             let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
-            let rooms = rooms.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })?;
+            let rooms = rooms.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })?;
             if self.epoch() != epoch {
-                return Err(ProposeError::Unknown { reason: "another book or leader" });
+                return Err(ProposeError::Unknown { reason: "the policy or the leader changed" });
             }
             after = rooms.items.last().copied();
             self.part(epoch, rooms.items).await?;

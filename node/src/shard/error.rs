@@ -24,14 +24,15 @@ pub enum ProposeError {
         retry_after: Duration,
     },
     /// Nothing was done: the disk of this node, which leads, is nearly full. Come back when it has room.
-    #[error("the disk of the node that leads the shard is nearly full; it takes no messages until there is room again")]
+    #[error("the shard leader's disk is nearly full; messages are refused until space is freed")]
     StorageFull,
     /// Nothing was done: the clock of this node, which leads, would date the shard's entries wrongly. Another one is
     /// about to lead.
-    #[error("{0}; another node is to lead the shard")]
+    #[error("{0}; another node will take over the shard")]
     WrongClock(WrongClock),
     /// Nothing was done: the shard's office has not heard `meta` for as long as its lease runs. Come back when it does.
-    #[error("the room's office has been cut off for longer than it may go on alone; it takes nothing until it is back")]
+    #[error("the room's home office is isolated and its lease has expired; the room accepts no changes until the office \
+         reconnects")]
     LeaseOver,
     /// Nothing was done: the shard's office is isolated and in strict mode.
     #[error(
@@ -42,14 +43,16 @@ pub enum ProposeError {
         office: String,
     },
     /// Nothing was done: a hold may have been placed that this node has not heard of. Come back when it hears `meta`.
-    #[error("nothing is erased while the room's office is cut off, since a hold may have been placed elsewhere")]
+    #[error("erasure is unavailable while the room's home office is isolated, because a legal hold may have been placed \
+         elsewhere")]
     MetaUnheard,
     /// Nothing was done: the shard was rescued, and the loss of one more node would lose what it takes. Come back when
     /// it has its voters.
-    #[error("the room is being rescued from a lost office; it takes nothing until enough nodes have a copy of it")]
+    #[error("the room is being failed over from a lost office; it accepts no changes until it has enough replicas")]
     AwaitsVoters,
     /// Nothing was done, or ever will be: a rescue may have given up a room of this id. Ask with the next one.
-    #[error("new rooms have other ids since their shard was rescued; use another router, and have this one upgraded")]
+    #[error("this router cannot create rooms in a failed-over shard; use another router, and ask an operator to upgrade \
+         this one")]
     RoomIdRetired,
     /// A rule refused the command for good, and has a note for the requester.
     #[error("{refusal}: {note}")]
@@ -68,7 +71,7 @@ pub enum ProposeError {
 }
 
 fn known(leader: &Option<u64>) -> String {
-    leader.map_or_else(|| "not known".to_owned(), |node| format!("node {node}"))
+    leader.map_or_else(|| "unknown".to_owned(), |node| format!("node {node}"))
 }
 
 /// A read that was not served.
@@ -81,7 +84,7 @@ pub enum ReadError {
         leader: Option<u64>,
     },
     /// This replica leads, but no quorum has confirmed it within the election timeout: another may lead by now.
-    #[error("no quorum confirms this leader; ask again, here or elsewhere")]
+    #[error("the leader cannot reach a quorum; try again on this or another node")]
     NoQuorum,
     /// Too many reads wait.
     #[error("the shard is overloaded; try again later")]
@@ -104,13 +107,13 @@ pub enum MembershipError {
         leader: Option<u64>,
     },
     /// Another change is under way.
-    #[error("another change of the shard's membership is under way; repeat this one later")]
+    #[error("another membership change is in progress for the shard; try again later")]
     InProgress,
     /// The shard's placement has changed since this change began.
-    #[error("the cluster has placed the shard elsewhere meanwhile; look at its placement again")]
+    #[error("the shard's placement changed during the operation; check the current placement")]
     Outdated,
     /// The node of a new replica has been silent for too long.
-    #[error("node {node} is to have a replica, and was not heard from for {after:?}; start it, or decommission it")]
+    #[error("cannot add a replica on node {node}, which has been unreachable for {after:?}; start it, or decommission it")]
     Silent {
         /// The new replica's node.
         node: u64,
@@ -118,13 +121,13 @@ pub enum MembershipError {
         after: Duration,
     },
     /// A voter that is to lead lacks entries.
-    #[error("node {node} lacks entries of the shard; try again when it has caught up, or name another")]
+    #[error("node {node} lacks entries of the shard; try again when it has caught up, or choose another node")]
     Behind {
         /// The voter's node id.
         node: u64,
     },
     /// It took too long. Repeating it continues where it stopped.
-    #[error("{what} took longer than {after:?}; repeat it")]
+    #[error("{what} took longer than {after:?}; try again")]
     Late {
         /// The step that timed out.
         what: &'static str,
@@ -132,7 +135,7 @@ pub enum MembershipError {
         after: Duration,
     },
     /// The change is invalid.
-    #[error("the membership is refused: {0}")]
+    #[error("invalid membership change: {0}")]
     Refused(String),
     /// The shard has stopped on this node.
     #[error("the shard has stopped on this node: {0}")]
@@ -159,7 +162,7 @@ pub enum HostError {
         source: StartError,
     },
     /// The shard's Raft group cannot be started.
-    #[error("shard {shard} cannot take part in its group: {reason}")]
+    #[error("shard {shard} cannot start its Raft group: {reason}")]
     Group {
         /// The shard.
         shard: ShardId,
@@ -167,7 +170,7 @@ pub enum HostError {
         reason: String,
     },
     /// The shard is being rescued, and its replica can't run yet.
-    #[error("shard {shard} is being rescued: {why}")]
+    #[error("shard {shard} is being failed over: {why}")]
     Rescue {
         /// The shard.
         shard: ShardId,
@@ -175,7 +178,7 @@ pub enum HostError {
         why: String,
     },
     /// The configured consensus timing is invalid.
-    #[error("consensus timing: {0}; the election timeout must exceed twice the heartbeat")]
+    #[error("invalid consensus timing: {0}; the election timeout must exceed twice the heartbeat")]
     Tuning(String),
     /// The node is shutting down.
     #[error("the node is shutting down")]

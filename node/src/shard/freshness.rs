@@ -88,7 +88,7 @@ mod tests {
             pass(&clock, SECOND);
             confirmed
         };
-        assert_eq!(fresh.within(SECOND * 9, slowly(false)).await, None, "nobody confirmed it");
+        assert_eq!(fresh.within(SECOND * 9, slowly(false)).await, None, "no quorum confirmed it");
         assert_eq!(fresh.within(SECOND * 9, slowly(true)).await, Some(SECOND));
         pass(&clock, SECOND * 2);
         let unasked = async { unreachable!("it is fresh enough") };

@@ -301,7 +301,7 @@ impl ShardHandle {
         let item = Permitted::new(request, self.store.level(), RuleId::WorkersMark.number());
         match self.proposals.propose(item, self.patience()).await? {
             Outcome::Committed { seq, .. } => Ok(seq),
-            Outcome::Refused(_) => Err(ProposeError::Unknown { reason: "the shard refuses the cursor" }),
+            Outcome::Refused(_) => Err(ProposeError::Unknown { reason: "the shard refused the cursor" }),
         }
     }
 
@@ -379,13 +379,13 @@ impl ShardHandle {
         let recording =
             stream::iter(counts).for_each_concurrent(MAX_BATCH_COMMANDS, |report| self.record_or_lose(report));
         if tokio::time::timeout(FAREWELL, recording).await.is_err() {
-            tracing::warn!(shard = %self.id(), "counted refusals were not recorded in time");
+            tracing::warn!(shard = %self.id(), "timed out recording refusal counts");
         }
     }
 
     pub(super) async fn record_or_lose(&self, report: RefusalReport) {
         if let Err(error) = self.record(self.draw(), report).await {
-            tracing::warn!(%error, count = report.count, "counted refusals were not recorded");
+            tracing::warn!(%error, count = report.count, "failed to record refusal counts");
         }
     }
 
@@ -470,8 +470,8 @@ pub(super) fn unstamped(request: &ProposeRequest) -> Command {
 }
 
 pub(crate) fn unreadable(error: StoreError) -> ProposeError {
-    tracing::error!(%error, "rows cannot be read");
-    ProposeError::Unknown { reason: "rows cannot be read" }
+    tracing::error!(%error, "cannot read from storage");
+    ProposeError::Unknown { reason: "cannot read from storage" }
 }
 
 /// Maps a failed quorum confirmation of a refusal to an error that tells the caller that nothing was done.

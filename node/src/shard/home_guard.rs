@@ -119,7 +119,7 @@ impl HomeGuard {
     }
 
     pub(super) fn state(&self) -> Result<OfficeState, ProposeError> {
-        office::state(&self.replica.rows()).map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })
+        office::state(&self.replica.rows()).map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })
     }
 
     /// How the shard's lease stands on this node; `None` if it has no home.

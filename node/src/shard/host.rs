@@ -160,7 +160,7 @@ impl ShardHost {
         let (shards, mut told) = (self.seams.store.shards(), Instant::now());
         for (opened, shard) in shards.iter().enumerate() {
             if told.elapsed() >= TELL_EVERY {
-                tracing::info!(opened, of = shards.len(), "opening the shards that are stored here");
+                tracing::info!(opened, of = shards.len(), "opening stored shards");
                 told = Instant::now();
             }
             match self.open(*shard).await {
@@ -263,7 +263,7 @@ impl ShardHost {
         }
         self.seams.peers.close();
         if let Err(error) = blocking(|| self.seams.store.flush()) {
-            tracing::error!(%error, "the last flush failed; the log holds what it would have kept");
+            tracing::error!(%error, "final flush failed; the data is still in the log");
         }
     }
 
@@ -418,7 +418,7 @@ impl ShardHost {
         if let Some(hosted) = hosted {
             self.changed.send_modify(|count| *count += 1);
             if hosted.replica().inner.group.shutdown().await.is_err() {
-                tracing::warn!(%shard, "the shard's group ended before it was stopped");
+                tracing::warn!(%shard, "Raft group exited before shutdown");
             }
         }
         // The state machine outlives its group for a moment, and must not write to a store that is removed or reopened.
@@ -449,13 +449,13 @@ async fn hand_over(hosted: &Hosted, detector: &Detector) {
         // When all nodes stop at once, the target may go away during the transfer.
         let error = tokio::select! {
             biased;
-            () = detector.until_lost(other) => "it is lost".to_owned(),
+            () = detector.until_lost(other) => "the target node is unreachable".to_owned(),
             handed = hosted.transfer_leader(other) => match handed {
                 Ok(()) => return,
                 Err(error) => error.to_string(),
             },
         };
-        tracing::info!(shard = %replica.id(), to = other, error, "leadership was not handed over");
+        tracing::info!(shard = %replica.id(), to = other, error, "leadership transfer failed");
     }
 }
 

@@ -39,7 +39,7 @@ impl Replica {
             group.trigger().snapshot().await
         };
         if let Err(error) = done {
-            tracing::debug!(shard = %self.id(), %error, "the log is not cut: the group has stopped");
+            tracing::debug!(shard = %self.id(), %error, "cannot purge the log: the Raft group has stopped");
         }
     }
 }

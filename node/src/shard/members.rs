@@ -52,7 +52,7 @@ impl Replica {
         let check = || objection().map_or(Ok(()), Err);
         let wanted: BTreeSet<u64> = voters.iter().map(|node| node.id).collect();
         if wanted.is_empty() {
-            return Err(MembershipError::Refused("a shard needs a voter".to_owned()));
+            return Err(MembershipError::Refused("a shard needs at least one voter".to_owned()));
         }
         let (now, learners) = (self.voter_sets(), self.members().1);
         let voted: BTreeSet<u64> = now.iter().flatten().copied().collect();
@@ -143,7 +143,7 @@ impl Replica {
         let mut applied = self.inner.progress.applied();
         let late = |_| MembershipError::Late { what: "committing the voters", after: within };
         let applied = tokio::time::timeout(within, applied.wait_for(|(_, applied)| *applied >= appended)).await;
-        applied.map_err(late)?.map(drop).map_err(|_| MembershipError::Stopped("apply has ended".to_owned()))
+        applied.map_err(late)?.map(drop).map_err(|_| MembershipError::Stopped("the state machine has stopped".to_owned()))
     }
 
     async fn add_learner(&self, node: NodeInfo) -> Result<(), MembershipError> {
@@ -204,7 +204,7 @@ impl Replica {
             return Err(MembershipError::NotLeader { leader: leadership.leader });
         }
         if !self.members().0.iter().any(|node| node.id == to) {
-            return Err(MembershipError::Refused(format!("node {to} is no voter of the shard")));
+            return Err(MembershipError::Refused(format!("node {to} is not a voter of the shard")));
         }
         let keeps_up = to == self.node() || self.keeps_up(to);
         keeps_up.then_some(()).ok_or(MembershipError::Behind { node: to })
@@ -226,7 +226,7 @@ impl Replica {
         group.trigger().transfer_leader(to).await.map_err(|e| MembershipError::Stopped(e.to_string()))?;
         let within: Duration = self.inner.tuning.election_max * 3;
         let other = |now: &super::Leadership| now.leader.is_some_and(|leader| leader != me);
-        let late = |_| MembershipError::Late { what: "handing the leadership over", after: within };
+        let late = |_| MembershipError::Late { what: "transferring leadership", after: within };
         self.wait_leadership(within, other).await.map(drop).map_err(late)
     }
 }

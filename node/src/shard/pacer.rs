@@ -107,7 +107,7 @@ mod tests {
         state.depart(now, 1_024);
         assert_eq!(state.gathers_until(now), Some(now + LONGEST));
         let later = now + LONGEST;
-        assert_eq!(state.gathers_until(later), None, "an entry that is never done with holds nobody up");
+        assert_eq!(state.gathers_until(later), None, "an unfinished entry does not block others");
         state.depart(later, 1);
         assert_eq!(state.gathers_until(later), Some(later + WORTH));
     }

@@ -35,7 +35,7 @@ use crate::raft::{
 const IN_FLIGHT: usize = 3;
 /// Nothing was done. There may be room again a few entries later.
 const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
-const LEASE_ENDED: ProposeError = ProposeError::Unknown { reason: "the lease of the shard's office is over" };
+const LEASE_ENDED: ProposeError = ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
 
 /// A handle to a shard's proposer.
 pub(super) struct Proposals<T: Item>(Arc<Handle<T>>);
@@ -88,7 +88,7 @@ impl<T: Item> Proposals<T> {
         match tokio::time::timeout(within, outcome).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(_)) => Err(ProposeError::Unknown { reason: "the shard stopped" }),
-            Err(_) => Err(ProposeError::Unknown { reason: "no commit in time" }),
+            Err(_) => Err(ProposeError::Unknown { reason: "the commit timed out" }),
         }
     }
 }
@@ -240,7 +240,7 @@ async fn finish<T: Item>(
 ) -> Option<AppliedEntry<T>> {
     let mut result = std::pin::pin!(result);
     let Ok(result) = tokio::time::timeout(patience, &mut result).await else {
-        answer_all::<T>(answers, &ProposeError::Unknown { reason: "no commit in time" });
+        answer_all::<T>(answers, &ProposeError::Unknown { reason: "the commit timed out" });
         // Its place stays taken, so that a leader without a quorum does not pile up entries.
         let _ = result.await;
         return None;
@@ -262,7 +262,7 @@ fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {
         }
         ClientWriteError::LogEntryDiscarded(_) => ProposeError::Unknown { reason: "the leader changed" },
         ClientWriteError::ChangeMembershipError(_) | ClientWriteError::PreconditionFailed(_) => {
-            ProposeError::Unknown { reason: "the group refused an entry" }
+            ProposeError::Unknown { reason: "the Raft group refused an entry" }
         }
     }
 }

@@ -43,7 +43,7 @@ impl Readers {
             let _ = tell.send(read());
             drop(place);
         };
-        reads.try_send(Box::new(job)).expect("whoever has a place finds room, and the threads outlive the sender");
+        reads.try_send(Box::new(job)).expect("a permit guarantees queue space, and the threads outlive the sender");
         told.await.ok()
     }
 }

@@ -121,7 +121,7 @@ mod tests {
         let leads = |term, leader| Leadership { term, leader: Some(leader), heard: true, serving: true };
         let (told, leadership) = watch::channel(leads(6, 2));
         let later = Instant::now() + Duration::from_secs(3_600);
-        assert_eq!(in_term(7, leadership.clone(), later, ready(())).await, Ok(()), "the news of term 7 are late");
+        assert_eq!(in_term(7, leadership.clone(), later, ready(())).await, Ok(()), "the update for term 7 is late");
         assert_eq!(in_term(7, leadership.clone(), Instant::now(), pending()).await, Err(Unconfirmed::NoQuorum));
         let next = async { told.send_replace(leads(8, 3)) };
         let (answer, _) = tokio::join!(in_term(7, leadership.clone(), later, pending()), next);

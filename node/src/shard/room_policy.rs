@@ -423,7 +423,7 @@ mod tests {
         let sides = [Segments::of(0), Segments::of(1)];
         let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between: sides, note: String::new() }];
         let segments = ["one", "other"].map(|name| Segment { name: name.into(), ..Segment::default() }).into();
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a policy");
         let place = TestStore::new(Kind::Simulated);
         let store = place.open();
         let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
@@ -436,7 +436,7 @@ mod tests {
         assert!(!enters(1, other), "the first is on the way in, though in no row yet");
         judge.invalidate_occupancy();
         assert!(!enters(1, other), "also when people have moved");
-        assert!(enters(2, other), "the next leader has the rows of whoever came in");
+        assert!(enters(2, other), "the next leader has the new members' rows");
         assert!(!enters(2, one));
     }
 
@@ -444,7 +444,7 @@ mod tests {
     fn whoever_comes_into_a_common_room_counts_for_what_is_said_there() {
         let [one, guest] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
         let (room, outside) = (RoomId::from_bytes([9; 16]), Segments::zone(Zone::Outside));
-        let book = Book::new(Chapters { common_rooms: vec![room], ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { common_rooms: vec![room], ..Chapters::default() }).expect("a policy");
         let place = TestStore::new(Kind::Simulated);
         let store = place.open();
         let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();

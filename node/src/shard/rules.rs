@@ -85,7 +85,7 @@ impl Rules {
     fn prepare(&self, book: &Book) {
         let screen = blocking(|| Screen::new(book)).unwrap_or_else(|error| {
             // This is unexpected: the same rules were compiled when the book was proposed.
-            tracing::error!(%error, "this release cannot compile the content rules, which now answer every text: mend the rule book");
+            tracing::error!(%error, "this release cannot compile the content rules, so they now match every message: fix the policy");
             Some(Screen::failing_closed(book))
         });
         self.screens.store(screen.is_some(), Ordering::Release);
@@ -104,7 +104,7 @@ impl Rules {
             if now.book_version > 0 {
                 match self.learn(&now, next) {
                     Ok(end) => next = end,
-                    Err(error) => tracing::error!(%error, "meta's rows cannot be read; the rule book stays as it was"),
+                    Err(error) => tracing::error!(%error, "failed to read meta; keeping the current policy"),
                 }
             }
             if view.changed().await.is_err() {
@@ -122,7 +122,7 @@ impl Rules {
             self.prepare(&now.book);
             *self.state() = State { book: now.book.clone(), ..State::default() };
             self.version.store(now.book_version, Ordering::Release);
-            tracing::info!(version = now.book_version, "another rule book is in force");
+            tracing::info!(version = now.book_version, "new policy is active");
             self.tell(Vec::new());
             return Ok(next);
         }

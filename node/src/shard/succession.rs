@@ -63,7 +63,7 @@ impl Succession {
             return Ok(());
         }
         let (term, leader) = (lost.leader_id.term, lost.leader_id.voted_for);
-        tracing::info!(shard = %self.shard, term, leader, "the leader is lost: standing for election");
+        tracing::info!(shard = %self.shard, term, leader, "leader lost; starting an election");
         let mut pause = FIRST_PAUSE;
         while self.lost() == Some(lost) {
             lease::end(&self.group, lost).await?;

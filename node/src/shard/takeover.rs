@@ -69,7 +69,7 @@ impl ShardHost {
     pub(super) async fn open_store(&self, shard: ShardId) -> Result<(ShardStore, u64), HostError> {
         let view = self.lease().view();
         if view.awaits_heir(shard) {
-            return Err(HostError::Rescue { shard, why: "its heir is being chosen".to_owned() });
+            return Err(HostError::Rescue { shard, why: "a surviving replica is being selected".to_owned() });
         }
         let store = blocking(|| self.seams.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
         let Some(rescued) = view.rescued.get(&shard) else { return Ok((store, 0)) };
@@ -78,7 +78,7 @@ impl ShardHost {
             let failed = |error: io::Error| HostError::Rescue { shard, why: error.to_string() };
             if heir.node == self.seams.local.id && last_entry(&store) >= Some(heir.last) {
                 self.take_over(&store, &view, rescued).await.map_err(failed)?;
-                tracing::info!(%shard, office = rescued.site.as_str(), index = heir.last.1, "a shard goes on here");
+                tracing::info!(%shard, office = rescued.site.as_str(), index = heir.last.1, "shard failed over to this node");
             }
             // With this vote no leader of before is listened to.
             store.log().save_vote(Vote { term: heir.term, node: heir.node, committed: false }).await.map_err(failed)?;
@@ -116,7 +116,7 @@ impl ShardHost {
         let mut next = store.rows().applied().map_or(0, |mark| mark.index + 1);
         while next <= last {
             let entries = log.limited_get_log_entries(next, last + 1).await?;
-            let newest = entries.last().ok_or_else(|| io::Error::other(format!("its log lacks entry {next}")))?;
+            let newest = entries.last().ok_or_else(|| io::Error::other(format!("entry {next} is missing from the log")))?;
             next = newest.position().index + 1;
             machine.apply(futures_util::stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await?;
         }

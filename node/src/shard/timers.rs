@@ -31,7 +31,7 @@ impl ShardHandle {
         let (mut after, mut anybody) = (None, false);
         loop {
             let page = self.read_applied(move |rows| to_remind(rows, (room, seq), after, MAX_MENTIONED)).await;
-            let mut page = page.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })?;
+            let mut page = page.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })?;
             self.people().drop_unaskable(&mut page).map_err(unreadable)?;
             let people = page.items.iter().map(|(person, _)| *person);
             if !page.items.is_empty() {

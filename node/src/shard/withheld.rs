@@ -61,12 +61,12 @@ impl ShardHandle {
                 Outcome::Committed { .. } => return Ok((items.len() as u64, next)),
                 Outcome::Refused(Refusal::PolicyChanged) => {}
                 Outcome::Refused(refusal) => {
-                    tracing::error!(%refusal, "what was never said could not be erased");
+                    tracing::error!(%refusal, "failed to erase unsent messages");
                     break;
                 }
             }
         }
-        Err(ProposeError::Unknown { reason: "holds come and go" })
+        Err(ProposeError::Unknown { reason: "legal holds kept changing during the erasure" })
     }
 
     /// Erases a person's withheld texts in a room, except those that must be kept. Returns their number.

@@ -151,7 +151,7 @@ impl HeldMessage {
         if asks.iter().any(|asks| asks.carried.is_text) {
             let since_us = node.seams.clock.now_us() - i64::from(PAUSE_S) * 1_000_000;
             let answers = read::answers(&shard.rows(), *room, *person, since_us);
-            if answers.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })? {
+            if answers.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })? {
                 asks.retain(|asks| !asks.carried.is_text);
             }
         }
@@ -201,7 +201,7 @@ async fn ask(
                     }
                     hint = Some(leader).filter(|leader| *leader != 0);
                 }
-                Ok(Err(error)) => tracing::debug!(%error, node = %target, "it was not counted there"),
+                Ok(Err(error)) => tracing::debug!(%error, node = %target, "spam throttle count request failed"),
                 Err(_) => {}
             }
             if hint.is_some() && !meta::is_alone(node) {
@@ -249,7 +249,7 @@ pub(crate) async fn count(
     let (view, now_us) = (meta.view().borrow().clone(), node.seams.clock.now_us());
     let rows = meta.rows();
     let known = brake::stop(&rows, who).and_then(|stop| Ok((stop, person(&rows, who)?)));
-    let (stop, known) = known.map_err(|error| tracing::error!(%error, "meta's rows cannot be read"))?;
+    let (stop, known) = known.map_err(|error| tracing::error!(%error, "failed to read meta"))?;
     let reach = known.and_then(|known| known.account.attributes.number(Attribute::Reach));
     let reach = reach.and_then(|reach| u64::try_from(reach).ok());
     let nodes = view.nodes.values().filter(|node| node.state == NodeState::Active).count();
@@ -293,11 +293,11 @@ async fn commit_stop(
     let stop = BrakeAction::Stop { person, what, host, talks: talks as u64 };
     match meta.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
         Ok(MetaOutcome::Refused(refusal)) => {
-            tracing::warn!(%refusal, "what goes to many is stopped, and nobody is told")
+            tracing::warn!(%refusal, "spam throttle blocked a message, but operators could not be notified")
         }
-        Ok(_) => tracing::warn!(talks, "what one account sends to many is stopped: see `hansard operator stopped`"),
+        Ok(_) => tracing::warn!(talks, "spam throttle blocked an account's bulk messages: see `hansard operator stopped`"),
         Err(error) => {
-            tracing::debug!(%error, "what goes to many is stopped, and operators are told with the next one");
+            tracing::debug!(%error, "failed to record a spam throttle block; retrying with the next message");
             brake.counts.lock().untold(person, what);
         }
     }

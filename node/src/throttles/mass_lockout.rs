@@ -89,12 +89,12 @@ pub(crate) async fn is_suspect(
 async fn commit_stop(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
     let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
     match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
-        Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "many would leave at once, and nobody is told"),
+        Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "mass deactivation blocked, but operators could not be notified"),
         Ok(_) => tracing::warn!(
             count,
-            "the company's directory would lock out so many people at once that it is held to be a mistake: see `hansard operator stopped`"
+            "blocked the company directory from deactivating too many users at once: see `hansard operator stopped`"
         ),
-        Err(error) => tracing::debug!(%error, "many would leave at once, and operators are told with the next one"),
+        Err(error) => tracing::debug!(%error, "failed to record a blocked mass deactivation; retrying with the next attempt"),
     }
 }
 
@@ -117,7 +117,7 @@ mod tests {
         assert!(!leavers.add(&people(0..5), 5, false, start).1, "who is said twice counts once");
         assert_eq!(leavers.add(&people(5..6), 5, false, start), (6, true));
         assert!(!leavers.add(&people(6..7), 5, false, start + HELD).1, "it was long ago");
-        assert_eq!(leavers.add(&people(10..20), 5, false, start + HELD), (11, true), "all of a look together");
+        assert_eq!(leavers.add(&people(10..20), 5, false, start + HELD), (11, true), "one LDAP sync counts as a whole");
     }
 
     // Promise directory-is-followed.

@@ -90,7 +90,7 @@ mod tests {
         let tried = (0..100).take_while(|_| guesses.begin("alice", "elsewhere", start).is_ok()).count();
         assert_eq!(tried, ACCOUNT.0 as usize);
         let wait = guesses.begin("alice", "a third place", start).unwrap_err();
-        assert!(wait <= Duration::from_secs(60), "nobody is kept out for good: {wait:?}");
+        assert!(wait <= Duration::from_secs(60), "the lockout is not permanent: {wait:?}");
         guesses.begin("alice", "a third place", start + wait).unwrap();
         guesses.begin("alice", "home", start).expect("at home the owner is not concerned");
         guesses.begin("bob", "elsewhere", start).expect("nor are others");

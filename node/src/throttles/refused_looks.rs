@@ -58,6 +58,6 @@ mod tests {
         assert_eq!((vain, looks.is_over_limit(PersonId::from_bytes([2; 16]), start)), (RECORDED_A_MINUTE, false));
         assert!(!looks.is_over_limit(ann, start + MINUTE));
         looks.note(ann, start + MINUTE);
-        assert!(!looks.is_over_limit(ann, start + MINUTE), "it begins anew");
+        assert!(!looks.is_over_limit(ann, start + MINUTE), "the count resets");
     }
 }

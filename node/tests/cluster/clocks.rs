@@ -65,7 +65,7 @@ async fn a_node_whose_clock_is_wrong_leads_nothing_until_it_is_right_and_says_so
     metric(&cluster, 1, "hansard_node_clock_ahead_seconds", |ahead| ahead.abs() < 5.0).await;
     let status = router.status(&cluster.address(1)).await.expect("what it knows");
     let node = status.nodes.iter().find(|node| node.node.as_ref().is_some_and(|node| node.id == cluster.id(0)));
-    let ahead_us = node.and_then(|node| node.clock_ahead_us).expect("it told its time");
+    let ahead_us = node.and_then(|node| node.clock_ahead_us).expect("it reported its time");
     assert!((ahead_us - HOUR_US).abs() < 5_000_000, "{ahead_us}");
 
     clock.0.store(0, Ordering::SeqCst);

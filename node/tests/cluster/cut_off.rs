@@ -133,7 +133,7 @@ impl Company {
         let read = wire::Read { method, request_id, ..wire::Read::default() };
         match self.router.call(self.shard, who, Call::Read(read)).await? {
             Outcome::Response(page) => Ok(v1::ListCutsResponse::decode(page).unwrap().cuts),
-            other => panic!("no cuts: {other:?}"),
+            other => panic!("no partitions: {other:?}"),
         }
     }
 
@@ -199,8 +199,8 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
         assert_eq!(send.await.unwrap().unwrap(), u64::from(seq));
         assert!(it.is_alone().await);
     }
-    let alone = async || it.cluster.probe(0, "/readyz").await.starts_with("ok: its office is alone").then_some(());
-    until("the node says that it is alone", alone).await;
+    let alone = async || it.cluster.probe(0, "/readyz").await.starts_with("ok: this office has been isolated").then_some(());
+    until("the node reports that it is isolated", alone).await;
     assert!(matches!(&it.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
     let session = it.sign_in().await.expect("people sign in for a quarter of the lease");
 
@@ -225,12 +225,12 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
     it.clock.sleep(LEASE_S / 2);
     assert_not_for_good(&it.say(9).await.unwrap_err(), reason::LEASE_OVER);
     assert_eq!((it.say(8).await.unwrap(), it.head().await), (8, 8), "what was committed keeps its answer");
-    let over = async || it.cluster.probe(0, "/readyz").await.contains("lease is over").then_some(());
+    let over = async || it.cluster.probe(0, "/readyz").await.contains("lease has expired").then_some(());
     until("the node says that the lease is over", over).await;
 
     it.is_cut.send_replace(false);
     assert_eq!(until("the request is taken", async || it.say(9).await.ok()).await, 9);
-    let erased = until("erasures go on", async || it.erase(2).await.ok()).await;
+    let erased = until("erasures resume", async || it.erase(2).await.ok()).await;
     assert_eq!((erased.erased, erased.held_seqs), (0, vec![2]));
     until("the record says that it is back", async || (!it.is_alone().await).then_some(())).await;
     let cut = it.cuts(operator(it.officer)).await.unwrap().pop().unwrap();

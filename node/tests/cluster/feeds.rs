@@ -114,7 +114,7 @@ async fn a_link_that_does_not_read_lags_and_catches_up_without_hole_or_double() 
     drop(feeds);
     let mut seen: Vec<u64> = Vec::new();
     while seen.last() != Some(&LAST) {
-        let feed = link.feed(SECOND * 20).await.expect("the feed goes on");
+        let feed = link.feed(SECOND * 20).await.expect("the feed resumes");
         seen.extend(feed.entries.iter().map(|entry| entry.seq));
     }
     assert_eq!(seen, (1..=LAST).collect::<Vec<_>>());

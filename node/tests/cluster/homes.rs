@@ -107,7 +107,7 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
         let (first, from_node) = (home.observers[0], home.voters[0]);
         let away = wire::MoveShard { shard: home.name.clone(), from_node, to_node: first };
         let refused = router.operate(Command::MoveReplica(away)).await.unwrap_err();
-        assert!(refused.message.contains("would move it back"), "{refused:?}");
+        assert!(refused.message.contains("would move the voter back"), "{refused:?}");
         begin_at_home(&router).await;
 
         router.operate(Command::DecommissionNode(first)).await.unwrap();

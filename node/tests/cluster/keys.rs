@@ -23,7 +23,7 @@ async fn a_node_that_lacks_the_others_cluster_key_is_told_so_at_its_start_and_jo
         let dir = tempfile::tempdir().unwrap();
         let other = NodeConfig { keys, ..config(1, &dir, &free_address(), from_ref(&address), 1) };
         let other = run(other, seams()).await.unwrap();
-        let why = tokio::time::timeout(Duration::from_secs(60), other.misplaced()).await.expect("it is told");
+        let why = tokio::time::timeout(Duration::from_secs(60), other.misplaced()).await.expect("it is notified");
         assert!(why.contains(&ring(1).newest().id().to_string()) && why.contains("--cluster-key"), "{why}");
         assert!(!other.ready());
         other.shutdown().await;

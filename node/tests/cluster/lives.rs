@@ -99,7 +99,7 @@ async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() 
         assert_eq!(router.say(ALICE, room, "after the copy").await, seq);
     }
     // The question that the copy would ask.
-    let life = copied.lives.own.last().expect("it has told of its life");
+    let life = copied.lives.own.last().expect("it has announced its start");
     let question = wire::NoteLifeRequest {
         node: Some(wire::NodeInfo { id: cluster.id(2), ..Default::default() }),
         cluster: copied.identity.cluster.unwrap().as_bytes().to_vec().into(),
@@ -125,7 +125,7 @@ async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() 
     cluster.kill(2).await;
     cluster.configs[2].data = older.path().to_owned();
     let refused = cluster.try_start(2).await.err().expect("it is refused").to_string();
-    assert!(refused.contains("its log was synced up to record"), "{refused}");
+    assert!(refused.contains("this node's log was synced up to record"), "{refused}");
     cluster.shutdown().await;
 }
 
@@ -139,7 +139,7 @@ async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
     let id = cluster.id(2);
     router.operate(Command::DecommissionNode(id)).await.unwrap();
     let leaver = cluster.nodes[2].take().unwrap();
-    let why = tokio::time::timeout(Duration::from_secs(60), leaver.misplaced()).await.expect("it is told");
+    let why = tokio::time::timeout(Duration::from_secs(60), leaver.misplaced()).await.expect("it is notified");
     assert!(why.contains("was decommissioned"), "{why}");
     leaver.shutdown().await;
     let refused = cluster.try_start(2).await.err().expect("it is refused");

@@ -102,6 +102,6 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
         }
     }
     let found = found.expect("one of twenty scopes lasts until it is used");
-    assert_eq!(found.entries.len(), 0, "the scope does not say that direct talks may be exported");
+    assert_eq!(found.entries.len(), 0, "the scope does not allow exporting direct messages");
     cluster.shutdown().await;
 }

@@ -67,7 +67,7 @@ async fn a_revocation_reaches_every_link_and_cuts_the_person_off() {
     .await;
     assert!(acked.elapsed() < within(Duration::from_secs(1)), "within a second of the ack");
     let late = Link::open(&cluster.address(1)).await.unwrap();
-    eventually("a new link is told all that matters", || {
+    eventually("a new link receives the full directory", || {
         late.directory.lock().unwrap().revoked.iter().any(|told| told.person == bob.person && told.epoch == 1)
     })
     .await;
@@ -75,11 +75,11 @@ async fn a_revocation_reaches_every_link_and_cuts_the_person_off() {
     let refused = router.propose(bob_id, request, Action::SendMessage { room }, text("still here")).await.unwrap_err();
     assert_eq!(status::reason_of(&refused).unwrap(), reason::PERSON_EPOCH_STALE);
     router.operate(Command::RevokeToken(wire::RevokeTokenId { token_id: "jti-1".into(), expires_s: 0 })).await.unwrap();
-    eventually("a revoked token is told", || {
+    eventually("a revoked token is reported", || {
         links.iter().all(|link| link.directory.lock().unwrap().revoked.iter().any(|told| told.token_id == "jti-1"))
     })
     .await;
-    eventually("somebody says that the directory is fresh", || {
+    eventually("a node reports that the directory is fresh", || {
         links.iter().any(|link| link.fresh.load(Ordering::SeqCst) >= 2)
     })
     .await;
@@ -156,7 +156,7 @@ async fn signals_go_to_whom_they_concern_and_die_with_their_link() {
     let signals = vec![elsewhere, typing.clone(), present.clone()];
     one.send(LinkRequest { signals, ..LinkRequest::default() }).await;
     let mut heard = two.signals.lock().await;
-    assert_eq!(heard.recv().await.unwrap(), typing, "typing in rooms that nobody follows is not passed on");
+    assert_eq!(heard.recv().await.unwrap(), typing, "typing in unfollowed rooms is not forwarded");
     assert_eq!(heard.recv().await.unwrap(), present);
     let late = Link::open_as(&cluster.address(0), "late").await.unwrap();
     assert_eq!(late.signals.lock().await.recv().await.unwrap(), present);

@@ -107,7 +107,7 @@ async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
     let led_by = |status: &Status, id: u64| status.shards.iter().filter(|shard| shard.leader == id).count();
     cluster.wait_applied().await;
     let is_ordered = |status: &Status| status.shards.iter().all(|shard| shard.ordered_leader == heir);
-    wait(&router, &address, "the heir leads all", |status| led_by(status, heir) == 4).await;
+    wait(&router, &address, "the successor leads all", |status| led_by(status, heir) == 4).await;
     // Longer than balance waits.
     for _ in 0..14 {
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -138,7 +138,7 @@ async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
     cluster.ready().await;
     let full = cluster.id(1);
     let wanted = MoveShard { shard: "1".into(), from_node: 0, to_node: full };
-    router.operate(Command::TransferLeader(wanted)).await.expect("it leads, as it was told to");
+    router.operate(Command::TransferLeader(wanted)).await.expect("it leads, as requested");
     let without = |status: &Status| led(status) && status.shards.iter().all(|shard| shard.leader != full);
     wait(&router, &address, "it has handed over what it led", without).await;
     // Longer than balance waits: two nodes lead all, and the third is not given any of it.
@@ -194,7 +194,7 @@ async fn adjust(
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    panic!("nobody leads the shard");
+    panic!("the shard has no leader");
 }
 
 /// Who belongs to the shard, as its leader says.

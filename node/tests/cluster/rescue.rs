@@ -211,11 +211,11 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
     company.cluster.kill(sixth).await;
 
     company.rescue(false).await;
-    let waits = company.wait("the rescue waits", |status| !status.rescues.is_empty()).await.rescues.remove(0);
+    let waits = company.wait("the failover waits", |status| !status.rescues.is_empty()).await.rescues.remove(0);
     assert!(waits.waits_for.contains("lease") && waits.left_ms > 3_600_000, "{waits:?}");
     assert_eq!(company.act(Deed::Rescue { site: denver(), gone: false }).await.unwrap_err(), "NOTHING_TO_RESCUE");
     company.rescue(true).await;
-    let names_it = |status: &wire::Status| status.rescues.iter().any(|rescue| rescue.waits_for.contains("of n5:"));
+    let names_it = |status: &wire::Status| status.rescues.iter().any(|rescue| rescue.waits_for.contains("from n5:"));
     company.wait("the silent node is waited for", names_it).await;
     for at in [0, 2, 3] {
         company.cluster.kill(at).await;
@@ -224,7 +224,7 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
         company.cluster.restart(at).await;
     }
 
-    company.wait("the shard has its heir", |status| status.rescues.is_empty()).await;
+    company.wait("the shard has a successor", |status| status.rescues.is_empty()).await;
     let next = company.say("after").await;
     let again = company.router.propose(ALICE, requests[19], send, text("before")).await.unwrap();
     assert_eq!((again.seq, again.repeated), (acked[19].0, true));
@@ -234,7 +234,7 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
         status.shards.iter().all(|shard| shard.voters.len() >= 3 && shard.home.is_empty())
             && lost.iter().all(|id| state(status, *id) == NodeState::Decommissioned as u32)
     };
-    company.wait("the cluster is whole without the office", is_whole).await;
+    company.wait("the cluster is healthy without the office", is_whole).await;
     assert_eq!(company.act(Deed::Rescue { site: denver(), gone: true }).await.unwrap_err(), "NOTHING_TO_RESCUE");
     company.cluster.shutdown().await;
 }
@@ -260,7 +260,7 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
         votes.iter().all(|one| votes.iter().all(|other| *one <= other + 1))
     };
     let is_settled = |status: &wire::Status| has_all(status) && is_past(status) && is_even(status);
-    let status = company.wait("the one copy outside has all", is_settled).await;
+    let status = company.wait("the off-site replica has caught up", is_settled).await;
     let voters = &company.status_of(&status).voters;
     let outside = [0, 2, 3].into_iter().find(|at| voters.contains(&company.cluster.id(*at))).unwrap();
     company.cluster.kill(outside).await;
@@ -271,7 +271,7 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
 
     let asked = company.rescue(false).await;
     let has_heir = |status: &wire::Status| company.status_of(status).home.is_empty();
-    company.wait("the shard has its heir", has_heir).await;
+    company.wait("the shard has a successor", has_heir).await;
     assert!(asked.elapsed() >= Duration::from_millis(4_400), "the lease and a tenth");
     let next = company.say("after").await;
     let placement = company.router.placement().await;

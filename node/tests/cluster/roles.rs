@@ -106,7 +106,7 @@ async fn nobody_stands_at_another_site_than_the_office_of_their_certificate() {
     let refusal = run(in_boston(of(Role::Node, "denver")), seams()).await.err().unwrap().to_string();
     assert!(refusal.contains("set site to denver"), "{refusal}");
     let node = run(in_boston(of(Role::Node, "boston")), seams()).await.unwrap();
-    eventually("the node founds a cluster", || node.ready()).await;
+    eventually("the node bootstraps a cluster", || node.ready()).await;
 
     // The tests' router says that it stands in Boston.
     let link =
@@ -162,7 +162,7 @@ async fn probes_and_metrics_are_on_a_listener_of_their_own() {
     assert!(get(&address, "/readyz").await.starts_with("HTTP/1.1 200"));
     let link = Link::open(&cluster.address(0)).await.unwrap();
     let empty = node_call::Call::ReadStatus(wire::ReadStatus::default());
-    assert!(link.call(ShardId::META, 0, None, empty).await.is_err(), "nobody asks");
+    assert!(link.call(ShardId::META, 0, None, empty).await.is_err(), "the caller is missing");
     let before = SystemClock.now_us();
     let text = get(&address, "/metrics").await;
     let after = SystemClock.now_us();

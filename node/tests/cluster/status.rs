@@ -16,7 +16,7 @@ async fn confirmed(cluster: &Cluster, router: &Router) -> (usize, Status) {
                 return (at, status);
             }
         }
-        assert!(tokio::time::Instant::now() < until, "nobody confirms the status in time");
+        assert!(tokio::time::Instant::now() < until, "the status was not confirmed in time");
     }
 }
 

@@ -49,7 +49,7 @@ pub(super) async fn signers(cx: &ReadContext<'_>, wanted: &wire::ReadSigners) ->
 
 pub(super) async fn hashes(cx: &ReadContext<'_>, wanted: &wire::ReadHashes) -> Result<wire::Hashes, Status> {
     if wanted.heights.len() != wanted.indexes.len() {
-        return Err(invalid("each subtree has a height and an index"));
+        return Err(invalid("each subtree needs a height and an index"));
     }
     let subtrees =
         wanted.heights.iter().zip(&wanted.indexes).map(|(&height, &index)| v1::RecordSubtree { height, index });

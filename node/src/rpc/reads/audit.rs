@@ -36,7 +36,7 @@ async fn page<T>(
 
 /// The error for a row that cannot be converted.
 pub(super) fn unreadable() -> Status {
-    status::new(Code::Internal, reason::INTERNAL, "a row cannot be read")
+    status::new(Code::Internal, reason::INTERNAL, "cannot decode a stored row")
 }
 
 fn of_case(case: String) -> RecordFilter {

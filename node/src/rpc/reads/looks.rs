@@ -25,7 +25,7 @@ use crate::{
 
 pub(super) fn look<'a>(cx: &ReadContext<'a>, asked: Option<v1::Look>) -> Result<PendingLook<'a>, Status> {
     let v1::Look { case, reason } = audit_fields::look(asked)?;
-    let Some(Call::Read(read)) = &cx.call.call else { return Err(invalid("a look needs a request id")) };
+    let Some(Call::Read(read)) = &cx.call.call else { return Err(invalid("audited access requires a request id")) };
     let request = id_of_bytes("request_id", &read.request_id)?;
     Ok(PendingLook { node: cx.node, shard: cx.shard()?, who: cx.who, request, case, reason })
 }

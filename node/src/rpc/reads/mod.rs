@@ -128,18 +128,18 @@ macro_rules! dispatch {
 with_methods!(dispatch);
 
 async fn decode_and_read<M: Read>(cx: &ReadContext<'_>, request: Bytes) -> Result<Bytes, Status> {
-    let request = M::decode(request).map_err(|error| invalid(format!("this is no request of {}: {error}", M::PATH)))?;
+    let request = M::decode(request).map_err(|error| invalid(format!("invalid request for {}: {error}", M::PATH)))?;
     Ok(request.read(cx).await?.encode_to_vec().into())
 }
 
 fn unknown(method: &str) -> Status {
-    status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, format!("this node does not answer {method}"))
+    status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, format!("this node does not support {method}"))
 }
 
 /// An entry as clients see it. One that cannot be read keeps its place and says nothing.
 fn event(room: RoomId, entry: &Entry) -> v1::Event {
     convert::event(room, entry).unwrap_or_else(|error| {
-        tracing::error!(%error, seq = entry.seq, "an entry cannot be read");
+        tracing::error!(%error, seq = entry.seq, "failed to decode entry");
         let time = Some(convert::timestamp(entry.time_us));
         v1::Event { room: room.to_string(), seq: entry.seq, time, ..v1::Event::default() }
     })

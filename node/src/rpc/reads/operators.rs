@@ -26,7 +26,7 @@ impl Read for v1::ListBusiestRequest {
         abuse::only_operators(cx.node, cx.who).await?;
         let (since_us, limit) = (audit_fields::time_us("since", self.since)?, limit(self.limit));
         if since_us < cx.node.member.seams.clock.now_us() - abuse::ALONE_SEES_US {
-            return Err(invalid("`since` is more than a day ago, and further back nobody's writing is counted"));
+            return Err(invalid("`since` must be within the last day: older activity is not counted"));
         }
         audit::note_look(cx.node, cx.who, format!("who has written most since {}", convert::timestamp(since_us)))
             .await?;

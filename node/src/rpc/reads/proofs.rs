@@ -73,12 +73,12 @@ impl Read for v1::ListRecordHashesRequest {
         let shard = audit_fields::shard("shard", &self.shard)?;
         fields::items("subtrees", self.subtrees.len())?;
         if self.subtrees.iter().any(|at| at.height >= u64::BITS) {
-            return Err(invalid(format!("at most {MAX_PAGE} hashes of heights below 64 can be asked for at once")));
+            return Err(invalid(format!("a request can name at most {MAX_PAGE} hashes, with heights below 64")));
         }
         let replica = cx.node.member.host.replica(shard).ok_or_else(|| reply::not_leader(None))?;
         let size = replica.progress().record_size();
         if self.subtrees.iter().any(|at| at.index >= size >> at.height) {
-            return Err(invalid("the record has no such subtree: ask for those of a checkpoint"));
+            return Err(invalid("the audit log has no such subtree: request only subtrees that a checkpoint covers"));
         }
         let look = move |rows: &ShardRows| {
             let mut found = Vec::with_capacity(32 * self.subtrees.len());

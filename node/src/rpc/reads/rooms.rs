@@ -68,7 +68,7 @@ impl Read for v1::ListRoomsRequest {
             Ok(v1::RoomFilter::Invited) => RoomFilter::Invited,
             Ok(v1::RoomFilter::Public) => RoomFilter::Public,
             Ok(_) => RoomFilter::Joined,
-            Err(_) => Err(fields::field(reason::INVALID_ARGUMENT, "filter", "`filter` is none of the known ones"))?,
+            Err(_) => Err(fields::field(reason::INVALID_ARGUMENT, "filter", "`filter` has an unknown value"))?,
         };
         let (person, is_ownerless, mut scanned) = (cx.who.person, cx.is_ownerless, size);
         loop {

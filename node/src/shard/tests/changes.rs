@@ -19,7 +19,7 @@ async fn move_a_replica(kind: Kind) {
         cluster.nodes[index].host().start(SHARD).await.expect("starts");
     }
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founding again does nothing");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("a repeated bootstrap does nothing");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     for id in 100..400 {
         seq(cluster.submit(&say(id, "a word to fill the log")).await);

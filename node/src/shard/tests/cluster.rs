@@ -128,7 +128,7 @@ impl Cluster {
         for node in &cluster.nodes {
             node.host().start(SHARD).await.expect("the shard starts");
         }
-        cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("the shard is founded");
+        cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("the shard is bootstrapped");
         let room = create(ROOM, ANN, 1);
         assert!(matches!(cluster.submit(&room).await, Outcome::Committed { seq: 1, .. }));
         cluster
@@ -263,7 +263,7 @@ impl Cluster {
             let up = self.nodes.iter().filter(|node| node.is_up());
             let all: Vec<ReplicaStatus> =
                 up.filter_map(|node| node.host().get(SHARD)).map(|shard| shard.status()).collect();
-            let (first, rest) = all.split_first().expect("somebody hosts the shard");
+            let (first, rest) = all.split_first().expect("a node hosts the shard");
             if rest
                 .iter()
                 .all(|other| other.applied_index == first.applied_index && other.last_index == first.last_index)
@@ -440,7 +440,7 @@ impl PeerService for Serves {
         &self,
         _: Request<wire::FenceShardsRequest>,
     ) -> Result<Response<wire::FenceShardsResponse>, Status> {
-        Err(Status::unavailable("tests rescue no office"))
+        Err(Status::unavailable("no failover in these tests"))
     }
 
     async fn replay_lost(

@@ -205,7 +205,7 @@ async fn a_shard_that_is_not_hosted_holds_up_no_other() {
     cluster.nodes[(leader + 1) % 3].host().stop(SHARD).await.expect("stops");
     let started = Instant::now();
     assert_eq!(talk(&cluster, 60..70).await, (2..12).collect::<Vec<_>>());
-    assert!(started.elapsed() < Duration::from_secs(10), "two of three go on: {:?}", started.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(10), "two of three continue: {:?}", started.elapsed());
     cluster.nodes[(leader + 1) % 3].host().start(SHARD).await.expect("starts again");
     assert_eq!(cluster.settled().await.record.size, 11);
 }

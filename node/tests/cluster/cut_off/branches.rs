@@ -108,7 +108,7 @@ async fn a_room_out_of_reach_is_read_as_of_before_and_its_branch_follows_it_when
     assert_eq!(it.enter(ALICE, 5, origin, Some(room)).await.unwrap(), room);
     assert_eq!(it.count(ALICE, room, Kind::Message).await, 1);
     it.room = room;
-    let erased = until("erasures go on", async || it.erase(said).await.ok()).await;
+    let erased = until("erasures resume", async || it.erase(said).await.ok()).await;
     assert_eq!((erased.erased, erased.early_seqs), (0, vec![said]), "the origin's least time holds");
     it.cluster.shutdown().await;
 }
