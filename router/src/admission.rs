@@ -43,17 +43,17 @@ impl CallSlots {
 
     /// Takes the slot of an archive.
     pub(crate) fn take_archive(&self) -> Result<Share, Status> {
-        let full = |_| refuse::overloaded("archives of collections at this router", ARCHIVES);
+        let full = |_| refuse::overloaded("collection exports on this router", ARCHIVES);
         self.archives.clone().try_acquire_owned().map_err(full)
     }
 
     fn take(&self) -> Result<Share, Status> {
-        let full = |_| refuse::overloaded("unary calls of this router", UNARY_CALLS);
+        let full = |_| refuse::overloaded("unary calls on this router", UNARY_CALLS);
         self.all.clone().try_acquire_owned().map_err(full)
     }
 
     fn take_of(&self, person: PersonId) -> Result<Share, Status> {
-        let full = || refuse::overloaded("unary calls of a person", UNARY_CALLS_PER_PERSON);
+        let full = || refuse::overloaded("unary calls per user", UNARY_CALLS_PER_PERSON);
         self.of_people.take(person).ok_or_else(full)
     }
 }
@@ -67,7 +67,7 @@ pub(crate) async fn admit(
     peer: Option<&PeerInfo>,
     wants_status: bool,
 ) -> Result<(Principal, [Share; 2]), Status> {
-    let missing = || refuse::unauthenticated(reason::TOKEN_MISSING, "give a token: `authorization: Bearer TOKEN`");
+    let missing = || refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`");
     let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
     let (place, who) = if wants_status && identity.directory.check_fresh().is_err() {
         let who = identity.auth.onlooker(token, &host).await?;
@@ -95,12 +95,12 @@ pub(crate) async fn admit_trunk(
 ) -> Result<Principal, Status> {
     let (who, _) = admit(identity, slots, headers, Some(peer), false).await?;
     let refused = if !who.scopes.trunk {
-        let text = "a trunk needs a token with the scope \"trunk\", on a cluster that was founded for load tests: an \
-                    operator makes one by `hansard token create LABEL --scope trunk`";
+        let text = "a trunk requires a load-test cluster and a token with the scope \"trunk\": an operator can create the \
+             token with `hansard token create LABEL --scope trunk`";
         status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)
     } else if !identity.directory.is_for_load_tests() {
-        let text = "this cluster was not founded for load tests, and serves no trunks: found another one with \
-                    `hansard dev --for-load-tests`, or with `for_load_tests` on all its nodes";
+        let text = "this cluster was not bootstrapped for load tests, so it does not accept trunks: create a new cluster \
+             with `hansard dev --for-load-tests`, or with `for_load_tests` set on all its nodes";
         status::new(Code::FailedPrecondition, reason::NOT_FOR_LOAD_TESTS, text)
     } else {
         return Ok(who);

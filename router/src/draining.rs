@@ -35,7 +35,7 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
         for inbox in some {
             let after = Duration::from_millis(edge.entropy.below(jitter_ms));
             let status =
-                status::retryable(Code::Unavailable, reason::DRAINING, "this router stops; go to another", after);
+                status::retryable(Code::Unavailable, reason::DRAINING, "this router is shutting down; connect to another router", after);
             inbox.order(CloseOrder { status, after: Some(after) });
         }
     }

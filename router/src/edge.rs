@@ -120,7 +120,7 @@ impl Edge {
     /// Closes all sessions when the directory has been stale for too long.
     pub(crate) fn check_dead(&self) {
         if self.directory.is_dead() {
-            let text = "this router has had no sure news of revocations for 30 s; go on at another router";
+            let text = "this router has received no revocation updates for 30 s; connect to another router";
             let order = CloseOrder {
                 status: refuse::unavailable(reason::DIRECTORY_STALE, text),
                 after: Some(Duration::from_millis(500 + self.entropy.below(1_500))),

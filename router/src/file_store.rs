@@ -46,7 +46,7 @@ impl TransferSlots {
     }
 
     pub(crate) async fn wait(&self, person: PersonId) -> Result<[Share; 2], Fault> {
-        let (deadline, full) = (Instant::now() + WAIT, || Fault::Here(refuse::overloaded("files", OF_PERSON)));
+        let (deadline, full) = (Instant::now() + WAIT, || Fault::Here(refuse::overloaded("file requests", OF_PERSON)));
         let of_person = self.of_people.wait(person, deadline).await.ok_or_else(full)?;
         let one = timeout_at(deadline, self.all.clone().acquire_owned()).await;
         Ok([one.ok().and_then(Result::ok).ok_or_else(full)?, of_person])
@@ -64,7 +64,7 @@ impl Store {
         #[expect(clippy::disallowed_methods, reason = "tries the store once")]
         tokio::spawn(async move {
             if let Err(error) = tried.prove().await {
-                tracing::error!(%error, "the store of files can't be used");
+                tracing::error!(%error, "file store is unavailable");
             }
         });
         Ok(Some(Self { files, most_bytes, uploads, downloads, begins }))
@@ -87,7 +87,7 @@ pub fn check_files(config: &RouterConfig) -> Result<(), ObjectsError> {
 /// The store, or the refusal of a router whose settings name none.
 pub(crate) fn required(store: Option<&Store>) -> Result<&Store, Fault> {
     let off = || {
-        let text = "there is no store for files: an operator names one by the setting `files` of routers and nodes";
+        let text = "no file store is configured: ask an operator to set `files` on the routers and nodes";
         Fault::Here(status::new(Code::FailedPrecondition, reason::FILES_OFF, text))
     };
     store.ok_or_else(off)

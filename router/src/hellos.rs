@@ -42,7 +42,7 @@ impl HelloQueue {
             return Ok(());
         }
         let after = Duration::from_millis(RETRY_MS.start + entropy.below(RETRY_MS.end - RETRY_MS.start));
-        let text = "more clients are connecting than this router can admit now; come back shortly";
+        let text = "too many clients are connecting to this router; try again shortly";
         Err(status::retryable(Code::ResourceExhausted, reason::OVERLOADED, text, after))
     }
 }

@@ -43,13 +43,13 @@ const JOBS: &[Row] = &[
     Row { name: "http", purpose: "accepts HTTP and WebSocket connections", period: None, start: serve_http },
     Row {
         name: "links",
-        purpose: "keeps a link to every node, and follows changes of the placement at once",
+        purpose: "maintains a link to every node, and reacts to placement changes immediately",
         period: Some(links::REVIEW_INTERVAL),
         start: keep_links,
     },
     Row {
         name: "relays",
-        purpose: "routes links through a third site while a direct link has failed",
+        purpose: "routes links through a third site while a direct link is down",
         period: Some(hansard_runtime::net::RELAY_PERIOD),
         start: maintain_relays,
     },
@@ -61,25 +61,25 @@ const JOBS: &[Row] = &[
     },
     Row {
         name: "token-keys",
-        purpose: "reloads the keys that sign tokens, more often from a file, and shares them through the nodes",
+        purpose: "reloads the token signing keys (more often if they come from a file), and shares them through the nodes",
         period: Some(JWKS_URL_INTERVAL),
         start: renew_keys,
     },
     Row {
         name: "refusals",
-        purpose: "reports the requests that this router refused to the record",
+        purpose: "writes this router's refusals to the audit log",
         period: Some(REFUSALS_INTERVAL),
         start: report_refusals,
     },
     Row {
         name: "ldap",
-        purpose: "if LDAP is set up, asks for the lease to read it, and syncs people and groups while it holds the lease",
+        purpose: "if LDAP is configured, acquires the sync lease, and syncs users and groups while holding it",
         period: Some(LEASE_RENEWAL),
         start: sync_ldap,
     },
     Row {
         name: "watch",
-        purpose: "updates readiness and gauges, ends sessions that may not go on, wakes silent ones, and passes on presence",
+        purpose: "updates readiness and gauges, closes invalid sessions, wakes idle ones, and forwards presence",
         period: Some(WATCH_INTERVAL),
         start: |inputs| Box::pin(watch(inputs.edge.clone(), inputs.health.clone())),
     },
@@ -193,5 +193,5 @@ async fn watch(edge: Arc<Edge>, health: Health) {
 /// What `/readyz` says of an office that is alone.
 fn remark(alone: OfficeAlone) -> Option<String> {
     let whole = |time: Timestamp| Timestamp { nanos: 0, ..time };
-    Some(format!("this office is alone since {}, and goes on until {}", whole(alone.since?), whole(alone.until?)))
+    Some(format!("this office has been isolated since {}; its lease expires at {}", whole(alone.since?), whole(alone.until?)))
 }

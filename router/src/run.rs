@@ -102,12 +102,12 @@ async fn start(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Route
         let to = to.sub_registry_with_prefix("router");
         to.register(
             "grpc_handshakes_refused",
-            "Handshakes that failed, or connections that were too many from one address",
+            "Failed handshakes and connections refused by the per-address limit",
             grpc_listener.refused(),
         );
         to.register(
             "ws_handshakes_refused",
-            "Handshakes that failed, or connections that were too many from one address",
+            "Failed handshakes and connections refused by the per-address limit",
             ws_listener.refused(),
         );
     });

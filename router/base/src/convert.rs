@@ -38,7 +38,7 @@ pub fn room_text(bytes: &Bytes) -> String {
 /// An entry as clients see it. One that cannot be read (a fault of the node's) keeps its place and says nothing.
 pub fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
     hansard_proto::convert::event_from_wire(room, entry).unwrap_or_else(|error| {
-        tracing::error!(%error, seq = entry.seq, "a node sent an entry that cannot be read");
+        tracing::error!(%error, seq = entry.seq, "failed to decode an entry from a node");
         v1::Event {
             room: room.to_string(),
             seq: entry.seq,

@@ -169,7 +169,7 @@ impl Refusals {
 
     fn drop_report(&self, report: &Report, why: &Status) {
         self.metrics.refusals_dropped.inc_by(report.counted.count);
-        tracing::debug!(code = why.code, count = report.counted.count, "refusals could not be reported");
+        tracing::debug!(code = why.code, count = report.counted.count, "failed to report refusals");
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
@@ -233,7 +233,7 @@ mod tests {
 
     fn not_done() -> [Status; 3] {
         let full = status::retryable(Code::ResourceExhausted, reason::STORAGE_FULL, "full", Duration::from_secs(1));
-        [refuse::overloaded("calls to a node", 1), full, refuse::unavailable(reason::NO_LEADER, "nobody leads")]
+        [refuse::overloaded("calls to a node", 1), full, refuse::unavailable(reason::NO_LEADER, "no leader")]
     }
 
     // Promise all-is-recorded.

@@ -10,7 +10,7 @@ use tonic::Code;
 use crate::reason;
 
 /// The message for an expired token, at admission and when it ends an open session.
-pub const EXPIRED_TEXT: &str = "the token has expired; come back with a new one";
+pub const EXPIRED_TEXT: &str = "the token has expired; reconnect with a new token";
 /// The message for a revoked token, likewise.
 pub const REVOKED_TEXT: &str = "the token was revoked";
 
@@ -56,7 +56,7 @@ pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str
 
 /// Too much at once; nothing was done.
 pub fn overloaded(what: &str, limit: usize) -> Status {
-    let text = format!("{what}: at most {limit} may be under way; nothing was done, try again shortly");
+    let text = format!("too many concurrent {what} (at most {limit}); nothing was done, try again shortly");
     let full = status::with_metadata(Code::ResourceExhausted, reason::OVERLOADED, text, [("limit", limit.to_string())]);
     status::add_retry(full, status::DEFAULT_RETRY)
 }
@@ -84,19 +84,19 @@ pub fn is_alone(status: &Status) -> bool {
 
 /// A unary call was not answered in time.
 pub fn unanswered() -> Status {
-    let text = "no answer in time; the outcome is unknown: send again with the same request id";
+    let text = "the request timed out; the outcome is unknown: retry with the same request id";
     status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, text, status::DEFAULT_RETRY)
 }
 
 /// A request's body was not there in time.
 pub fn body_too_slow(within: Duration) -> Status {
-    let text = format!("the request's body was not there within {} ms; nothing was done", within.as_millis());
+    let text = format!("the request body did not arrive within {} ms; nothing was done", within.as_millis());
     status::retryable(Code::ResourceExhausted, reason::BODY_TOO_SLOW, text, status::DEFAULT_RETRY)
 }
 
 /// A node answered with something else than what was asked for.
 pub fn wrong_answer() -> Fault {
-    Fault::There(status::new(Code::Internal, reason::INTERNAL, "a node's answer does not fit the call"))
+    Fault::There(status::new(Code::Internal, reason::INTERNAL, "unexpected response type from a node"))
 }
 
 /// The client's frame cannot be taken at all.

@@ -53,8 +53,8 @@ pub async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Resu
         };
         if held {
             return Ok(Some(format!(
-                "the company's directory would lock out so many people at once that it is held to be a mistake, and they stay in; if it is \
-                 right, an operator says so by `hansard operator release {}`, and the next try works",
+                "the company directory tried to deactivate too many users at once, so they remain active; if the \
+                 change is intended, an operator must run `hansard operator release {}` before the next attempt",
                 directory.person
             )));
         }

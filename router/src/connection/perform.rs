@@ -299,7 +299,7 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
     let checked = edge.identity.auth.check(token, &host).await?;
     let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
     if !principal.scopes.chat {
-        let text = "this token may not be used for sessions: make one with the scope \"chat\"";
+        let text = "this token cannot open sessions: create one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     notice::check(&edge.directory, &edge.upstream, &principal).await?;

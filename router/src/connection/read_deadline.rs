@@ -43,10 +43,10 @@ impl ReadDeadline {
     /// The reason to disconnect the client, if a deadline has passed.
     pub(super) fn lost(&self, now: Instant) -> Option<&'static str> {
         if self.stalled.is_some_and(|since| now >= since + STALLED_TIMEOUT) {
-            return Some("the client took nothing for 30 s");
+            return Some("the client has read nothing for 30 s");
         }
         let late = self.backlog.is_some_and(|(since, _)| now >= since + BACKLOG_TIMEOUT);
-        late.then_some("the client did not take within 90 s what waited for it")
+        late.then_some("the client did not read its backlog within 90 s")
     }
 
     /// The next time at which `lost` may report a missed deadline.

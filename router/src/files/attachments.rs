@@ -63,7 +63,7 @@ pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: 
     let Some(store) = store else { return };
     for ticket in refs.iter().filter_map(|upload| ticket(upload).ok()) {
         if let Err(error) = store.files.release(&ticket.id, &[room.as_bytes(), request.as_bytes()]).await {
-            tracing::warn!(%error, "a file of a refused message has to be uploaded again");
+            tracing::warn!(%error, "failed to release a refused message's file; it must be uploaded again");
         }
     }
 }
@@ -85,7 +85,7 @@ async fn take(
     let is_new = about.begun_s.saturating_add(LIFE_S) > clock.now_us().div_euclid(1_000_000);
     let claimed = store.files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
     if claimed == Claimed::Never {
-        let text = "this upload is in another message, or too old: upload the file again";
+        let text = "this upload has expired or is attached to another message: upload the file again";
         return Err(Fault::Here(status::new(Code::AlreadyExists, reason::FILE_SENT, text)));
     }
     let known = is_media_type(&media_type);

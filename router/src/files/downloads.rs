@@ -63,7 +63,7 @@ impl DownloadGuard {
             Ok(piece) => {
                 self.sent.inc_by(piece.len() as u64);
             }
-            Err(error) => tracing::error!(%error, "a file could not be sent to its end"),
+            Err(error) => tracing::error!(%error, "file download aborted"),
         }
     }
 }
@@ -166,7 +166,7 @@ async fn looked_at(
     why: Option<String>,
 ) -> Result<File, Fault> {
     if !who.scopes.account {
-        let text = "this token may not be used for an auditor's looks: sign in";
+        let text = "this token cannot be used for audited access: sign in instead";
         return Err(Fault::Here(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)));
     }
     let why = fields::why(&why.unwrap_or_default())?.to_owned();

@@ -87,7 +87,7 @@ async fn admit(edge: &Edge, head: &Parts) -> Result<Principal, Status> {
         }
     };
     if !who.scopes.chat {
-        let text = "this token may not be used for files: make one with the scope \"chat\"";
+        let text = "this token cannot access files: create one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     notice::check(&edge.directory, &edge.upstream, &who).await?;
@@ -107,16 +107,16 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
             ("HEAD", [upload]) => uploads::tell(store, who, upload).await,
             ("DELETE", [upload]) => uploads::give_up(store, who, upload).await,
             ("GET" | "HEAD", [room, seq, place]) => downloads::read(edge, store, who, head, [room, seq, place]).await,
-            _ => Ok((StatusCode::METHOD_NOT_ALLOWED, "docs/files.md says what is taken here.\n").into_response()),
+            _ => Ok((StatusCode::METHOD_NOT_ALLOWED, "Method not allowed. See docs/files.md for the supported requests.\n").into_response()),
         }
     };
-    let silent = || refuse::unavailable(reason::STORE_FAILED, "the store of files does not answer: try again later");
+    let silent = || refuse::unavailable(reason::STORE_FAILED, "the file store is not responding: try again later");
     timeout(PATIENCE, done).await.unwrap_or_else(|_| Err(Fault::Here(silent())))
 }
 
 /// What the store holds, and how much of it came since a time.
 pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> {
-    let text = "there are too many files to be counted while somebody waits: `hansard cluster forecast --files` takes its time";
+    let text = "too many files to count within one request: use `hansard cluster forecast --files` instead";
     let too_many = |_| Fault::Here(status::new(Code::InvalidArgument, reason::TOO_MANY_ITEMS, text));
     let size = timeout(MEASURING, store.files.size(since_s)).await.map_err(too_many)?;
     size.map_err(|error| fault(FilesError::Store(error)))
@@ -147,9 +147,9 @@ fn fault(error: FilesError) -> Fault {
         FilesError::TooManyUploads => status::new(Code::ResourceExhausted, reason::TOO_MANY_UPLOADS, text),
         FilesError::NoPreview => status::new(Code::NotFound, reason::NO_PREVIEW, text),
         FilesError::Damaged | FilesError::Store(_) => {
-            tracing::error!(error = text, "the store of files fails");
+            tracing::error!(error = text, "file store request failed");
             // The store's location and its error text are for operators, not for clients.
-            let text = "the store of files fails: try again, and tell an operator if it goes on";
+            let text = "the file store failed: try again, and contact an operator if the problem persists";
             refuse::unavailable(reason::STORE_FAILED, text)
         }
     })

@@ -61,7 +61,7 @@ pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Pa
     let about = About { name: name(metadata), bytes, uploader: *who.person.as_bytes(), begun_s };
     let ticket = Ticket::draw();
     let turn = store.begins.wait(who.person, Instant::now() + WAIT).await;
-    let _turn = turn.ok_or_else(|| Fault::Here(refuse::overloaded("files", 1)))?;
+    let _turn = turn.ok_or_else(|| Fault::Here(refuse::overloaded("upload requests", 1)))?;
     store.files.begin(&ticket, &about).await.map_err(fault)?;
     let told = [(LOCATION, format!("{PATH}/{ticket}")), (EXPIRES, expires(&about))];
     Ok((StatusCode::CREATED, told).into_response())
@@ -120,7 +120,7 @@ async fn at(store: &Store, who: &Principal, upload: &str, offset: u64) -> Result
     if upload.offset() == offset {
         return Ok(upload);
     }
-    let text = format!("the upload is at {}, and not at {offset}", upload.offset());
+    let text = format!("the upload is at offset {}, not {offset}", upload.offset());
     Err(Fault::Here(status::new(Code::Aborted, reason::UPLOAD_OFFSET, text)))
 }
 
@@ -141,7 +141,7 @@ async fn take(mut upload: Upload, body: Body) -> Result<u64, Fault> {
         match timeout(SILENCE, chunks.next()).await {
             Ok(Some(Ok(chunk))) => upload.write(&chunk).await.map_err(fault)?,
             Ok(Some(Err(error))) => {
-                break Err(refuse::frame(reason::INVALID_ARGUMENT, format!("a broken body: {error}")));
+                break Err(refuse::frame(reason::INVALID_ARGUMENT, format!("cannot read the request body: {error}")));
             }
             Ok(None) => break Ok(()),
             Err(_) => break Err(refuse::body_too_slow(SILENCE)),
@@ -164,7 +164,7 @@ pub(super) async fn give_up(store: &Store, who: &Principal, upload: &str) -> Res
     match store.files.discard(&of, false).await.map_err(fault)? {
         true => Ok(StatusCode::NO_CONTENT.into_response()),
         false => {
-            let text = "the file is in a message: redact that";
+            let text = "the file is attached to a message: delete the message instead";
             Err(Fault::Here(status::new(Code::AlreadyExists, reason::FILE_SENT, text)))
         }
     }

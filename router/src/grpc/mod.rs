@@ -137,7 +137,7 @@ where
             return Box::pin(async move { Ok(grpc.streaming(connect, request).await) });
         }
         let Some(method) = unary::method(request.uri().path()).map(str::to_owned) else {
-            let text = "there is no such method; see docs/protocol.md";
+            let text = "no such method; see docs/protocol.md";
             let unknown = status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text);
             return Box::pin(ready(Ok(status::to_tonic(&unknown).into_http())));
         };
@@ -145,7 +145,7 @@ where
         let call = service_fn(move |request: Request<Bytes>| {
             let (edge, who, method) = (edge.clone(), who.clone(), method.clone());
             async move {
-                let who = who.ok_or_else(|| Status::internal("a call came by the layer that authenticates it"))?;
+                let who = who.ok_or_else(|| Status::internal("the call bypassed the authentication layer"))?;
                 let answer = unary::call_bytes(&edge, &who, &method, request.into_inner()).await;
                 answer.map(Response::new).map_err(|status| status::to_tonic(&status))
             }

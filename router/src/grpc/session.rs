@@ -23,7 +23,7 @@ use crate::edge::Edge;
 /// When nobody knows whose connection it is: a fault of the router's.
 pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Result<Response<QueueReceiver>, Status> {
     let peer = request.extensions().get::<PeerInfo>().cloned();
-    let peer = peer.ok_or_else(|| Status::internal("a session came without a connection"))?;
+    let peer = peer.ok_or_else(|| Status::internal("the session has no connection information"))?;
     let (outbound, response) = queue();
     let connection = Connection::new(edge, peer, Codec::Proto, Carrier { transport: "grpc" });
     #[expect(clippy::disallowed_methods, reason = "serves one session")]

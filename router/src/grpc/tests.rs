@@ -46,5 +46,5 @@ async fn a_connection_without_streams_ends_in_time_and_one_with_streams_goes_on(
     let ended = tokio::time::timeout(PATIENCE, linger(&address)).await.expect("the server ends it");
     assert!(ended.is_err(), "it reads until the connection ends");
     // Older than the other one by now.
-    assert!(watched.message().now_or_never().is_none(), "its stream goes on");
+    assert!(watched.message().now_or_never().is_none(), "its stream stays open");
 }

@@ -136,7 +136,7 @@ fn options(body: &[u8]) -> Result<Options, Fault> {
         files: asked.files,
         numbers: prefix.map(|prefix| Numbers { prefix, first: asked.first_number.unwrap_or(1).into() }),
         notes: !asked.without_notes,
-        blacken: asked.blacken.map(|table| (table, "what is kept back".to_owned())),
+        blacken: asked.blacken.map(|table| (table, "the mask table".to_owned())),
     })
 }
 
@@ -158,7 +158,7 @@ fn folder_of(collection: &str) -> String {
 }
 
 fn too_large() -> Fault {
-    let text = "this collection is too large for an archive: leave out files or formats, or write it by `hansard audit export`";
+    let text = "this collection is too large to download: exclude files or formats, or use `hansard audit export`";
     let limit = [("limit", ARCHIVE_BYTES.to_string())];
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
 }

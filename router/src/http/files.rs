@@ -23,8 +23,8 @@ const WORKER: &str = "assets/worker";
 /// Path prefixes for APIs and assets. A browser that navigates there is not served the web client.
 const PROGRAMS: [&str; 3] = ["/v1/", "/scim/", "/assets/"];
 /// The text served when the web client was not built into the binary.
-const MISSING: &str = "This router serves no web client: it was built while web/dist was empty. `make web` fills it.\n\
-    Sessions, calls and command lines work all the same.\n";
+const MISSING: &str = "This router has no web client because web/dist was empty at build time. Run `make web` and rebuild.\nThe API \
+     and the CLI still work.\n";
 /// How long a browser keeps what never changes: a year.
 const FOR_EVER: &str = "public, max-age=31536000, immutable";
 
@@ -47,7 +47,7 @@ pub(super) async fn answer(State(edge): State<Arc<Edge>>, method: Method, uri: U
 }
 
 fn nothing() -> Response {
-    (StatusCode::NOT_FOUND, format!("There is nothing here; sessions are at {}.\n", websocket::PATH)).into_response()
+    (StatusCode::NOT_FOUND, format!("Not found. The WebSocket endpoint is {}.\n", websocket::PATH)).into_response()
 }
 
 /// Whether this is a browser navigation to a route inside the web client, such as a room.

@@ -84,7 +84,7 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
     };
     match (ended, websocket.get()) {
         // Clients disconnect in all kinds of ways, so these errors are logged only at debug level.
-        (Err(error), _) => tracing::debug!(%error, "an HTTP connection broke"),
+        (Err(error), _) => tracing::debug!(%error, "HTTP connection failed"),
         (Ok(()), Some(websocket)) => {
             // A session has deadlines of its own, and needs none of the wrappers.
             let http1::Parts { io, read_buf, .. } = connection.into_parts();

@@ -36,15 +36,15 @@ pub(super) async fn keep(edge: Arc<Edge>, address: String) {
         let wait = match error {
             LinkError::Alias => ALIAS_PAUSE,
             LinkError::OtherCluster => {
-                tracing::error!(%address, %error, "a node is not linked");
+                tracing::error!(%address, %error, "cannot connect to node");
                 ALIAS_PAUSE
             }
             LinkError::Status(status) if is_wrong_reach(&status) => {
-                tracing::error!(%address, error = status.message(), "a node is not linked");
+                tracing::error!(%address, error = status.message(), "cannot connect to node");
                 ALIAS_PAUSE
             }
             error => {
-                tracing::debug!(%address, %error, "no link to a node");
+                tracing::debug!(%address, %error, "failed to open node link");
                 upstream.jittered(pause)
             }
         };
@@ -64,13 +64,13 @@ pub(super) async fn keep(edge: Arc<Edge>, address: String) {
 async fn once(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
     let OpenLink { stream, name, site, conn } = edge.upstream.connect(address).await?;
     let _registered = Registered::new(edge, conn.clone()).ok_or(LinkError::Alias)?;
-    tracing::info!(%address, node = conn.id.node, name, site, "linked to a node");
+    tracing::info!(%address, node = conn.id.node, name, site, "connected to node");
     let error = tokio::select! {
         biased;
         error = read(&conn, stream, edge) => error,
         () = conn.measure_round_trips() => unreachable!("it never returns"),
     };
-    tracing::info!(%address, node = conn.id.node, %error, "the link to a node broke");
+    tracing::info!(%address, node = conn.id.node, %error, "disconnected from node");
     Ok(error)
 }
 
@@ -86,7 +86,7 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkErr
         };
         let message = match message {
             Ok(Some(message)) => message,
-            Ok(None) => return LinkError::Status(tonic::Status::unavailable("the node ended the link")),
+            Ok(None) => return LinkError::Status(tonic::Status::unavailable("the node closed the link")),
             Err(status) => return LinkError::Status(status),
         };
         let batch = match LinkResponse::decode(message) {

@@ -227,7 +227,7 @@ mod tests {
             assert_eq!(presences.say(ME, (2, n), 1, now + Duration::from_millis(5)), None);
         }
         assert_eq!(presences.hear(ME, heard(LATER, 1_000), now + Duration::from_millis(9)), None);
-        assert_eq!(presences.get(ME), Some((LATER, 1_000)), "whoever comes now is told the newest");
+        assert_eq!(presences.get(ME), Some((LATER, 1_000)), "a new follower receives the newest");
         assert_eq!(presences.due(now + PRESENCE_INTERVAL / 2), []);
         let held = Change { person: ME, presence: LATER, tell: true, announce: true };
         let then = now + PRESENCE_INTERVAL;
@@ -272,7 +272,7 @@ mod tests {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         presences.hear(ME, heard(BUSY, 5), now);
         assert_eq!(presences.over(|_| true, now + HOLDS), []);
-        assert_eq!(presences.over(|_| false, now + HOLDS), [], "it holds anew");
+        assert_eq!(presences.over(|_| false, now + HOLDS), [], "the hold restarts");
         let gone = Change { person: ME, presence: OFFLINE, tell: true, announce: false };
         assert_eq!(presences.over(|_| false, now + HOLDS + SAID_ONCE), [gone]);
         assert_eq!(presences.get(ME), None);

@@ -91,7 +91,7 @@ pub(super) async fn set_digest(cx: &Cx<'_>, asked: v1::SetDigestRequest) -> Resu
     let (after_hours, from, until) = (wanted.after_hours, wanted.quiet_from, wanted.quiet_until);
     let wish = DigestWish { off: wanted.off, after_hours: number(after_hours), quiet: (number(from), number(until)) };
     if !wish.is_possible() {
-        let text = format!("`digest` has hours up to {MAX_AFTER_HOURS}, and minutes of a day, 0 to 1439");
+        let text = format!("in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439");
         return Err(field(reason::INVALID_ARGUMENT, "digest", text));
     }
     let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
@@ -106,7 +106,7 @@ pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> 
     let label = fields::line("label", &asked.label, 128)?;
     if let Some(unknown) = asked.scopes.iter().find(|scope| !Scopes::WORDS.contains(&scope.as_str())) {
         let unknown: String = unknown.chars().take(32).collect();
-        let text = format!("`scopes` has {unknown:?}; there are \"chat\", \"provision\", \"operate\" and \"trunk\"");
+        let text = format!("unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\"");
         return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
     }
     let expires_s = fields::end("expires", asked.expires)?;
@@ -114,7 +114,7 @@ pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> 
     if expires_s.is_some_and(|expires_s| expires_s > latest_s) {
         return Err(field(reason::INVALID_ARGUMENT, "expires", "`expires` must be within 400 days"));
     }
-    let missing = || field(reason::INVALID_ARGUMENT, "expires", "`expires` is missing: every token has an end");
+    let missing = || field(reason::INVALID_ARGUMENT, "expires", "`expires` is missing: every token must expire");
     let attributes =
         Attributes::default().with(Attribute::Label, label).with(Attribute::Scopes, asked.scopes.join(" "));
     let credential = secret(
@@ -140,10 +140,10 @@ pub(super) async fn invite_guest(cx: &Cx<'_>, asked: v1::InviteGuestRequest) -> 
     cx.only_operators()?;
     let invitation = asked.invitation.unwrap_or_default();
     if invitation.operator || !invitation.person.is_empty() {
-        let text = "a guest is somebody new, and no operator: others are invited by CreateInvitation";
+        let text = "a guest must be a new user and cannot be an operator: use CreateInvitation instead";
         return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
     }
-    let missing = || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: say when it ends");
+    let missing = || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire");
     let ends = account_end(cx, "account_ends", Some(asked.account_ends.ok_or_else(missing)?))?;
     Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
 }
@@ -152,7 +152,7 @@ pub(super) async fn set_end(cx: &Cx<'_>, asked: v1::SetAccountEndRequest) -> Res
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     cx.only_operators()?;
     if person == cx.who.person {
-        return Err(field(reason::INVALID_ARGUMENT, "person", "nobody says when their own account ends"));
+        return Err(field(reason::INVALID_ARGUMENT, "person", "you cannot change the expiry of your own account"));
     }
     let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", asked.ends)? };
     Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
@@ -162,7 +162,7 @@ pub(super) async fn set_end(cx: &Cx<'_>, asked: v1::SetAccountEndRequest) -> Res
 fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) -> Result<Attributes, Fault> {
     let ends_us = ends.is_some().then(|| time_us(name, ends)).transpose()?;
     if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock.now_us()) {
-        let text = format!("`{name}` is in the past: say a later time, or lock the person out");
+        let text = format!("`{name}` is in the past: choose a later time, or deactivate the user");
         return Err(field(reason::INVALID_ARGUMENT, name, text));
     }
     let mut attributes = Attributes::default();
@@ -214,15 +214,17 @@ async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<F
         Err(fault) if fault.has_reason(reason) => return Ok(fault),
         Err(fault) => return Err(fault),
     };
-    let then = "then ask for the link again, which is good once, within a day. If the cluster sends e-mails, and this person has had an \
-                address for a week, the link goes there within a minute, and to nobody else";
+    let then = "then request the link again, which you can do once within a day. If the cluster sends e-mail and the user's \
+         address is at least a week old, the link is e-mailed within a minute to that address only";
     let text = match asked.alone_at {
         Some(_) => format!(
-            "whoever has this link comes in as this person, and there is no second operator who could say yes: act {} takes effect in a day, unless somebody refuses it; {then}",
+            "this link gives access to the user's account, and there is no second operator to approve it: approval \
+             request {} takes effect in a day unless it is refused; {then}",
             asked.id
         ),
         None => format!(
-            "whoever has this link comes in as this person, so another operator has to say yes first: hansard operator confirm {}; {then}",
+            "this link gives access to the user's account, so another operator must approve it first: hansard \
+             operator approve {}; {then}",
             asked.id
         ),
     };
@@ -239,7 +241,7 @@ async fn secret(
     hash: &[u8],
     expires_s: i64,
 ) -> Result<Option<v1::Credential>, Fault> {
-    let wanted = "`secret_hash` must be the SHA-256, 32 bytes, of a secret of 32 random bytes";
+    let wanted = "`secret_hash` must be the 32-byte SHA-256 hash of a random 32-byte secret";
     let hash: [u8; 32] = hash.try_into().map_err(|_| field(reason::INVALID_ARGUMENT, "secret_hash", wanted))?;
     attributes.set(Attribute::SecretHash, hash);
     attributes.set_number(Attribute::ExpiresS, (expires_s != 0).then_some(expires_s));
@@ -293,7 +295,7 @@ pub(super) async fn set_person_active(
 ) -> Result<v1::SetPersonActiveResponse, Fault> {
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     if person == cx.who.person {
-        let text = "nobody locks themselves out or in: another operator must do it";
+        let text = "you cannot deactivate or reactivate your own account: ask another operator";
         return Err(field(reason::INVALID_ARGUMENT, "person", text));
     }
     let mut changes = Attributes::default();
@@ -347,7 +349,7 @@ pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1:
             Deed::BelieveTime { time_us: time_us("what.believe_time.time", wanted.time)? }
         }
         // The others are asked for by calls of their own.
-        _ => return Err(field(reason::INVALID_ARGUMENT, "what", "`what` says nothing that can be asked for here")),
+        _ => return Err(field(reason::INVALID_ARGUMENT, "what", "`what` is missing or cannot be requested with this method")),
     };
     Ok(v1::AskActResponse { act: act(cx, request, &AccountAction::AskAct(deed)).await? })
 }

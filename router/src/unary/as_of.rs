@@ -43,7 +43,7 @@ pub(super) async fn read(cx: &Cx<'_>, asked: v1::ReadAsOfRequest) -> Result<v1::
         Some(Asked::ListMentions(asked)) => Answer::ListMentions(Box::pin(asked.serve(cx)).await?),
         Some(Asked::ListSaved(asked)) => Answer::ListSaved(Box::pin(asked.serve(cx)).await?),
         Some(Asked::ListInbox(asked)) => Answer::ListInbox(Box::pin(asked.serve(cx)).await?),
-        None => return Err(field(reason::INVALID_ARGUMENT, "read", "say one read, such as `list_history`")),
+        None => return Err(field(reason::INVALID_ARGUMENT, "read", "specify one read, such as `list_history`")),
     };
     let as_of = Some(oldest.0.load(Ordering::Relaxed)).filter(|time_us| *time_us < i64::MAX).map(timestamp);
     if let (Answer::ListHistory(page), Some(_)) = (&mut read, as_of) {

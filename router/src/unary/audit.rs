@@ -57,7 +57,7 @@ pub(super) async fn one<T>(cx: &Cx<'_>, listed: Listed, id: &[u8], show: ShowRow
 
 fn extent(asked: Option<v1::Extent>) -> Result<Extent, Fault> {
     let asked =
-        asked.ok_or_else(|| field(reason::INVALID_ARGUMENT, "extent", "`extent` is missing: say what it is about"))?;
+        asked.ok_or_else(|| field(reason::INVALID_ARGUMENT, "extent", "`extent` is missing: specify which messages are covered"))?;
     let groups = fields::people("extent.groups", &asked.groups)?;
     Ok(Extent {
         people: fields::people("extent.people", &asked.people)?,
@@ -91,7 +91,8 @@ pub(super) async fn ask_scope(cx: &Cx<'_>, asked: v1::AskScopeRequest) -> Result
         (true, false, false) => Grant::Reviews,
         (false, false, true) => Grant::Figures,
         _ => {
-            let text = "a scope for reviews or figures alone is good for nothing else: say one of `exports_direct`, `reviews_alone` and `figures_alone`";
+            let text = "set at most one of `exports_direct`, `reviews_alone` and `figures_alone`: a review or statistics \
+                 scope grants nothing else";
             return Err(field(reason::INVALID_ARGUMENT, "reviews_alone", text));
         }
     };
@@ -123,12 +124,13 @@ pub(super) async fn place_hold(cx: &Cx<'_>, asked: v1::PlaceHoldRequest) -> Resu
 fn check_hold(extent: &Extent) -> Result<(), Fault> {
     let Extent { people, groups, rooms, words, from_us, until_us } = extent;
     let (name, text) = if !groups.is_empty() {
-        ("extent.groups", "`extent.groups` is not for holds, as groups change: name their people")
+        ("extent.groups", "a legal hold cannot use `extent.groups`, because membership changes: list the users instead")
     } else if people.is_empty() && rooms.is_empty() && words.is_empty() && *from_us == 0 && *until_us == 0 {
-        let text = "`extent` says nothing: name people, rooms, words or a time. All that is kept is what was said from 1970-01-02 on";
+        let text = "`extent` is empty: specify users, rooms, words or a time range. To hold everything, start the range at \
+             1970-01-02";
         ("extent", text)
     } else if *until_us != 0 && until_us <= from_us {
-        ("extent.until", "`extent.until` is not after `extent.from`")
+        ("extent.until", "`extent.until` must be after `extent.from`")
     } else if words.len() > MAX_HOLD_WORDS
         || words.iter().any(|word| word.trim().is_empty() || word.len() > MAX_TITLE_BYTES)
     {
@@ -171,14 +173,14 @@ pub(super) async fn erase_messages(
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let ground = fields::why(&asked.ground)?.to_owned();
     if ground.trim().is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "ground", "`ground` is missing: an erasure has a legal ground"));
+        return Err(field(reason::INVALID_ARGUMENT, "ground", "`ground` is missing: an erasure requires a legal basis"));
     }
     let person = match asked.person.is_empty() {
         true => None,
         false => Some(fields::person("person", &asked.person)?),
     };
     if asked.seqs.is_empty() != person.is_some() || asked.seqs.len() > ERASED || asked.seqs.contains(&0) {
-        let text = format!("name 1 to {ERASED} messages by `seqs`, or a `person`");
+        let text = format!("specify either 1 to {ERASED} messages in `seqs`, or a `person`");
         return Err(field(reason::INVALID_ARGUMENT, "seqs", text));
     }
     let what = asked.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");

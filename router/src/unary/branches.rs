@@ -19,7 +19,7 @@ pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v
         field(
             reason::INVALID_ARGUMENT,
             "branch",
-            "`branch` must be empty, or the id that an entry `branch_linked` names",
+            "`branch` must be empty, or an id from a `branch_linked` entry",
         )
     })?;
     let target = match named {

@@ -46,8 +46,8 @@ pub(super) async fn start(cx: &Cx<'_>, asked: v1::StartCallRequest) -> Result<v1
     };
     let link = link.ok_or_else(|| {
         let wanted = match calls.link_hosts.join(", ") {
-            hosts if hosts.is_empty() => "the company takes no links of other meetings: leave `link` out".to_owned(),
-            hosts => format!("give the https link of a meeting at one of {hosts}"),
+            hosts if hosts.is_empty() => "your company does not allow custom meeting links: omit `link`".to_owned(),
+            hosts => format!("use an https meeting link on one of these hosts: {hosts}"),
         };
         field(reason::INVALID_ARGUMENT, "link", wanted)
     })?;
@@ -66,7 +66,7 @@ pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::
     let link = message.ok_or_else(|| Fault::Here(status::from_refusal(Refusal::NoCall)))?.text;
     let meeting = calls.meeting_of(&link);
     if meeting.is_none() && !calls.takes_own_link(&link) {
-        return Err(barred("the company no longer holds calls where this one was: start a new one"));
+        return Err(barred("your company no longer uses this call's provider: start a new call"));
     }
     refuse_outsiders(cx, room).await?;
     // All that can fail is done before the commit, so that a refusal means that nothing was recorded.
@@ -91,7 +91,7 @@ async fn refuse_outsiders(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
         return Ok(());
     }
     match rooms::view(cx, room).await {
-        Ok(Some(room)) if room.outside => Err(barred("the company allows no calls in rooms with people from outside")),
+        Ok(Some(room)) if room.outside => Err(barred("your company does not allow calls in rooms with external users")),
         // The shard refuses who is not in the room, but for a request that it has committed before.
         Err(fault) if !fault.has_reason(Refusal::RoomUnknown.reason()) => Err(fault),
         _ => Ok(()),

@@ -113,7 +113,7 @@ pub(super) fn set_notify(asked: &v1::SetRoomNotifyRequest) -> Change {
     let notify = match u8::try_from(asked.notify).ok().filter(|number| *number <= 3) {
         Some(number) => hansard_domain::Notify::from_number(number),
         None => {
-            let wanted = "`notify` must be ROOM_NOTIFY_ALL, ROOM_NOTIFY_MENTIONS or ROOM_NOTIFY_NOTHING, or unsaid";
+            let wanted = "`notify` must be ROOM_NOTIFY_ALL, ROOM_NOTIFY_MENTIONS, ROOM_NOTIFY_NOTHING, or unset";
             return Err(hansard_router_base::refuse::field(reason::INVALID_ARGUMENT, "notify", wanted));
         }
     };

@@ -77,7 +77,7 @@ async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
         Outcome::StatusView(view) => Some(view),
         _ => None,
     });
-    let nobody = || unavailable(reason::NO_LEADER, "no node says what it knows of the cluster; try again");
+    let nobody = || unavailable(reason::NO_LEADER, "no node returned the cluster status; try again");
     views.max_by_key(|view| view.revision).ok_or_else(|| Fault::There(nobody()))
 }
 
@@ -192,7 +192,7 @@ pub(super) async fn upgrade(
     match operate(cx, &asked.request_id, || Ok(Command::Upgrade(true))).await {
         // An older node decodes a command that it does not know as an empty one.
         Err(Fault::There(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
-            let text = "the node that leads meta runs an earlier release: exchange it first";
+            let text = "the node that leads meta runs an earlier release: upgrade it first";
             Err(Fault::There(errors::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, text)))
         }
         done => done.map(|_| v1::UpgradeClusterResponse {}),
@@ -215,7 +215,7 @@ pub(super) async fn revoke_token(cx: &Cx<'_>, asked: v1::RevokeTokenRequest) -> 
         _ => Err(field(
             reason::BAD_ID,
             "target",
-            "say which token by its `jti` in `token_id`, or with its `expires` in `token`, or which `person`",
+            "specify what to revoke: `token_id` (the token's `jti`), `token` (with its `expires`), or `person`",
         )),
     };
     let act = operate(cx, &asked.request_id, what).await?;

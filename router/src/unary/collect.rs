@@ -35,7 +35,7 @@ fn name(field_name: &str, text: &str) -> Result<String, Fault> {
         return Err(field(
             reason::INVALID_ARGUMENT,
             field_name,
-            format!("`{field_name}` is missing: a collection has a name"),
+            format!("`{field_name}` is missing: specify the collection's name"),
         ));
     }
     Ok(fields::line(field_name, text, MAX_NAME_BYTES)?.to_owned())
@@ -103,7 +103,7 @@ pub(super) async fn collect(
     let (request, name) = (fields::request(&asked.request_id)?, name("collection", &asked.collection)?);
     let (why, messages) = (because(cx, asked.look)?, places(&asked.messages)?);
     if messages.is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "messages", "`messages` is empty: say which"));
+        return Err(field(reason::INVALID_ARGUMENT, "messages", "`messages` is empty: specify at least one message"));
     }
     let note = fields::paragraph("note", &asked.note, MAX_REASON_BYTES)?.to_owned();
     if asked.tags.len() > MAX_TAGS {
@@ -111,13 +111,13 @@ pub(super) async fn collect(
     }
     for tag in &asked.tags {
         if fields::line("tags", tag, MAX_TAG_BYTES)?.is_empty() {
-            return Err(field(reason::INVALID_ARGUMENT, "tags", "one of `tags` is empty: leave it out"));
+            return Err(field(reason::INVALID_ARGUMENT, "tags", "`tags` contains an empty tag: remove it"));
         }
     }
     if !asked.remove {
         let seen = in_scope(cx, &why, &messages).await?;
         if let Some(MessageAt { room, seq }) = messages.iter().find(|at| !seen.contains_key(&(at.room, at.seq))) {
-            let text = format!("seq {seq} of room {room} is not there, or no scope of yours in this case shows it");
+            let text = format!("seq {seq} of room {room} does not exist, or your scopes in this case do not cover it");
             return Err(Fault::Here(status::new(tonic::Code::NotFound, Refusal::TargetUnknown.reason(), text)));
         }
     }
@@ -168,7 +168,7 @@ pub(super) async fn list_collected(
 pub(super) async fn export(cx: &Cx<'_>, asked: v1::ExportMessagesRequest) -> Result<v1::ExportMessagesResponse, Fault> {
     let (why, messages) = (because(cx, asked.look)?, places(&asked.messages)?);
     if messages.is_empty() == asked.collection.is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "collection", "name a `collection`, or `messages`, and not both"));
+        return Err(field(reason::INVALID_ARGUMENT, "collection", "specify either `collection` or `messages`, but not both"));
     }
     let (messages, what, next_page_token) = match asked.collection.is_empty() {
         true => (messages, "messages".to_owned(), String::new()),

@@ -24,7 +24,7 @@ pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result
     let is_for_notes = people.remove(&cx.who.person) && people.is_empty();
     if !is_for_notes && !(2..MAX_GROUP_TALK).contains(&(people.len() as u64)) {
         let wanted = format!(
-            "a group talk is with 2 to {} others: open a direct room for one, and create a room for more",
+            "a group DM needs 2 to {} other users: use a direct message for one, or create a room for more",
             MAX_GROUP_TALK - 1
         );
         return Err(field(reason::INVALID_ARGUMENT, "people", wanted));

@@ -126,8 +126,8 @@ pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body:
 pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
     let answer = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Json(body)).await?;
     json::encode_dynamic(&(answer.full_name)(), &answer.bytes).map_err(|error| {
-        tracing::error!(%error, method, "an answer could not be written as JSON");
-        status::new(Code::Internal, reason::INTERNAL, "the answer cannot be written as JSON by this router")
+        tracing::error!(%error, method, "failed to encode a response as JSON");
+        status::new(Code::Internal, reason::INTERNAL, "this router cannot encode the response as JSON")
     })
 }
 
@@ -162,12 +162,12 @@ async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Sta
 /// The method, if it exists, the token's scopes allow it, and the notice does not stand in its way.
 async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
     let Some(method) = Method::find(path) else {
-        let known = "see docs/protocol.md for those that exist";
-        let text = format!("there is no method {:?}; {known}", path.chars().take(128).collect::<String>());
+        let known = "see docs/protocol.md for the available methods";
+        let text = format!("unknown method {:?}; {known}", path.chars().take(128).collect::<String>());
         return Err(status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text));
     };
     if !cx.who.scopes.allow(method.scope) {
-        let text = format!("this token may not be used for {}: make one with another scope, or sign in", method.path);
+        let text = format!("this token's scopes do not allow {}: create a token with another scope, or sign in", method.path);
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     if !method.flags.before_notice {
@@ -228,7 +228,7 @@ impl Cx<'_> {
 
 fn read<M: Message + Name + Default>(body: Body) -> Result<M, Fault> {
     M::decode(encoded(body, M::full_name)?)
-        .map_err(|error| invalid_body(format!("the body is no {}: {error}", M::full_name())))
+        .map_err(|error| invalid_body(format!("the body is not a valid {}: {error}", M::full_name())))
 }
 
 /// Returns the protobuf encoding of a body. This is not generic, so that it is compiled once for all methods.
@@ -246,7 +246,7 @@ fn encoded(body: Body, full_name: fn() -> String) -> Result<Bytes, Fault> {
         Body::Any(any) if type_name(&any) == full_name() => Ok(any.value.into()),
         Body::Any(any) => {
             let found: String = type_name(&any).chars().take(128).collect();
-            Err(invalid_body(format!("this method takes a {}, and the body is a {found:?}", full_name())))
+            Err(invalid_body(format!("this method expects a {}, but the body is a {found:?}", full_name())))
         }
     }
 }

@@ -36,12 +36,12 @@ pub(super) async fn cut(cx: &Cx<'_>, asked: v1::CutPersonRequest) -> Result<v1::
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     cx.only_operators()?;
     if person == cx.who.person {
-        let text = "nobody cuts themselves off: another operator must do it";
+        let text = "you cannot suspend your own account: ask another operator";
         return Err(field(reason::INVALID_ARGUMENT, "person", text));
     }
     let why = fields::why(&asked.reason)?;
     if why.trim().is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: the record says why"));
+        return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: the audit log requires one"));
     }
     let changes = Attributes::default().with(Attribute::Cut, why);
     let change = AccountAction::ChangeAccount { person, revision: 0, changes };
@@ -73,7 +73,7 @@ pub(super) async fn redact_sent(cx: &Cx<'_>, asked: v1::RedactSentRequest) -> Re
 fn look(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::LookAtSent, Fault> {
     let person = bytes(fields::person("person", person)?);
     let since =
-        since.ok_or_else(|| field(reason::INVALID_ARGUMENT, "since", "`since` is missing: say from when on"))?;
+        since.ok_or_else(|| field(reason::INVALID_ARGUMENT, "since", "`since` is missing: specify a start time"))?;
     let since_us = since.seconds.saturating_mul(1_000_000).saturating_add(i64::from(since.nanos) / 1_000);
     Ok(wire::LookAtSent { person, since_us, limit: LOOKED_AT, ..wire::LookAtSent::default() })
 }

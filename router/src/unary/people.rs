@@ -63,7 +63,7 @@ pub(super) async fn found(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, F
 fn unknown(fault: Fault) -> Fault {
     match fault {
         Fault::There(refused) if status::has_reason(&refused, reason::PERSON_UNKNOWN) => {
-            let (text, metadata) = ("nobody who is known has this subject", [("field", "subject".to_owned())]);
+            let (text, metadata) = ("no user has this subject", [("field", "subject".to_owned())]);
             Fault::Here(status::with_metadata(Code::NotFound, reason::PERSON_UNKNOWN, text, metadata))
         }
         other => other,
@@ -77,7 +77,7 @@ pub(super) async fn set_absence(cx: &Cx<'_>, asked: v1::SetAbsenceRequest) -> Re
     let absence = if absent { absence } else { v1::Absence::default() };
     let micros = |name: &'static str, at: Option<prost_types::Timestamp>| match at {
         Some(at) if !convert::SECONDS.contains(&at.seconds) => {
-            Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be a time of the years 1 to 9999")))
+            Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be in the years 1 to 9999")))
         }
         at => Ok(at.map(|at| at.seconds * 1_000_000)),
     };

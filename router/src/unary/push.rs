@@ -18,7 +18,7 @@ pub(super) async fn subscribe(
     let credential = browser.ok_or_else(|| Fault::There(status::from_refusal(Refusal::BrowsersOnly)))?;
     for (name, key, length) in [("p256dh", &asked.p256dh, 65), ("auth", &asked.auth, 16)] {
         if key.len() != length {
-            let text = format!("`{name}` has {length} bytes: take it from the browser's PushSubscription");
+            let text = format!("`{name}` must be {length} bytes: copy it from the browser's PushSubscription");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
         }
     }
@@ -36,7 +36,7 @@ pub(super) async fn unsubscribe(
     cx: &Cx<'_>,
     asked: v1::UnsubscribePushRequest,
 ) -> Result<v1::UnsubscribePushResponse, Fault> {
-    let wrong = |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` is an id from ListPushSubscriptions");
+    let wrong = |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
     let credential = asked.credential.parse().map_err(wrong)?;
     commit(cx, &asked.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
     Ok(v1::UnsubscribePushResponse {})

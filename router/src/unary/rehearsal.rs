@@ -19,7 +19,7 @@ const DAYS: RangeInclusive<u32> = 1..=366;
 pub(super) async fn page(cx: &Cx<'_>, asked: v1::RehearsePolicyRequest) -> Result<v1::RehearsePolicyResponse, Fault> {
     cx.only_operators()?;
     if !DAYS.contains(&asked.days) {
-        return Err(field(reason::INVALID_ARGUMENT, "days", "`days` says how far back: 1 to 366"));
+        return Err(field(reason::INVALID_ARGUMENT, "days", "`days` must be 1 to 366"));
     }
     let wire::LookAtShard { case, reason, .. } = because(cx, asked.look)?;
     let (place, shards) = (PageCursor::read(&asked.page_token)?, cx.edge.directory.shards());

@@ -22,7 +22,7 @@ pub(super) async fn set_retention(
         Some(v1::retention::Of::Group(group)) => {
             RetentionTarget::Group(GroupId::from_bytes(*fields::person("retention.group", group)?.as_bytes()))
         }
-        _ => return Err(field(reason::INVALID_ARGUMENT, "retention.of", "say what `retention` is for")),
+        _ => return Err(field(reason::INVALID_ARGUMENT, "retention.of", "specify what `retention` applies to")),
     };
     let seconds = match wanted.keep {
         None => Some(0),
@@ -32,7 +32,7 @@ pub(super) async fn set_retention(
         field(
             reason::INVALID_ARGUMENT,
             "retention.keep",
-            "`keep` must be whole seconds, at least one; leave it out for ever",
+            "`keep` must be a positive whole number of seconds; omit it to keep messages indefinitely",
         )
     };
     let seconds = seconds.ok_or_else(bad)?;
@@ -52,7 +52,7 @@ pub(super) async fn set_least_time(
             RetentionTarget::Group(GroupId::from_bytes(*fields::person("least.group", group)?.as_bytes()))
         }
         None => {
-            let text = "a least time is for a room or a group: say which in `least`";
+            let text = "`least` must specify the room or group that the minimum retention period applies to";
             return Err(field(reason::INVALID_ARGUMENT, "least.of", text));
         }
     };
@@ -61,7 +61,7 @@ pub(super) async fn set_least_time(
         _ if asked.clear => None,
         Some(seconds) => Some(LeastTime { seconds, strict: wanted.strict }),
         None => {
-            let text = "`keep` must be whole seconds, at least one";
+            let text = "`keep` must be a positive whole number of seconds";
             return Err(field(reason::INVALID_ARGUMENT, "least.keep", text));
         }
     };

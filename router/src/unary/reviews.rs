@@ -36,14 +36,14 @@ pub(super) async fn decide(cx: &Cx<'_>, asked: v1::DecideReviewRequest) -> Resul
     let request = fields::request(&asked.request_id)?;
     let id = asked.id.split_once('.').and_then(|(room, item)| Some((room.parse().ok()?, item.parse().ok()?)));
     let (room, item): (RoomId, u64) =
-        id.ok_or_else(|| field(reason::INVALID_ARGUMENT, "id", "`id` is none that ListReviews gave"))?;
+        id.ok_or_else(|| field(reason::INVALID_ARGUMENT, "id", "`id` must be an id from ListReviews"))?;
     if !(1..=3).contains(&asked.decision) {
         let wanted = "`decision` must be REVIEW_DECISION_RELEASED, REVIEW_DECISION_REJECTED or REVIEW_DECISION_SEEN";
         return Err(field(reason::INVALID_ARGUMENT, "decision", wanted));
     }
     for (name, value) in [("case", &asked.case), ("note", &asked.note)] {
         if value.trim().is_empty() {
-            let text = format!("`{name}` is missing: each decision says for which case it is, and why");
+            let text = format!("`{name}` is missing: a review decision requires a case and a note");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
         }
     }

@@ -30,7 +30,7 @@ pub(super) async fn create(
             done => return done.map(|_| room),
         }
     }
-    let text = "this router has not heard of the rescue of the room's shard yet";
+    let text = "this router has not learned of the shard's failover yet";
     Err(Fault::There(refuse::unavailable(reason::DIRECTORY_STALE, text)))
 }
 

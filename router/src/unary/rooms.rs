@@ -31,7 +31,7 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
         Ok(v1::Visibility::Private | v1::Visibility::Unspecified) => (Visibility::Private, "private"),
         _ => {
             let wanted =
-                "`visibility` must be VISIBILITY_PUBLIC or VISIBILITY_PRIVATE; for two people there is OpenDirectRoom";
+                "`visibility` must be VISIBILITY_PUBLIC or VISIBILITY_PRIVATE; use OpenDirectRoom for a direct message";
             return Err(field(reason::BAD_VISIBILITY, "visibility", wanted));
         }
     };
@@ -72,7 +72,7 @@ pub(super) async fn open_direct(
     let request = fields::request(&asked.request_id)?;
     let peer = fields::person("person", &asked.person)?;
     if peer == cx.who.person {
-        return Err(field(reason::DIRECT_WITH_SELF, "person", "a direct room is for two people; `person` is you"));
+        return Err(field(reason::DIRECT_WITH_SELF, "person", "you cannot open a direct message with yourself; `person` must be another user"));
     }
     exists(cx, peer).await?;
     claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;
@@ -159,7 +159,7 @@ pub(super) async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {
     match cx.ask(Target::Meta, call).await? {
         Outcome::People(page) if !page.people.is_empty() => Ok(()),
         Outcome::People(_) => {
-            let text = "there is no such person; ResolvePerson gives an id to a subject";
+            let text = "no such user; use ResolvePerson to get the id for a subject";
             let metadata = [("field", "person".to_owned())];
             Err(Fault::Here(status::with_metadata(Code::NotFound, reason::PERSON_UNKNOWN, text, metadata)))
         }

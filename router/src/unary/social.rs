@@ -99,7 +99,7 @@ async fn picture(uploaded: Bytes, kind: Icon) -> Result<Picture, Fault> {
 }
 
 fn handle(name: String) -> Result<String, Fault> {
-    let text = "`name` must have 2 to 32 of a-z, 0-9, - and _, with a letter among them";
+    let text = "`name` must be 2 to 32 characters from a-z, 0-9, - and _, including at least one letter";
     if is_handle(&name) { Ok(name) } else { Err(field(reason::BAD_NAME, "name", text)) }
 }
 

@@ -148,7 +148,7 @@ impl Transport for WebSocket {
 }
 
 fn wrong_kind(wanted: &str) -> FrameFault {
-    FrameFault::Malformed(format!("this subprotocol has {wanted} only"), FrameIds::default())
+    FrameFault::Malformed(format!("this subprotocol accepts {wanted} only"), FrameIds::default())
 }
 
 /// The fault that ends the session for a violation. A client that does not speak WebSocket is told nothing.

@@ -53,7 +53,7 @@ pub(crate) async fn connect(
         Some(_) => (Codec::Proto, PROTO),
         None => {
             let text =
-                format!("Ask for the WebSocket subprotocol {JSON} (ProtoJSON text) or {PROTO} (binary protobuf).\n");
+                format!("Request the WebSocket subprotocol {JSON} (ProtoJSON text) or {PROTO} (binary protobuf).\n");
             return (StatusCode::BAD_REQUEST, text).into_response();
         }
     };

@@ -213,7 +213,7 @@ pub(super) mod tests {
             ("a text in fragments", [frame(0x01, b"a"), frame(0x80, b"\xc3")].concat(), NotUtf8),
             ("a close reason", frame(0x88, b"\x03\xe8\xff"), NotUtf8),
             ("a long ping", frame(0x89, &[0; 126]), TooLarge),
-            ("a header alone", [&[0x82][..], &[0xff; 13]].concat(), TooLarge),
+            ("only a header", [&[0x82][..], &[0xff; 13]].concat(), TooLarge),
             ("fragments together", [frame(0x02, &half), frame(0x00, &half)].concat(), TooLarge),
         ] {
             assert_eq!(read(&bytes, 4_096), Err(expected), "{what}");

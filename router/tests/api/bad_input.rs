@@ -135,7 +135,7 @@ async fn refusals_are_typed_and_reported() {
             |reason: &str| reported.iter().filter(|(found, _)| found == reason).map(|(_, count)| count).sum::<u64>();
         if of("TEXT_TOO_LONG") == 3 && of("BAD_ID") == 3 && of("NOT_OPERATOR") == 3 {
             assert_eq!(of("ROOM_UNKNOWN"), 0, "the node's own refusals are the node's to record");
-            assert_eq!(stage.node.world.lock().unwrap().lost_reports, 0, "what was not told was asked again");
+            assert_eq!(stage.node.world.lock().unwrap().lost_reports, 0, "failed reports were retried");
             break;
         }
         assert!(Instant::now() < deadline, "{reported:?}");

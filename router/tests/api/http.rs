@@ -105,7 +105,7 @@ async fn pages_are_guarded_and_there_is_one_for_every_place_within_the_client() 
     }
     for path in ["/v1/none", "/assets/none.js", "/../Cargo.toml", "/%2e%2e/Cargo.toml"] {
         let none = ask(&stage.router.ws_addr, &format!("GET {path}"), &[], "").await;
-        assert!(none.code == 404 && none.body.contains("nothing here"), "{path}: {none:?}");
+        assert!(none.code == 404 && none.body.contains("Not found."), "{path}: {none:?}");
     }
     if hansard_web::file("index.html").is_some() {
         assert_eq!((page.code, page.headers["cache-control"].as_str()), (200, "no-cache"));

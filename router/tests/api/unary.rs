@@ -86,7 +86,7 @@ async fn bodies_that_never_end_keep_out_nobody_but_their_sender() {
     list(&channel(&stage).await, &stage.token("alice"), whole()).await.expect("others have places of their own");
     stage.client(Carrier::Grpc, "mallory").await;
     while too_slow.load(Ordering::Relaxed) == 0 {
-        assert!(Instant::now() < deadline, "the slow ones are told so");
+        assert!(Instant::now() < deadline, "the slow clients get an error");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     assert!(slow_ones.try_join_next().is_none(), "none of them heard anything else");

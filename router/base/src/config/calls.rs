@@ -35,15 +35,16 @@ pub struct CallConfig {
 pub enum CallConfigError {
     /// No link can be made of it.
     #[error(
-        "call_url is {0}: write an https URL with {{meeting}} once behind its host, such as https://meet.example.com/{{meeting}}"
+        "invalid call_url {0}: expected an https URL with {{meeting}} once after the host, such as \
+         https://meet.example.com/{{meeting}}"
     )]
     Url(String),
     /// It is more or less than a host.
-    #[error("call_link_hosts has {0:?}: write hosts alone, such as teams.microsoft.com or *.zoom.us")]
+    #[error("invalid call_link_hosts entry {0:?}: expected a host name, such as teams.microsoft.com or *.zoom.us")]
     Host(String),
     /// No token can be made, or no safe one.
     #[error(
-        "tokens for Jitsi take call_url, call_jitsi_app_id, and a call_jitsi_secret of at least {SECRET_BYTES} bytes"
+        "Jitsi tokens require call_url, call_jitsi_app_id, and a call_jitsi_secret of at least {SECRET_BYTES} bytes"
     )]
     Tokens,
 }

@@ -110,8 +110,8 @@ pub struct RouterConfig {
 pub enum ConfigError {
     /// A non-loopback address would use plaintext.
     #[error(
-        "{key} is {address}, which is not loopback, and {missing} is not set: give it certificates, or say \
-         allow_plaintext = true if something in front of this router encrypts"
+        "{key} is {address}, which is not loopback, and {missing} is not set: configure TLS certificates, or set \
+         allow_plaintext = true if a proxy in front of this router provides encryption"
     )]
     Plaintext {
         /// The setting.
@@ -123,18 +123,19 @@ pub enum ConfigError {
     },
     /// The key set would be fetched in plaintext, so an attacker on the path could replace it.
     #[error(
-        "jwks is {0}, which is neither https nor loopback: whoever is on the way could make tokens of their own; give an https URL or \
-         a file, or say allow_plaintext = true if the way is safe"
+        "jwks is {0}, which is neither https nor loopback, so an attacker on the network could forge tokens: use an \
+         https URL or a file, or set allow_plaintext = true if the network is trusted"
     )]
     PlaintextKeys(String),
     /// A required setting is empty.
     #[error("{0} is empty")]
     Empty(&'static str),
     /// There is no such zone for a router.
-    #[error("zone is {0:?}: write inside, or dmz for a router where people from outside the company sign in, too")]
+    #[error("invalid zone {0:?}: expected inside, or dmz for a router that also serves external users")]
     Zone(String),
     /// `advertise_ws` is not a WebSocket URL that clients can dial.
-    #[error("advertise_ws is {0}: clients dial ws://host:port/v1/connect, or wss:// where something encrypts")]
+    #[error("invalid advertise_ws \"{0}\": expected ws://HOST:PORT/v1/connect, or wss://HOST:PORT/v1/connect if clients \
+         connect over TLS")]
     WebSocketUrl(String),
     /// The sign-in settings are unusable or unsafe.
     #[error(transparent)]

@@ -74,34 +74,37 @@ impl Default for SignInConfig {
 pub enum SignInError {
     /// Demo accounts are enabled on a non-loopback address.
     #[error(
-        "demo_people lets everybody in who reaches ws_listen, which is {0}: it is for loopback alone; leave it out where people work"
+        "demo_people lets anyone sign in, so it requires a loopback address, but ws_listen is {0}: remove \
+         demo_people in production"
     )]
     OpenDemo(String),
     /// `public_url` is not a plain origin.
-    #[error("public_url is {0}: say https://host or https://host:port, without a path")]
+    #[error("invalid public_url \"{0}\": expected https://HOST or https://HOST:PORT, without a path")]
     PublicUrl(String),
     /// The issuer is not an https URL, so an attacker on the path could forge sign-ins.
-    #[error("issuer is {0}, where people are to sign in: it must be an https URL")]
+    #[error("invalid issuer \"{0}\": browser sign-in requires an https URL")]
     Issuer(String),
     /// An issuer that vouches for people of every company.
     #[error(
-        "issuer is {0}, which vouches for people of every company: name the tenant, as in https://login.microsoftonline.com/TENANT/v2.0"
+        "issuer {0} accepts users of every organisation: name your tenant, as in \
+         https://login.microsoftonline.com/TENANT/v2.0"
     )]
     EveryTenant(String),
     /// An issuer where everybody in the world has an account.
-    #[error("at {GOOGLE} everybody has an account: say whose are let in, as in oidc_require = [\"hd=example.com\"]")]
+    #[error("anyone can create an account at {GOOGLE}: restrict sign-in to your domain, as in oidc_require = \
+         [\"hd=example.com\"]")]
     Everybody,
     /// An entry of `oidc_require` is not of the form `claim=value`.
-    #[error("oidc_require has {0:?}: say claim=value, as in hd=example.com")]
+    #[error("invalid oidc_require entry {0:?}: expected claim=value, such as hd=example.com")]
     Require(String),
     /// A client secret is set without a client id.
-    #[error("oidc_client_secret is set, and oidc_client_id is not: give both")]
+    #[error("oidc_client_secret is set, but oidc_client_id is not: set both")]
     SecretAlone,
     /// The LDAP settings are invalid.
     #[error("{0}")]
     Ldap(String),
     /// The session lifetime is zero or too long.
-    #[error("browser_session_hours is {0}: say 1 to {MAX_SESSION_HOURS}")]
+    #[error("invalid browser_session_hours {0}: expected 1 to {MAX_SESSION_HOURS}")]
     Hours(u64),
 }
 
@@ -121,7 +124,7 @@ impl SignInConfig {
             self.ldap.directory().map_err(|error| SignInError::Ldap(error.to_string()))?;
         } else if !self.ldap.base.is_empty() {
             return Err(SignInError::Ldap(
-                "ldap_base is set, and ldap_urls is not: say where the directory is".to_owned(),
+                "ldap_base is set, but ldap_urls is not: set ldap_urls to your LDAP servers".to_owned(),
             ));
         }
         if let Some(wrong) =

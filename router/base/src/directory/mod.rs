@@ -119,7 +119,7 @@ impl Directory {
     /// # Errors
     /// When no node has been reached yet.
     pub fn cluster(&self) -> Result<(ClusterId, Vec<ClusterId>), Status> {
-        let unknown = || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not reached the cluster yet");
+        let unknown = || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not connected to the cluster yet");
         self.read().cluster().cloned().ok_or_else(unknown)
     }
 
@@ -162,9 +162,10 @@ impl Directory {
             return Ok(());
         }
         let text = match self.read().office.is_over(&*self.clock) {
-            true => "this office is cut off from the rest of the company and its lease is over, so it admits nobody",
+            true => "this office is isolated and its lease has expired, so it refuses all clients until it reconnects",
             false => {
-                "this router has had no sure news of revocations for 10 s, so it admits nobody; try another router"
+                "this router refuses clients because it has received no revocation updates for 10 s; try another \
+                 router"
             }
         };
         Err(refuse::unavailable(reason::DIRECTORY_STALE, text))

@@ -381,7 +381,7 @@ impl State {
                 (None, _) => known.doubted = None,
                 (Some(_), None) => known.doubted = Some(Moment::now(clock)),
                 (Some(other), Some(since)) if since.uptime_elapsed(clock) >= DIRECTORY_DOUBT => {
-                    tracing::warn!(%shard, term = known.term, now = other.0, "the shard is led in an earlier term than was known");
+                    tracing::warn!(%shard, term = known.term, now = other.0, "shard leader reports an earlier term than before");
                     known.becomes(*shard, other, changes);
                 }
                 _ => {}
@@ -399,7 +399,7 @@ impl State {
         };
         let since = *self.doubted.get_or_insert_with(|| Moment::now(clock));
         if since.uptime_elapsed(clock) >= DIRECTORY_DOUBT {
-            tracing::warn!(known = self.revision, now = revision, "the cluster has gone back to an earlier time");
+            tracing::warn!(known = self.revision, now = revision, "cluster revision went backwards");
             let placement = placement.cloned();
             (self.revision, self.doubted) = (revision, None);
             if let Some(placement) = placement {

@@ -104,7 +104,7 @@ fn revocations_come_in_parts_and_end_with_their_tokens() {
         assert!(state.token_revoked(&format!("{hour} 0")));
         assert!(state.tokens.len() <= 4_000, "{}", state.tokens.len());
     }
-    assert!(!state.token_revoked("a") && state.token_revoked("b"), "nobody said when it ends");
+    assert!(!state.token_revoked("a") && state.token_revoked("b"), "its expiry is unknown");
 }
 
 // Promise revoked-within-a-second: A router without news of revocations admits nobody after 10 s, and closes its
@@ -202,7 +202,7 @@ fn a_restored_cluster_is_believed_though_its_terms_and_revisions_went_back() {
     clock.advance(20 * SECOND);
     assert!(!state.admits(&clock));
     say(&mut state, &clock, 1, news());
-    assert!(state.admits(&clock), "its news are fresh again");
+    assert!(state.admits(&clock), "its updates are fresh again");
 }
 
 // Promise backups-restore.

@@ -62,7 +62,7 @@ fn code(refused: &Status) -> StatusCode {
 
 /// Answers 405 on paths that accept only POST.
 pub async fn only_post() -> Response {
-    (StatusCode::METHOD_NOT_ALLOWED, "This path takes POST, with JSON in the body.\n").into_response()
+    (StatusCode::METHOD_NOT_ALLOWED, "This path accepts only POST requests with a JSON body.\n").into_response()
 }
 
 #[cfg(test)]

@@ -86,10 +86,10 @@ impl Sessions {
         let of_person = state.by_person.count(&principal.person);
         for (found, limit, whose) in [
             (state.here.len(), self.rates.sessions, "this router"),
-            (of_person, self.rates.person_sessions, "a person here"),
+            (of_person, self.rates.person_sessions, "a user on this router"),
         ] {
             if found >= limit {
-                let text = format!("{whose} has at most {limit} sessions; try another router");
+                let text = format!("{whose} can have at most {limit} sessions; try another router");
                 let metadata = [("limit", limit.to_string())];
                 let full = status::with_metadata(Code::ResourceExhausted, reason::TOO_MANY_SESSIONS, text, metadata);
                 return Err(status::add_retry(full, std::time::Duration::from_secs(5)));
@@ -166,7 +166,7 @@ impl Sessions {
         self.end_before(person, epoch, &revoked());
         // The person's bots must reconnect: if their owner has left, they get nothing more, and nodes tell them so
         // then.
-        let text = "the account of this bot's owner has changed: come back with the same token";
+        let text = "the account of this bot's owner has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
         let state = self.lock();
@@ -179,7 +179,7 @@ impl Sessions {
 
     /// Makes a person's sessions from before `epoch` reconnect with the same tokens, because their roles have changed.
     pub fn renew_person(&self, person: PersonId, epoch: u64) {
-        let text = "your role has changed: come back with the same token";
+        let text = "your role has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         self.end_before(person, epoch, &CloseOrder { status, after: Some(std::time::Duration::ZERO) });
     }

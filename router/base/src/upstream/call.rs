@@ -31,7 +31,7 @@ use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
 /// What people are told of an unknown outcome.
-const UNKNOWN: &str = "no leader answered in time; the outcome is unknown: send again with the same request id";
+const UNKNOWN: &str = "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
 
 /// How a failed attempt ended, which decides whether to retry.
 #[derive(Debug)]
@@ -300,7 +300,7 @@ impl Upstream {
             false => Again::Refused(self.naming_office(target, status::office_alone(self.site()))),
         };
         let route = self.directory.route_now(target).map_err(out_of_reach)?;
-        let route = route.ok_or_else(|| elsewhere("the placement is not known yet"))?;
+        let route = route.ok_or_else(|| elsewhere("the shard placement is not known yet"))?;
         let leader = hint.or(route.leader).ok_or_else(|| elsewhere("the shard's leader is not known"))?;
         let conn = self.conn(leader).ok_or_else(|| elsewhere("the shard's leader cannot be reached"))?;
         Ok((route, conn))
@@ -429,7 +429,7 @@ mod tests {
             tokio::task::yield_now().await;
             told.notify_waiters();
         }
-        assert!(!pause.is_finished(), "the news of other shards are none");
+        assert!(!pause.is_finished(), "updates of other shards are ignored");
         news.store(true, Ordering::SeqCst);
         told.notify_waiters();
         tokio::time::timeout(LONG / 2, pause).await.expect("it ends at once").unwrap();

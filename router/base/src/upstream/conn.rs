@@ -69,7 +69,7 @@ impl Conn {
             }
         }
         if self.protocol < PUBLIC_READS && matches!(call.call, Some(Call::Read(_))) {
-            let text = "the node is of a release that answers no public requests";
+            let text = "the node's release does not support this request";
             return Ok(Outcome::Status(status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text)));
         }
         let (caller, answered) = oneshot::channel();

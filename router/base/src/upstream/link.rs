@@ -33,17 +33,17 @@ const MAX_BATCH: usize = 64 << 20;
 pub enum LinkError {
     #[error("{0}")]
     Status(#[from] tonic::Status),
-    #[error("the address is none: {0}")]
+    #[error("invalid address: {0}")]
     Address(#[from] std::io::Error),
-    #[error("the node said no welcome in time")]
+    #[error("timed out waiting for the node's welcome")]
     Silent,
-    #[error("a message cannot be read: {0}")]
+    #[error("cannot decode a message: {0}")]
     Unreadable(#[from] prost::DecodeError),
-    #[error("the first message was no welcome")]
+    #[error("the node's first message was not a welcome")]
     NoWelcome,
-    #[error("the node is of another cluster; point this router at nodes of one cluster only")]
+    #[error("the node belongs to another cluster; point this router at the nodes of a single cluster")]
     OtherCluster,
-    #[error("the node is linked by another address already")]
+    #[error("the node is already connected through another address")]
     Alias,
 }
 

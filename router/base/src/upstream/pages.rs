@@ -26,7 +26,7 @@ impl Upstream {
     ) -> Result<Option<Share>, Status> {
         let Some(who) = who.filter(|_| answer_kib(call) > 0) else { return Ok(None) };
         let share = self.pages.wait(self.holder(who, target), Instant::now() + CALL_TIMEOUT).await;
-        share.map(Some).ok_or_else(|| refuse::overloaded("pages of a person at a shard", PAGES_PER_PERSON))
+        share.map(Some).ok_or_else(|| refuse::overloaded("page reads per user and shard", PAGES_PER_PERSON))
     }
 
     /// A permit for a paged read, if one is free now.

@@ -110,7 +110,7 @@ mod tests {
         assert!(calls.remove(first).is_some() && calls.remove(first).is_none());
         let second = calls.add(waiting(1)).unwrap();
         assert_ne!(first, second);
-        assert!(calls.remove(first).is_none(), "an answer that comes twice is nobody else's");
+        assert!(calls.remove(first).is_none(), "a duplicate response matches no other call");
         for _ in 1..LINK_CALLS {
             assert!(calls.add(waiting(1)).is_some());
         }

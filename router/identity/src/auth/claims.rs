@@ -18,29 +18,30 @@ use super::roles::OperatorRule;
 pub enum TokenError {
     /// The token cannot be parsed.
     #[error(
-        "this is neither a signed JWT nor a token of this cluster; other opaque and encrypted tokens cannot be checked here"
+        "the token is neither a signed JWT nor a token issued by this cluster; other opaque or encrypted tokens are \
+         not supported"
     )]
     Malformed,
     /// It is signed in a way that is not taken.
     #[error("the token's `alg` must be RS256, PS256, ES256, ES384, EdDSA or Ed25519")]
     Algorithm,
     /// The header has `crit`, and no critical extension is supported.
-    #[error("the token's header has `crit`, and nothing that it could ask for is known here")]
+    #[error("the token's header has `crit`, but no critical extensions are supported")]
     Critical,
     /// Its key is not among those that are trusted.
-    #[error("the token's key is not known here; is it of the right issuer?")]
+    #[error("the token is signed with an unknown key; check its issuer")]
     UnknownKey,
     /// The token is not known here, and too many other lookups from the same address are waiting.
-    #[error("too many tokens that are not known come from this address")]
+    #[error("too many unknown tokens from this address")]
     TooManyUnknown,
     /// No keys are available from the identity provider.
-    #[error("the identity provider does not answer, so no token can be checked: try again later")]
+    #[error("cannot verify the token because the identity provider is unreachable: try again later")]
     NoKeys,
     /// The token has the cluster's own format, but matches no credential.
-    #[error("no token like this is known here: it has ended, or never was one")]
+    #[error("unknown token: it has expired, was revoked, or was never issued")]
     Unknown,
     /// Its signature does not fit.
-    #[error("the token's signature does not fit its key")]
+    #[error("the token's signature is invalid")]
     Forged,
     /// A claim that must be there is missing, or is of another form.
     #[error("the token needs the claim `{claim}`, {wanted}")]
@@ -51,10 +52,10 @@ pub enum TokenError {
         wanted: &'static str,
     },
     /// The claim that names people is missing.
-    #[error("the token needs the claim `{0}`, a text of 1 to 256 bytes, which names the person here")]
+    #[error("the token needs the claim `{0}`, a string of 1 to 256 bytes that identifies the user")]
     NoPerson(String),
     /// It is of another issuer.
-    #[error("the token is of another issuer: its `iss` must be exactly {0:?}")]
+    #[error("the token is from another issuer: its `iss` must be exactly {0:?}")]
     WrongIssuer(String),
     /// It is for another audience.
     #[error("the token is for another audience: {0:?} must be in its `aud`")]
@@ -63,17 +64,17 @@ pub enum TokenError {
     #[error("{}", refuse::EXPIRED_TEXT)]
     Expired,
     /// The token is not valid yet.
-    #[error("the token is not valid yet; are the clocks right?")]
+    #[error("the token is not valid yet; check the clocks of the issuer and the router")]
     TooEarly,
     /// The token is an ID token or a logout token, not an access token.
-    #[error("this token tells of somebody who signs in or out by a browser; calls need an access token")]
+    #[error("this is an ID token or a logout token; API calls require an access token")]
     OtherPurpose,
     /// It was revoked.
     #[error("{}", refuse::REVOKED_TEXT)]
     Revoked,
     /// The person's tokens were revoked just now, and new ones are not good yet.
     #[error(
-        "the person's tokens were revoked; come back with one that is issued at {} or later",
+        "the user's tokens were revoked; use a token issued at {} or later",
         convert::timestamp_s(*good_from_s)
     )]
     RevokedUntil {
@@ -190,7 +191,7 @@ impl Claims {
 
     /// Checks the issuer and audience of a token whose signature has been verified.
     pub(crate) fn check_parties(&self, wanted: &TokenRules) -> Result<(), TokenError> {
-        let issuer = self.text("iss").ok_or(TokenError::Claim { claim: "iss", wanted: "a text" })?;
+        let issuer = self.text("iss").ok_or(TokenError::Claim { claim: "iss", wanted: "a string" })?;
         if issuer != wanted.issuer {
             return Err(TokenError::WrongIssuer(wanted.issuer.clone()));
         }
@@ -222,7 +223,7 @@ impl Claims {
         let (issued_s, expires_s) = self.check_times(wanted.leeway, now_us)?;
         let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;
         let name = |claim| self.text(claim).filter(|name| (1..=MAX_SUBJECT_BYTES).contains(&name.len()));
-        let subject = name("sub").ok_or(TokenError::Claim { claim: "sub", wanted: "a text of 1 to 256 bytes" })?;
+        let subject = name("sub").ok_or(TokenError::Claim { claim: "sub", wanted: "a string of 1 to 256 bytes" })?;
         // Keep `sub` as the former subject, so that a person first known by it keeps their identity.
         let (subject, former_subject) = match wanted.person_claim.as_str() {
             "sub" => (subject, ""),
@@ -292,7 +293,7 @@ impl Claims {
         match self.0.get("aud") {
             Some(Value::String(one)) => Ok(one == audience),
             Some(Value::Array(many)) => Ok(many.iter().any(|one| one.as_str() == Some(audience))),
-            _ => Err(TokenError::Claim { claim: "aud", wanted: "a text or a list of texts" }),
+            _ => Err(TokenError::Claim { claim: "aud", wanted: "a string or a list of strings" }),
         }
     }
 }

@@ -52,7 +52,7 @@ impl Issuer {
         let is_plain = |url: &str| self.url.starts_with("https:") && !url.starts_with("https:");
         let places = [&found.authorization_endpoint, &found.token_endpoint, &found.jwks_uri];
         if let Some(plain) = places.into_iter().find(|url| is_plain(url)) {
-            return Err(wrong(format!("it names {plain:?}, which is not encrypted")));
+            return Err(wrong(format!("the discovery document lists {plain:?}, which is not encrypted")));
         }
         // UserInfo is optional, so a plaintext endpoint is dropped instead of failing the sign-in.
         found.userinfo_endpoint.take_if(|url| is_plain(url));

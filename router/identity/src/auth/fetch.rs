@@ -31,7 +31,7 @@ const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
     /// The URL cannot be used.
-    #[error("{url:?} is no http or https URL: {why}")]
+    #[error("{url:?} is not a valid http or https URL: {why}")]
     Url {
         /// The URL.
         url: String,
@@ -39,7 +39,7 @@ pub enum FetchError {
         why: String,
     },
     /// The authorities cannot be read.
-    #[error("cannot read the authorities in {path}: {why}; name a PEM file with `jwks_ca`")]
+    #[error("cannot read the CA certificates in {path}: {why}; set `jwks_ca` to a PEM file")]
     Roots {
         /// The file.
         path: PathBuf,
@@ -47,7 +47,7 @@ pub enum FetchError {
         why: String,
     },
     /// The provider goes by another name than the settings have.
-    #[error("{url} is that of the issuer {issuer:?}; set `issuer` to exactly that, if it is the right one")]
+    #[error("{url} reports the issuer {issuer:?}; if this is the right provider, set `issuer` to exactly that value")]
     OtherIssuer {
         /// Where it says so.
         url: String,
@@ -83,11 +83,11 @@ impl Fetch {
         let wrong = |why: &str| FetchError::Url { url: url.to_owned(), why: why.to_owned() };
         let uri: Uri = url.parse().map_err(|error: http::uri::InvalidUri| wrong(&error.to_string()))?;
         let authority = uri.authority().map(|all| all.as_str().rsplit('@').next().unwrap_or_default().to_owned());
-        let (host, authority) = uri.host().zip(authority).ok_or_else(|| wrong("it names no host"))?;
+        let (host, authority) = uri.host().zip(authority).ok_or_else(|| wrong("the host is missing"))?;
         let (roots, port) = match uri.scheme_str() {
             Some("http") => (None, 80),
             Some("https") => (Some(roots.unwrap_or(Path::new(SYSTEM_ROOTS)).to_owned()), 443),
-            _ => return Err(wrong("its scheme is neither")),
+            _ => return Err(wrong("unsupported scheme")),
         };
         if let Some(roots) = &roots {
             connector(roots)?;
@@ -123,7 +123,7 @@ impl Fetch {
         }
         match self.ask(request, Body::empty()).await? {
             (StatusCode::OK, answer) => Ok(answer),
-            (code, _) => Err(self.failed(format!("the answer is {code}"))),
+            (code, _) => Err(self.failed(format!("HTTP status {code}"))),
         }
     }
 
@@ -148,7 +148,7 @@ impl Fetch {
         let request = request.body(body).map_err(|error| self.failed(error.to_string()))?;
         match tokio::time::timeout(TIMEOUT, self.exchange(tls, request)).await {
             Ok(exchanged) => exchanged.map_err(|error| self.failed(error.to_string())),
-            Err(_) => Err(self.failed(format!("no answer within {} s", TIMEOUT.as_secs()))),
+            Err(_) => Err(self.failed(format!("no response within {} s", TIMEOUT.as_secs()))),
         }
     }
 
@@ -188,7 +188,7 @@ fn connector(roots: &Path) -> Result<TlsConnector, FetchError> {
     // Bundles hold some that cannot be read, or that this TLS library refuses; the others still count.
     store.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
     if store.is_empty() {
-        return Err(failed("there is none in it".to_owned()));
+        return Err(failed("the file contains no certificates".to_owned()));
     }
     let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
         .with_safe_default_protocol_versions()

@@ -34,7 +34,7 @@ pub enum KeysError {
         source: std::io::Error,
     },
     /// It is no JWKS.
-    #[error("{origin} is no JSON Web Key Set: {source}")]
+    #[error("{origin} is not a valid JSON Web Key Set: {source}")]
     Format {
         /// Where it is from.
         origin: String,
@@ -43,8 +43,8 @@ pub enum KeysError {
     },
     /// There is no key in it that can be used.
     #[error(
-        "{0} has no usable key: RSA keys of at least 2,048 bit, P-256 and P-384 (EC) and Ed25519 (OKP) keys are taken, \
-         unless they are for encryption"
+        "{0} has no usable key: expected a signing key of type RSA (at least 2,048 bits), P-256 or P-384 (EC), or \
+         Ed25519 (OKP)"
     )]
     Empty(String),
     /// It cannot be fetched.
@@ -162,7 +162,7 @@ impl Keys {
         match issuer.check().await {
             // Not every key server publishes discovery metadata.
             Err(error) if !matches!(error, FetchError::OtherIssuer { .. }) => {
-                tracing::debug!(%error, "the identity provider does not say who it is");
+                tracing::debug!(%error, "identity provider discovery failed");
             }
             said => self.judge_issuer(said.as_ref().err()),
         }
@@ -170,7 +170,7 @@ impl Keys {
 
     fn judge_issuer(&self, wrong: Option<&FetchError>) {
         if let Some(error) = wrong {
-            tracing::error!(%error, "the setting `issuer` is wrong: no token of the identity provider is taken");
+            tracing::error!(%error, "the setting `issuer` is wrong: all tokens from the identity provider are rejected");
         }
         self.metrics.issuer_wrong.set(i64::from(wrong.is_some()));
     }
@@ -201,7 +201,7 @@ impl Keys {
             let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
             if told.told_us > known.told_us {
                 if known.set.is_empty() {
-                    tracing::warn!("the identity provider's keys are those that the cluster remembers");
+                    tracing::warn!("using the identity provider's keys cached by the cluster");
                 }
                 *known = CachedKeys { set: Arc::new(set), text: told.keys, told_us: told.told_us };
             }
@@ -235,7 +235,7 @@ impl Keys {
             return;
         }
         if let Err(error) = self.load(&mut asked).await {
-            tracing::warn!(%error, "keys cannot be renewed; those that are known stay in use");
+            tracing::warn!(%error, "failed to refresh token keys; keeping the current keys");
         }
     }
 

@@ -129,7 +129,7 @@ impl Auth {
             Keys::new(source, issuer, Signatures::new(config.capacity.cached_tokens), metrics.clone(), clock.clone());
         match keys.start().await {
             Err(error) if remote => {
-                tracing::warn!(%error, "the identity provider tells no keys: the nodes are asked for those that routers had last");
+                tracing::warn!(%error, "failed to fetch the identity provider's keys; requesting cached keys from the nodes");
             }
             started => started?,
         }
@@ -184,7 +184,7 @@ impl Auth {
     /// # Errors
     /// A description of what the router is waiting for.
     pub fn check_settled(&self) -> Result<(), String> {
-        let waits = "it has no keys of the identity provider, and asks the nodes for those that routers had last";
+        let waits = "no identity provider keys yet; requesting cached keys from the nodes";
         if let Some(age_s) = self.keys.age_s() {
             self.metrics.keys_age.set(age_s);
         }
@@ -421,7 +421,7 @@ impl Auth {
         let who = Principal { operator: true, ..holder.principal() };
         // A cluster that cannot record this yet still admits the person.
         if let Err(status) = upstream.call(Some(&who), Target::Meta, call).await {
-            tracing::debug!(message = status.message, "it is not noted that the company names an operator");
+            tracing::debug!(message = status.message, "failed to record an operator role granted by the identity provider");
         }
     }
 

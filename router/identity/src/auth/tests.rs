@@ -341,7 +341,7 @@ async fn keys_that_nobody_confirms_are_forgotten_after_a_day() {
     checks.clock.advance(1_000_000);
     assert_eq!(checks.error(&token).await, Some(TokenError::UnknownKey));
     checks.change(&json!({"keys": [signer.public]}).to_string()).await;
-    assert!(checks.auth.verify(&token, "here").await.is_ok(), "told again");
+    assert!(checks.auth.verify(&token, "here").await.is_ok(), "keys received again");
 }
 
 // Promise tokens-are-checked.
@@ -418,7 +418,7 @@ async fn a_token_that_entra_id_dates_back_is_as_old_as_it_is() {
     };
     assert_eq!(issued_s(300, 3_900).await, 0);
     assert_eq!(issued_s(400, 5_700).await, -100);
-    assert_eq!(issued_s(0, 3_900).await, 0, "nobody holds a token of the future");
+    assert_eq!(issued_s(0, 3_900).await, 0, "no token is issued in the future");
     assert_eq!(issued_s(300, 900).await, -300, "a token that is not dated back has a shorter life");
 }
 

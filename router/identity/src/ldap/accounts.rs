@@ -57,7 +57,7 @@ pub(super) async fn take_over(
             // their user name is here.
             Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
                 tracing::warn!(
-                    "somebody of the company's directory has a user name that is taken, and gets their id for one"
+                    "an LDAP user's name is already in use; using their id as the user name"
                 );
                 user_name = &person.id;
             }
@@ -65,7 +65,7 @@ pub(super) async fn take_over(
             Err(refused) => return Err(refused),
         }
     }
-    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed by others; try again"))
+    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed concurrently; try again"))
 }
 
 /// Locks out a person who is no longer in the directory. Their messages and name stay; their user name is released.
@@ -91,7 +91,7 @@ pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) 
             done => return done.map(drop),
         }
     }
-    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed by others; try again"))
+    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed concurrently; try again"))
 }
 
 fn met_another(refused: &Status) -> bool {
@@ -108,7 +108,7 @@ async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
     // A freely chosen id could collide with that of an invited person, a bot, or the directory's own account.
     let known = &holder.account.attributes;
     if known.has(Attribute::UserName) || known.has(Attribute::Bot) || known.has(Attribute::ExternalId) {
-        let text = "the directory has this id for somebody, and here it is somebody else's: see ldap_id";
+        let text = "this LDAP user's id already belongs to another account: check ldap_id";
         return Err(status::new(Code::FailedPrecondition, Refusal::NameTaken.reason(), text));
     }
     Ok(Some(holder))
@@ -192,7 +192,7 @@ mod tests {
         let out = known.changed(&changes(&Person { inactive: true, ..ann() }, "ann", &known, true, 0));
         assert!(out.has(Attribute::Inactive));
         assert!(!out.changed(&changes(&ann(), "ann", &out, true, 0)).has(Attribute::Inactive));
-        assert!(changes(&ann(), "ann", &out, false, 0).is_empty(), "a controller that lags behind lets nobody in");
+        assert!(changes(&ann(), "ann", &out, false, 0).is_empty(), "a lagging controller reactivates no user");
         let by_operator = known.changed(&Attributes::default().with(Attribute::Inactive, [1]));
         assert!(changes(&ann(), "ann", &by_operator, true, 0).is_empty());
         let ended = Person { ends_s: Some(5), ..ann() };

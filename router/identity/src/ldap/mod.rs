@@ -67,14 +67,14 @@ impl Ldap {
         if password.is_empty() {
             return Ok(None);
         }
-        let full = || refuse::overloaded("passwords that the company's directory looks at", CHECKS);
+        let full = || refuse::overloaded("LDAP password checks", CHECKS);
         let _place = timeout(PATIENCE, self.checks.acquire()).await.ok().and_then(Result::ok).ok_or_else(full)?;
         let failed = |error: DirectoryError| {
             identity.metrics.ldap_failures.inc();
-            tracing::warn!(%error, "nobody can sign in by the company's directory");
+            tracing::warn!(%error, "LDAP sign-in is unavailable");
             refuse::unavailable(
                 reason::SIGN_IN_UNAVAILABLE,
-                "the company's directory does not answer; try again in a minute",
+                "the company directory is unreachable; try again in a minute",
             )
         };
         let claimant = self.directory.find(name).await.map_err(failed)?;
@@ -82,7 +82,7 @@ impl Ldap {
         let id = claimant.as_ref().map_or_else(|| name.to_lowercase(), |claimant| claimant.person().id.clone());
         let (account, most) = (format!("ldap {id}"), self.wrong_passwords);
         if let Some(wait) = identity.accounts().count_guess(&account, address, false, most).await? {
-            let text = "too many wrong passwords: wait, or the company's directory locks the account";
+            let text = "too many wrong passwords: wait before trying again, or the company directory may lock the account";
             return Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait));
         }
         let Some(claimant) = claimant else { return Ok(None) };
@@ -90,7 +90,7 @@ impl Ldap {
             SignIn::Refused => Ok(None),
             SignIn::MustChange => {
                 identity.accounts().count_guess(&account, address, true, most).await?;
-                let text = "your password has to be changed first: do that where you sign in to your computer";
+                let text = "you must change your password first: change it where you sign in to your computer";
                 Err(refuse::unauthenticated(reason::SIGN_IN_REFUSED, text))
             }
             SignIn::In { person, operator } => {

@@ -44,9 +44,9 @@ const SERVERS: usize = 16;
 enum SyncError {
     #[error(transparent)]
     Directory(#[from] DirectoryError),
-    #[error("the cluster does not take what the directory says: {}", .0.message)]
+    #[error("cannot store the LDAP changes in the cluster: {}", .0.message)]
     Cluster(Status),
-    #[error("the cluster does not take the directory's groups: {0}")]
+    #[error("cannot store the LDAP groups in the cluster: {0}")]
     Groups(String),
 }
 
@@ -119,7 +119,7 @@ impl Ldap {
                 }
                 Err(error) => {
                     identity.metrics.ldap_failures.inc();
-                    tracing::warn!(%error, "the company's directory is not taken over; trying on");
+                    tracing::warn!(%error, "LDAP sync failed; retrying");
                     self.every.min(AGAIN)
                 }
             };
@@ -190,7 +190,7 @@ impl Ldap {
         let held = leavers::held(identity, &people, most).await?;
         identity.metrics.ldap_leavers_held.set(if held.is_some() { left.len() as i64 } else { 0 });
         if let Some(why) = held {
-            tracing::error!(count = left.len(), why, "people are gone from the directory, and nobody is locked out");
+            tracing::error!(count = left.len(), why, "users were removed from LDAP but have not been deactivated");
             return Ok(None);
         }
         for id in &left {
@@ -260,7 +260,7 @@ async fn take_over_changed(
     }
     if failed > 0 {
         identity.metrics.ldap_failures.inc_by(failed);
-        tracing::warn!(failed, why, "some people of the company's directory are not taken over");
+        tracing::warn!(failed, why, "failed to sync some LDAP users");
     }
     came
 }
@@ -273,7 +273,7 @@ async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
         match identity.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
             Ok(Outcome::Turn(told)) => drop(turn.send_if_modified(|own| std::mem::replace(own, told.own) != told.own)),
             // Keep the last state: without a leader of meta, no router can change anything.
-            other => tracing::debug!(?other, "nobody says whose turn it is"),
+            other => tracing::debug!(?other, "failed to request the LDAP sync lease"),
         }
         tokio::time::sleep(LEASE_RENEWAL).await;
     }

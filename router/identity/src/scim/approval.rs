@@ -20,7 +20,7 @@ impl Scim<'_> {
         let change = AccountAction::ChangeAccount { person, revision, changes };
         let Err(refused) = self.change(self.draw(), &change).await else { return Ok(()) };
         if status::has_reason(&refused, Refusal::IsOperator.reason()) {
-            let what = "this person is an operator or a records officer, and is not locked out";
+            let what = "an operator or records officer cannot be deactivated";
             return Err(self.ask_operators(Deed::LockOut(person), what).await);
         }
         Err(self.ask_if_needed(refused).await)
@@ -31,7 +31,7 @@ impl Scim<'_> {
         if !status::has_reason(&refused, Refusal::SecondPerson.reason()) {
             return refused;
         }
-        let what = "this changes by what name somebody signs in who has been here, and waits";
+        let what = "the sign-in name of a user who has already signed in cannot be changed";
         self.ask_operators(Deed::ChangeSignIns(self.who.person), what).await
     }
 
@@ -41,8 +41,8 @@ impl Scim<'_> {
             Err(refused) if !status::has_reason(&refused, waits) => refused,
             _ => {
                 let text = format!(
-                    "{what} until an operator agrees who does not own this token: see `hansard operator acts`. The next \
-                     try works then"
+                    "{what} until an operator other than this token's owner approves: see `hansard operator acts`, \
+                     then try again"
                 );
                 status::new(Code::Unavailable, waits, text)
             }

@@ -25,12 +25,12 @@ impl Refused {
 
     /// There is no such thing.
     pub(super) fn not_found(what: &str) -> Self {
-        Self { status: 404, kind: None, detail: format!("there is no {what}") }
+        Self { status: 404, kind: None, detail: format!("no {what}") }
     }
 
     /// A uniqueness conflict.
     pub(super) fn taken(what: &str) -> Self {
-        let detail = format!("{what} is somebody else's already");
+        let detail = format!("{what} is already in use");
         Self { status: 409, kind: Some("uniqueness"), detail }
     }
 

@@ -18,7 +18,7 @@ impl Scim<'_> {
             return self.all_users(query).await;
         }
         if query.filter.iter().any(|(path, _)| path.is("groups")) {
-            let wanted = "people are not looked up by their groups: ask for groups by `members eq \"ID\"`";
+            let wanted = "users cannot be filtered by group: filter groups by `members eq \"ID\"` instead";
             return Err(Refused::bad("invalidFilter", wanted));
         }
         let by = |names: &[&str]| {
@@ -41,7 +41,7 @@ impl Scim<'_> {
         } else if let Some(words) = by(&["displayName", "name"]) {
             self.all_found(wire::FindAccounts { query: words, ..none() }, query).await?
         } else {
-            let wanted = "people are looked up by userName, externalId, id, emails or displayName";
+            let wanted = "users can only be filtered by userName, externalId, id, emails or displayName";
             return Err(Refused::bad("invalidFilter", wanted));
         };
         let total = found.len();

@@ -154,7 +154,7 @@ impl Scim<'_> {
         for (path, person) in query.filter.iter().filter(|(path, _)| path.is("members")) {
             let person = person.as_str().filter(|_| path.part.as_deref().is_none_or(|part| part == "value"));
             let person = person.ok_or_else(|| {
-                Refused::bad("invalidFilter", "members are looked up by their ids, as in `members eq \"ID\"`")
+                Refused::bad("invalidFilter", "members can only be filtered by id, as in `members eq \"ID\"`")
             })?;
             let groups = match person.parse::<PersonId>() {
                 Ok(id) => self.memberships(bytes(id), true).await?,
@@ -196,7 +196,7 @@ impl Scim<'_> {
                 found.extend(self.groups(wire::ReadGroups { groups: part.to_vec(), ..none() }).await?.0);
             }
         } else {
-            let wanted = "groups are looked up by displayName, externalId, id or members";
+            let wanted = "groups can only be filtered by displayName, externalId, id or members";
             return Err(Refused::bad("invalidFilter", wanted));
         }
         found.retain(|group| {
@@ -332,7 +332,7 @@ impl Scim<'_> {
                 }
             }
         }
-        if known.is_some() { Ok(group) } else { Err(Refused::taken("this group's name")) }
+        if known.is_some() { Ok(group) } else { Err(Refused::taken("this group name")) }
     }
 
     /// Deletes a group; its members' accounts stay.
@@ -369,7 +369,7 @@ fn text<'a>(name: &str, value: &'a Value) -> Result<&'a str, Refused> {
     match value {
         Value::Null => Ok(""),
         Value::String(text) if text.len() <= 256 => Ok(text.trim()),
-        _ => Err(Refused::bad("invalidValue", format!("`{name}` must be a text of at most 256 bytes"))),
+        _ => Err(Refused::bad("invalidValue", format!("`{name}` must be a string of at most 256 bytes"))),
     }
 }
 
@@ -382,7 +382,7 @@ fn people(members: &Value) -> Result<BTreeSet<PersonId>, Refused> {
     };
     let id = |member: &Value| {
         let id = member.as_object().and_then(|member| get(member, "value")).unwrap_or(member);
-        let wanted = "`members` must be a list of people, each with their id as `value`";
+        let wanted = "`members` must be a list of users, each with the user's id as `value`";
         id.as_str().map(str::to_owned).ok_or_else(|| Refused::bad("invalidValue", wanted))
     };
     let ids = all.iter().map(id).collect::<Result<Vec<_>, _>>()?;

@@ -54,7 +54,7 @@ impl Scim<'_> {
         let Err(refused) = self.change(self.draw(), &link).await else { return Ok(true) };
         if !is_new {
             // The id is unchanged and the request is about something else, so it must not fail.
-            tracing::warn!(why = refused.message, "somebody can't come in by the id that the directory has for them");
+            tracing::warn!(why = refused.message, "failed to link a user to their directory id; they cannot sign in with it");
             return Ok(true);
         }
         let not_alone = [Refusal::SecondPerson, Refusal::IsOperator];
@@ -86,8 +86,8 @@ impl Scim<'_> {
         let mut said = user.said.clone();
         said.insert(REFUSED_ID.to_owned(), id.into());
         self.keep(user.person, &said).await?;
-        let detail = "somebody has signed in by this externalId already, as another person than this user: delete this user and make them anew, \
-                      and they are one, with the rooms of whoever signed in";
+        let detail = "another account has already signed in with this externalId: delete this user and create it again to \
+             link it to that account, which keeps its rooms";
         Ok(Refused { status: 409, kind: Some("uniqueness"), detail: detail.to_owned() })
     }
 

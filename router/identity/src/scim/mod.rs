@@ -94,7 +94,7 @@ impl<'a> Scim<'a> {
 
     fn of(identity: &'a Identity, who: Principal, headers: &HeaderMap) -> Result<Self, Status> {
         if !who.scopes.provision {
-            let text = "this asks for a token with the scope \"provision\": an operator can make one";
+            let text = "this requires a token with the scope \"provision\": ask an operator to create one";
             let refused = status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text);
             identity.refusals.add(&who, &refused);
             return Err(refused);
@@ -156,7 +156,7 @@ impl Scim<'_> {
             ("DELETE", ["Groups", id]) => self.delete_group(id, seen).await.map(|()| ScimResponse::nothing())?,
             ("POST", [".search"]) => ScimResponse::of(self.search(Query::read(&body()?)?).await?),
             ("POST", ["Bulk"]) | (_, ["Me"]) => {
-                return Err(Refused { status: 501, kind: None, detail: "this is not served here".to_owned() });
+                return Err(Refused { status: 501, kind: None, detail: "this endpoint is not supported".to_owned() });
             }
             (_, ["Users" | "Groups" | "Schemas" | "ResourceTypes" | "ServiceProviderConfig", ..]) => {
                 return Err(not_allowed(method));
@@ -274,7 +274,7 @@ fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
     if seen.is_empty() || seen.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
         return Ok(());
     }
-    Err(Refused { status: 412, kind: None, detail: format!("this has changed since then: it is {version} now") })
+    Err(Refused { status: 412, kind: None, detail: format!("the resource has changed: its current version is {version}") })
 }
 
 /// A URL's parameters.
@@ -302,11 +302,11 @@ fn decoded(text: &str) -> String {
 
 fn object(body: &[u8]) -> Result<Map<String, Value>, Refused> {
     serde_json::from_slice(body)
-        .map_err(|error| Refused::bad("invalidSyntax", format!("the body is no JSON object: {error}")))
+        .map_err(|error| Refused::bad("invalidSyntax", format!("the body is not a JSON object: {error}")))
 }
 
 fn not_allowed(method: &Method) -> Refused {
-    Refused { status: 405, kind: None, detail: format!("{method} is not for this path") }
+    Refused { status: 405, kind: None, detail: format!("{method} is not allowed on this path") }
 }
 
 fn wrong_answer() -> Refused {

@@ -29,7 +29,7 @@ pub(super) struct Operation {
 
 /// The changes that a request's body asks for.
 pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Refused> {
-    let wanted = || Refused::bad("invalidSyntax", "the body must have `Operations`, a list of at most 1,000");
+    let wanted = || Refused::bad("invalidSyntax", "the body must contain `Operations`, a list of at most 1,000 items");
     let listed =
         get(body, "Operations").and_then(Value::as_array).filter(|all| (1..=MAX_OPERATIONS).contains(&all.len()));
     let mut found = Vec::new();
@@ -55,7 +55,7 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
                 }
             }
             (None, _) => {
-                return Err(Refused::bad("noTarget", "without `path`, `value` must have the attributes to set"));
+                return Err(Refused::bad("noTarget", "without `path`, `value` must contain the attributes to set"));
             }
         }
     }
@@ -65,7 +65,7 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
 /// Refuses operations that remove a required attribute.
 pub(super) fn check_stays(operations: &[Operation], attribute: &str) -> Result<(), Refused> {
     match operations.iter().any(|one| one.op == Op::Remove && one.path.is(attribute)) {
-        true => Err(Refused::bad("mutability", format!("`{attribute}` must stay: replace it"))),
+        true => Err(Refused::bad("mutability", format!("`{attribute}` is required: it can be replaced but not removed"))),
         false => Ok(()),
     }
 }
@@ -223,7 +223,7 @@ fn tidy(name: &str, value: &Value) -> Result<Value, Refused> {
 }
 
 fn mismatch() -> Refused {
-    Refused::bad("invalidValue", "the value does not have the form of its attribute")
+    Refused::bad("invalidValue", "the value does not match the attribute's type")
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ pub(super) struct Path {
 impl Path {
     /// Reads one.
     pub(super) fn read(text: &str) -> Result<Self, Refused> {
-        let bad = || Refused::bad("invalidPath", format!("`{}` is no path of an attribute", shortened(text)));
+        let bad = || Refused::bad("invalidPath", format!("`{}` is not a valid attribute path", shortened(text)));
         let (schema, rest) = without_schema(text.trim());
         let (attribute, rest) = rest.split_at(rest.find(['.', '[']).unwrap_or(rest.len()));
         let (filter, rest) = match rest.strip_prefix('[') {
@@ -71,8 +71,8 @@ impl Path {
 /// What a filter asks for: attributes with their values, all of which must fit. `eq` and `and` are what Entra ID and Okta use.
 pub(super) fn comparisons(text: &str) -> Result<Vec<(Path, Value)>, Refused> {
     let bad = || {
-        let wanted = "filters are made of `ATTRIBUTE eq \"VALUE\"`, joined by `and`";
-        Refused::bad("invalidFilter", format!("{wanted}; this is `{}`", shortened(text)))
+        let wanted = "a filter must consist of `ATTRIBUTE eq \"VALUE\"` terms joined by `and`";
+        Refused::bad("invalidFilter", format!("{wanted}; got `{}`", shortened(text)))
     };
     let (mut found, mut rest) = (Vec::new(), text.trim());
     loop {

@@ -84,11 +84,11 @@ impl User {
 impl Scim<'_> {
     /// The person with this id.
     pub(super) async fn user(&self, id: &str) -> Result<User, Refused> {
-        let person: PersonId = id.parse().map_err(|_| Refused::not_found("person with this id"))?;
+        let person: PersonId = id.parse().map_err(|_| Refused::not_found("user with this id"))?;
         let call = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(person)], only_open: false });
         let Outcome::People(page) = self.ask(call).await? else { return Err(super::wrong_answer()) };
         let found = self.users(page.people).await?;
-        found.into_iter().next().ok_or_else(|| Refused::not_found("person with this id"))
+        found.into_iter().next().ok_or_else(|| Refused::not_found("user with this id"))
     }
 
     /// Those of them who have an account that the directory may keep.
@@ -299,7 +299,7 @@ fn attributes(said: &Map<String, Value>) -> Result<Attributes, Refused> {
     let (name, enterprise) = (object("name"), object(ENTERPRISE));
     let user_name = text(said, "userName");
     if user_name.is_empty() || user_name.len() > 256 {
-        return Err(Refused::bad("invalidValue", "`userName` must be a text of 1 to 256 bytes"));
+        return Err(Refused::bad("invalidValue", "`userName` must be a string of 1 to 256 bytes"));
     }
     let (given, family) = (text(name, "givenName"), text(name, "familyName"));
     let full = [text(said, "displayName"), text(name, "formatted"), format!("{given} {family}").trim().to_owned()];

@@ -60,7 +60,7 @@ pub(super) async fn begin_by(
     if let Some(before) = site.cookie(headers, COOKIE).and_then(Secret::read)
         && let Err(status) = forget(sign_in, &before).await
     {
-        tracing::debug!(status.code, "a browser's earlier session goes on until its end");
+        tracing::debug!(status.code, "failed to end the browser's previous session; it stays valid until it expires");
     }
     Ok(site.set_cookie(COOKIE, &secret.text(), life_s, false))
 }

@@ -45,7 +45,7 @@ struct Who {
 pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let Who { name } = own.read()?;
     if !sign_in.config.demo_people.contains(&name) {
-        let text = "the demonstration has nobody of this name";
+        let text = "no demo user has this name";
         return Err(hansard_proto::status::new(Code::Unauthenticated, reason::SIGN_IN_REFUSED, text).into());
     }
     // The first demo user is an operator, so that operators' features can be shown.

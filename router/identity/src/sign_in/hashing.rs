@@ -67,7 +67,7 @@ impl Passwords {
     }
 
     async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Status> {
-        let full = || refuse::overloaded("passwords that are looked at", WAITING);
+        let full = || refuse::overloaded("password checks", WAITING);
         let _waits = self.waiting.try_acquire().map_err(|_| full())?;
         let thread = timeout(PATIENCE, self.threads.clone().acquire_owned()).await.map_err(|_| full())?;
         let done = tokio::task::spawn_blocking(move || {
@@ -85,7 +85,7 @@ fn hasher() -> Argon2<'static> {
 }
 
 fn broken() -> Status {
-    status::new(Code::Internal, reason::INTERNAL, "the password cannot be looked at")
+    status::new(Code::Internal, reason::INTERNAL, "the password could not be checked")
 }
 
 /// Refuses a new password that others would guess.
@@ -93,11 +93,11 @@ pub(crate) fn check_new(password: &str, user_name: &str) -> Result<(), Status> {
     let refused = |text: String| Err(refuse::frame(reason::BAD_PASSWORD, text));
     if password.chars().count() < MIN_CHARACTERS {
         return refused(format!(
-            "take a password of at least {MIN_CHARACTERS} characters; a sentence is easy to remember"
+            "choose a password of at least {MIN_CHARACTERS} characters; a sentence is easy to remember"
         ));
     }
     if password.len() > MAX_BYTES {
-        return refused(format!("a password has at most {MAX_BYTES} bytes"));
+        return refused(format!("a password can have at most {MAX_BYTES} bytes"));
     }
     let mut characters: Vec<char> = password.chars().collect();
     characters.sort_unstable();
@@ -106,11 +106,11 @@ pub(crate) fn check_new(password: &str, user_name: &str) -> Result<(), Status> {
     if characters.len() < 5
         || (name.len() > 3 && password.to_lowercase().contains(&name) && password.len() < 2 * name.len() + 4)
     {
-        return refused("others would guess this password: take one that has little to do with your name".to_owned());
+        return refused("this password is too easy to guess: choose one that is more varied and not based on your name".to_owned());
     }
     if is_common(password) {
         let text =
-            "many people have this password, so it is tried first: take another one; a sentence is easy to remember";
+            "this password is too common: choose another one; a sentence is easy to remember";
         return refused(text.to_owned());
     }
     Ok(())

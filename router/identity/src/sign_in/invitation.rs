@@ -56,7 +56,7 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
     let guest: Guest = own.read()?;
     let (secret, held) = find(&sign_in, &own.headers).await?;
     if guest.user_name.len() > MAX_USER_NAME || !visible::is_visible(&guest.user_name) {
-        let text = "take a user name of 1 to 256 bytes, such as your e-mail address";
+        let text = "choose a user name of 1 to 256 bytes, such as your e-mail address";
         return Err(refuse::frame(reason::BAD_NAME, text).into());
     }
     let hash = match guest.password.as_str() {
@@ -83,7 +83,7 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
 
 async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, HeldCredential), Status> {
     let over = || {
-        refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this invitation was used, or is over: ask for another one")
+        refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this invitation has expired or was already used: ask for a new one")
     };
     let secret = bearer(headers).and_then(Secret::read).ok_or_else(over)?;
     let held = sign_in.identity.accounts().by_secret(&secret).await?;

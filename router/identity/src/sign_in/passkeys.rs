@@ -46,7 +46,7 @@ pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPag
     check_offered(&sign_in)?;
     let used: Used = own.read()?;
     let (id, challenge, origin) = (used.id()?, challenged(&sign_in, &own)?, own.site.origin());
-    let unknown = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "nobody here has this passkey");
+    let unknown = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this passkey is not registered");
     let held = sign_in.identity.accounts().passkey(&id).await?.ok_or_else(unknown)?;
     let (holder, kept) = held.holder.zip(Passkey::read(&held.credential.data)).ok_or_else(unknown)?;
     let now = used.check(&kept, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
@@ -60,7 +60,7 @@ pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPag
     let request = answer_to(challenge);
     let begun = begin_by(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false, ""), request).await;
     Ok(done(begun.map_err(|refused| match status::has_reason(&refused, Refusal::RequestReused.reason()) {
-        true => refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this answer of the passkey was used: begin again"),
+        true => refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this passkey response was already used: try again"),
         false => refused,
     })?))
 }
@@ -124,7 +124,7 @@ fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, 
     });
     // Another router's clock may be ahead.
     let fresh = drawn_s.is_some_and(|drawn_s| (drawn_s - SECONDS..=drawn_s + SECONDS).contains(&now_s(sign_in)));
-    let late = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "that took too long: begin again");
+    let late = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "the passkey request has expired: try again");
     challenge.filter(|_| fresh).ok_or_else(late)
 }
 

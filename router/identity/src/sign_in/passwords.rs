@@ -91,7 +91,7 @@ pub(super) fn check_offered(sign_in: &SignIn) -> Result<(), Status> {
     if sign_in.config.has_passwords() {
         return Ok(());
     }
-    let text = "people don't sign in by passwords or passkeys of their own here";
+    let text = "sign-in with local passwords and passkeys is disabled";
     Err(status::new(Code::Unimplemented, reason::SIGN_IN_UNAVAILABLE, text))
 }
 
@@ -100,7 +100,7 @@ async fn count(sign_in: &SignIn, own: &OwnPageRequest, account: &str) -> Result<
     let Some(wait) = sign_in.identity.accounts().count_guess(account, &own.peer.host(), false, 0).await? else {
         return Ok(());
     };
-    let text = "too many wrong passwords: wait a little, or use a passkey";
+    let text = "too many wrong passwords: try again later, or use a passkey";
     Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait))
 }
 
@@ -111,7 +111,7 @@ async fn check(sign_in: &SignIn, found: Option<Holder>, password: String) -> Res
         None => None,
     };
     let fits = sign_in.passwords.fits(password, kept).await?;
-    let refused = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this name and password don't belong together");
+    let refused = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "incorrect user name or password");
     found.filter(|_| fits).ok_or_else(|| {
         sign_in.identity.metrics.sign_in_refused("wrong_password");
         refused()

@@ -62,7 +62,7 @@ impl OwnPageRequest {
     /// What the page has sent.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
         let wrong =
-            |error| refuse::frame(reason::INVALID_ARGUMENT, format!("the body is not what it should be: {error}"));
+            |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
         serde_json::from_slice(&self.body).map_err(wrong)
     }
 
@@ -86,6 +86,6 @@ impl SignIn {
     /// Waits for one of the address's slots for unauthenticated requests.
     pub(super) async fn place(&self, peer: &PeerInfo) -> Result<Share, Status> {
         let place = self.guests.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
-        place.ok_or_else(|| refuse::overloaded("requests of people from this address who are not signed in", GUESTS))
+        place.ok_or_else(|| refuse::overloaded("unauthenticated requests from this address", GUESTS))
     }
 }

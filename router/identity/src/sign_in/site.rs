@@ -23,7 +23,7 @@ impl Site {
             return Ok(Self::new(scheme == "https", authority));
         }
         let authority = one(headers, &HOST).filter(|host| is_authority(host));
-        let missing = || refuse::frame(reason::INVALID_ARGUMENT, "the request's head names no host");
+        let missing = || refuse::frame(reason::INVALID_ARGUMENT, "the request has no valid Host header");
         Ok(Self::new(peer.encrypted, authority.ok_or_else(missing)?))
     }
 
@@ -63,7 +63,8 @@ impl Site {
             return Ok(());
         }
         let text = format!(
-            "only a page of {} may ask for this; if that is not where the browser is, the router needs `public_url`",
+            "this request must come from a page at {}; if browsers use a different address, set `public_url` on the \
+             router",
             self.origin()
         );
         Err(status::new(Code::PermissionDenied, reason::FOREIGN_ORIGIN, text))
@@ -75,7 +76,7 @@ impl Site {
         if from.is_none_or(|site| site == "same-origin" || site == "none") {
             return Ok(());
         }
-        let text = format!("only a page of {} may load this", self.origin());
+        let text = format!("only a page at {} may load this resource", self.origin());
         Err(status::new(Code::PermissionDenied, reason::FOREIGN_ORIGIN, text))
     }
 

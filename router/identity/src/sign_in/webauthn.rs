@@ -28,22 +28,22 @@ const ID_LENGTH: usize = 53;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PasskeyError {
     /// It is no answer of an authenticator.
-    #[error("the browser's answer cannot be read")]
+    #[error("the browser's passkey response is malformed")]
     Malformed,
     /// The answer is for another operation, challenge or origin.
-    #[error("the passkey was used for something else: begin again")]
+    #[error("the passkey response belongs to another request: try again")]
     OtherPurpose,
     /// The authenticator did not verify the user.
-    #[error("the passkey must ask for a PIN, a finger or a face")]
+    #[error("the passkey must verify you with a PIN or biometrics")]
     Unverified,
     /// A kind of key that is not taken.
-    #[error("keys of this kind are not taken: ES256 and RS256 are")]
+    #[error("unsupported passkey algorithm: use ES256 or RS256")]
     Algorithm,
     /// The signature does not fit.
-    #[error("the signature does not fit the passkey")]
+    #[error("the passkey's signature is invalid")]
     Forged,
     /// The signature counter did not increase, which suggests a cloned authenticator.
-    #[error("this passkey was used elsewhere since: it may have been copied, remove it")]
+    #[error("this passkey's signature counter did not increase, so it may have been copied: remove it")]
     Copied,
 }
 

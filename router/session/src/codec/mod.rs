@@ -111,7 +111,7 @@ impl Codec {
                     return Ok(ClientFrame::Send(proposal));
                 }
                 let malformed =
-                    |error| FrameFault::Malformed(format!("no protobuf frame: {error}"), FrameIds::of_proto(bytes));
+                    |error| FrameFault::Malformed(format!("invalid protobuf frame: {error}"), FrameIds::of_proto(bytes));
                 ConnectRequest::decode(bytes).map_err(malformed)
             }
             Self::Json => {
@@ -127,8 +127,8 @@ impl Codec {
 /// Builds the replacement for a frame that JSON cannot encode because it has details of a type that only newer nodes
 /// know. If the frame answered a `call`, the client still gets a reply to it.
 fn unwritable(call: Option<u64>, error: &json::JsonError) -> String {
-    tracing::error!(%error, "a frame could not be written as JSON");
-    let text = "the answer cannot be written as JSON by this router";
+    tracing::error!(%error, "failed to encode a frame as JSON");
+    let text = "this router cannot encode the response as JSON";
     let status = Some(status::new(tonic::Code::Internal, reason::INTERNAL, text));
     let frame = match call {
         Some(id) => Frame::Reply(Reply { id, outcome: status.map(reply::Outcome::Status) }),
@@ -138,7 +138,7 @@ fn unwritable(call: Option<u64>, error: &json::JsonError) -> String {
 }
 
 fn too_large(id: u64, found: usize) -> Frame {
-    let text = format!("the answer has {found} bytes, and at most {REPLY_BYTES} are sent; ask for a smaller page");
+    let text = format!("the response has {found} bytes, but the limit is {REPLY_BYTES}; request a smaller page");
     let limit = [("limit", REPLY_BYTES.to_string())];
     let status = status::with_metadata(tonic::Code::ResourceExhausted, reason::REPLY_TOO_LARGE, text, limit);
     Frame::Reply(Reply { id, outcome: Some(reply::Outcome::Status(status)) })

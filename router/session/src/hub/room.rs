@@ -233,7 +233,7 @@ mod tests {
         let (mut room, inbox) = standing();
         assert_eq!(inbox.take().news.len(), 1);
         assert!(room.feed(CONN, entries(1..=2), &mut Vec::new()));
-        assert!(room.take_woken().is_empty(), "it was told when it came and has not read yet");
+        assert!(room.take_woken().is_empty(), "it was notified on joining and has not read yet");
         room.read(1, 0, 9);
         assert!(room.take_woken().is_empty(), "nothing is new");
         assert!(room.feed(CONN, entries(3..=3), &mut Vec::new()));
@@ -250,7 +250,7 @@ mod tests {
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, more: false } if entries.is_empty()));
         assert!(room.feed(CONN, entries(2..=2), &mut Vec::new()));
         room.attach(BOB, late.clone());
-        assert_eq!(late.take().news, [room.id], "nobody else tells it of 2");
+        assert_eq!(late.take().news, [room.id], "its only notification of 2");
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, .. } if entries.len() == 1));
         assert!(room.feed(CONN, entries(3..=3), &mut Vec::new()));
         assert_eq!(sessions(room.take_woken()), [2]);

@@ -111,11 +111,11 @@ fn rings_keep_to_their_budget_and_the_quiet_ones_give_way() {
             say(&hubs, number, seq);
             assert!(hubs.kept() <= BUDGET, "{} bytes", hubs.kept());
         }
-        assert_eq!(read(&hubs, number, 0).map(|entries| entries.len()), Some(20), "the one that talks has all of it");
+        assert_eq!(read(&hubs, number, 0).map(|entries| entries.len()), Some(20), "the active room has all of it");
     }
     assert!(hubs.kept() > BUDGET / 2, "what there is room for is kept");
     assert!(read(&hubs, 1, 0).is_none(), "who is behind reads from storage");
-    assert_eq!(read(&hubs, 1, 20).map(|entries| entries.len()), Some(0), "and then waits for news");
+    assert_eq!(read(&hubs, 1, 20).map(|entries| entries.len()), Some(0), "and then waits for updates");
     // The room that was quiet longest talks again: another one gives way.
     for seq in 21..=40 {
         say(&hubs, 1, seq);
@@ -181,5 +181,5 @@ fn each_of_a_crowd_is_woken_once_and_soft_state_stays_small() {
     assert_eq!((2..100).filter(|typist| hubs.typing(room(1), person(*typist), now)).count(), CROWD_TYPISTS);
     hubs.tell_of(person(2), &SoftEvent::Presence { person: person(2), availability: 1, answer_at_s: 0 });
     assert_eq!((hearer.take().soft.len(), removed.take().soft.len()), (CROWD_TYPISTS, 0));
-    assert!(hubs.members(room(1)).is_empty(), "who comes now is told of nobody's presence");
+    assert!(hubs.members(room(1)).is_empty(), "a new follower receives no presence");
 }

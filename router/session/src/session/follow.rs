@@ -122,7 +122,7 @@ impl Follows {
     /// Ends the follow of a room that the person has left but may still read.
     pub fn left(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         if self.rooms.get(room).is_some() {
-            let text = "you have left this room, which stays yours to read: follow it again to hear of it";
+            let text = "you have left this room but can still read it: follow it again to receive its events";
             self.end(room, status::new(Code::PermissionDenied, reason::MEMBERSHIP_ENDED, text), out);
         }
     }
@@ -380,17 +380,17 @@ fn send(out: &mut Vec<Effect>, frame: Frame) {
 }
 
 fn ended() -> Status {
-    let text = "the membership ended with the last event; nothing after it is shown";
+    let text = "your membership ended with the last event; later events are not delivered";
     status::new(Code::PermissionDenied, reason::MEMBERSHIP_ENDED, text)
 }
 
 fn hole(cursor: u64) -> Status {
-    let text = "the history is not contiguous; follow again, and report this";
+    let text = "the history has a gap; follow the room again, and report this as a bug";
     status::with_metadata(Code::DataLoss, reason::HISTORY_HOLE, text, [("after_seq", cursor.to_string())])
 }
 
 fn cursor_ahead(cursor: u64, head: u64) -> Status {
-    let text = "the cursor is above the room's newest seq; it was made in another room or another cluster";
+    let text = "the cursor is ahead of the room's newest seq; it belongs to another room or cluster";
     let metadata = [("after_seq", cursor.to_string()), ("head_seq", head.to_string())];
     status::with_metadata(Code::OutOfRange, reason::CURSOR_AHEAD, text, metadata)
 }

@@ -233,7 +233,7 @@ fn soft_state_is_for_those_who_follow() {
     for person in [1, 2] {
         session.on_soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([person; 16]) }, &mut out);
     }
-    assert!(matches!(sent(&out)[..], [Frame::Typing(_)]), "one's own typing is no news");
+    assert!(matches!(sent(&out)[..], [Frame::Typing(_)]), "own typing is not echoed");
     let presence = |availability| RequestFrame::Presence(SetPresence { availability, answer_at: None });
     assert_eq!(refused(&say(&mut session, now, presence(0))), "INVALID_ARGUMENT");
     assert!(matches!(say(&mut session, now, presence(2))[..], [Effect::Presence { availability: 2, .. }]));

@@ -30,7 +30,7 @@ pub(super) fn check_hello(hello: &Hello) -> Result<(), Status> {
         return Err(unauthenticated(reason::TOKEN_MISSING, "`hello` needs a token"));
     }
     if hello.token.len() > MAX_TOKEN_BYTES {
-        return Err(unauthenticated(reason::TOKEN_INVALID, "the token is too long to be one"));
+        return Err(unauthenticated(reason::TOKEN_INVALID, "the token is too long"));
     }
     let (agent, cursors) = (hello.agent.len(), hello.cursors.len());
     if agent > MAX_AGENT_BYTES {
@@ -73,7 +73,7 @@ impl Open {
             Err(fault) => return refused("", &follow.room, fault.into(), out),
         };
         if !self.follows.start(room, follow.after_seq, follow.from_now, out) {
-            let text = format!("a session follows at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
+            let text = format!("a session can follow at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
             let limit = [("limit", MAX_FOLLOWS.to_string())];
             let status = status::with_metadata(Code::ResourceExhausted, reason::TOO_MANY_FOLLOWS, text, limit);
             refused("", &follow.room, Fault::Here(status), out);
@@ -128,7 +128,7 @@ impl Open {
 
     fn take_in(&mut self, proposal: Proposal) -> Result<Proposal, Fault> {
         if self.sends >= MAX_SENDS {
-            return Err(Fault::Here(overloaded("sends and read marks of a session", MAX_SENDS)));
+            return Err(Fault::Here(overloaded("sends and read marks per session", MAX_SENDS)));
         }
         self.sends += 1;
         Ok(proposal)
@@ -136,7 +136,7 @@ impl Open {
 
     fn call(&mut self, call: Call, out: &mut Vec<Effect>) {
         if self.calls >= MAX_CALLS {
-            return refuse_call(call.id, overloaded("calls of a session", MAX_CALLS), out);
+            return refuse_call(call.id, overloaded("calls per session", MAX_CALLS), out);
         }
         self.calls += 1;
         out.push(Effect::Call(call));
@@ -146,7 +146,7 @@ impl Open {
 fn set_presence(presence: &SetPresence, out: &mut Vec<Effect>) {
     match Availability::try_from(presence.availability) {
         Ok(Availability::Unspecified) | Err(_) => {
-            let fault = field(reason::INVALID_ARGUMENT, "availability", "`availability` must be one of the known ones");
+            let fault = field(reason::INVALID_ARGUMENT, "availability", "`availability` is missing or has an unknown value");
             refused("", "", fault, out);
         }
         Ok(availability) => out.push(Effect::Presence {

@@ -120,7 +120,7 @@ impl Session {
             Ok(ClientFrame::Send(send)) => return self.on_send(now, send, out),
             Ok(ClientFrame::Frame(ConnectRequest { frame: Some(frame) })) => frame,
             Ok(ClientFrame::Frame(ConnectRequest { frame: None })) => {
-                return self.on_malformed("the frame holds nothing".into(), FrameIds::default(), out);
+                return self.on_malformed("the frame is empty".into(), FrameIds::default(), out);
             }
             Err(FrameFault::Malformed(why, about)) => return self.on_malformed(why, about, out),
             Err(FrameFault::Broken(why)) => {
@@ -137,7 +137,7 @@ impl Session {
             State::New(_) => self.on_first(frame, out),
             State::Admitting(_) => self.end(Some(early()), None, out),
             State::Open(_) if matches!(frame, connect_request::Frame::Hello(_)) => {
-                let twice = refuse::frame(reason::FRAME_OUT_OF_ORDER, "a session has one `hello`, its first frame");
+                let twice = refuse::frame(reason::FRAME_OUT_OF_ORDER, "`hello` is only allowed as the first frame of a session");
                 self.end(Some(twice), None, out);
             }
             State::Open(open) => match paced(&mut self.bucket, open, cost(&frame), now) {
@@ -265,11 +265,11 @@ impl Session {
         let probe_at = self.probe_at();
         match &mut self.state {
             State::New(by) if now >= *by => {
-                let missing = refuse::frame(reason::HELLO_MISSING, "no `hello` came within 10 s");
+                let missing = refuse::frame(reason::HELLO_MISSING, "no `hello` received within 10 s");
                 self.end(Some(missing), None, out);
             }
             State::Open(_) if self.pings && now >= self.heard + IDLE_TIMEOUT => {
-                let text = "nothing was heard for three ping intervals; come back";
+                let text = "no frame received for three ping intervals; reconnect";
                 let idle = status::new(Code::DeadlineExceeded, reason::IDLE, text);
                 self.end(Some(idle), Some(Duration::ZERO), out);
             }
@@ -373,7 +373,7 @@ fn hello_expected() -> Status {
 }
 
 fn early() -> Status {
-    refuse::frame(reason::FRAME_OUT_OF_ORDER, "wait for `welcome` before the next frame")
+    refuse::frame(reason::FRAME_OUT_OF_ORDER, "wait for `welcome` before sending the next frame")
 }
 
 /// A frame's cost against the rate limit. A follow reads a page, which costs a node as much as several sends.

@@ -65,7 +65,7 @@ impl Channel {
             self.entry.wake_by_ref();
         } else {
             flow.has_overflowed = true;
-            let status = refuse::overloaded("frames of a session that wait on a trunk", CHANNEL_INBOUND_FRAMES);
+            let status = refuse::overloaded("queued frames per trunk session", CHANNEL_INBOUND_FRAMES);
             self.driver.order(CloseOrder { status, after: Some(Duration::from_secs(1)) });
             self.entry.wake_by_ref();
         }

@@ -51,7 +51,7 @@ pub(super) async fn open(
 ) -> Result<Response<QueueReceiver>, tonic::Status> {
     let (headers, extensions, inbound) = request.into_parts();
     let peer = extensions.get::<PeerInfo>().cloned();
-    let peer = peer.ok_or_else(|| tonic::Status::internal("a trunk came without a connection"))?;
+    let peer = peer.ok_or_else(|| tonic::Status::internal("the trunk has no connection information"))?;
     let credential = admit(&edge, &headers.into_headers(), &peer).await.map_err(|status| to_tonic(&status))?;
     let (outbound, response) = queue();
     let trunk = Trunk {
@@ -165,7 +165,7 @@ impl Trunk {
             return Poll::Ready(room.map_err(|Disconnected| None));
         }
         ready!(self.stalled.get_or_insert_with(|| Box::pin(sleep(STALLED_TIMEOUT))).as_mut().poll(cx));
-        let text = format!("the client took nothing from the trunk for {} s", STALLED_TIMEOUT.as_secs());
+        let text = format!("the client has read nothing from the trunk for {} s", STALLED_TIMEOUT.as_secs());
         Poll::Ready(Err(Some(status::new(Code::Aborted, reason::CLIENT_STALLED, text))))
     }
 
@@ -178,7 +178,7 @@ impl Trunk {
             }
             Some(Err(_)) | None => return Poll::Ready(Err(None)),
         };
-        let malformed = |error| refuse::frame(reason::FRAME_MALFORMED, format!("this is no OpenTrunkRequest: {error}"));
+        let malformed = |error| refuse::frame(reason::FRAME_MALFORMED, format!("invalid OpenTrunkRequest: {error}"));
         let request = OpenTrunkRequest::decode(message).map_err(malformed)?;
         Poll::Ready(request.inputs.into_iter().try_for_each(|input| self.take(input)).map_err(Some))
     }
@@ -205,12 +205,12 @@ impl Trunk {
 
     fn open(&mut self, number: u32) -> Result<(), Status> {
         if self.channels.contains_key(&number) {
-            let text = format!("session {number} is open: wait for its `closed` before you use the number again");
+            let text = format!("session {number} is already open: wait for its `closed` before reusing the number");
             return Err(refuse::frame(reason::FRAME_OUT_OF_ORDER, text));
         }
         // Sessions count at the router only once they are admitted, so those that wait for it are bounded here.
         let most = self.credential.edge.sessions.rates().sessions;
-        let full = || (self.channels.len() >= most).then(|| refuse::overloaded("sessions of a trunk", most));
+        let full = || (self.channels.len() >= most).then(|| refuse::overloaded("sessions per trunk", most));
         match self.draining.clone().or_else(full) {
             Some(status) => self.batch.closed(number, Some(status)),
             None => {

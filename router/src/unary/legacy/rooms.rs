@@ -36,7 +36,7 @@ pub(super) async fn list(
     let (mut after, mut limit) = (after_room(&asked.page_token)?, fields::page_size(asked.page_size)?);
     let (public, invited) = match v1::RoomFilter::try_from(asked.filter) {
         Ok(filter) => (filter == v1::RoomFilter::Public, filter == v1::RoomFilter::Invited),
-        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` is none of the known ones")),
+        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` has an unknown value")),
     };
     loop {
         let call = Call::ScanRooms(wire::ScanRooms { public, invited, after, limit });

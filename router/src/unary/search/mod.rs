@@ -76,7 +76,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
     }
     let offset_minutes = asked.utc_offset_minutes;
     if !(-OFFSET..=OFFSET).contains(&offset_minutes) {
-        let why = "`utc_offset_minutes` must be -1080 to 1080: by how much the caller's clock is ahead of UTC";
+        let why = "`utc_offset_minutes`, the caller's offset from UTC, must be -1080 to 1080";
         return Err(field(reason::INVALID_ARGUMENT, "utc_offset_minutes", why));
     }
     let limit = match usize::try_from(asked.page_size) {
@@ -86,7 +86,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
     };
     let best_first = match v1::SearchOrder::try_from(asked.order) {
         Ok(order) => order == v1::SearchOrder::Best,
-        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "order", "`order` is none of the known ones")),
+        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "order", "`order` has an unknown value")),
     };
     let token = HEXLOWER.decode(asked.page_token.as_bytes()).ok().filter(|token| token.len() <= TOKEN);
     let bad_token = || Fault::from(fields::bad_page_token());
@@ -114,7 +114,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
         return Err(field(
             reason::INVALID_ARGUMENT,
             "text",
-            "say what to look for: `text` is empty, and so is all else",
+            "the search is empty: specify `text` or a filter",
         ));
     }
     let search = Search {
@@ -168,7 +168,7 @@ async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault
             return Err(wrong_answer());
         };
         if page.people.is_empty() {
-            return Err(nowhere(Refusal::PersonUnknown, format!("nobody is known as {name:?}, whom `from:` names")));
+            return Err(nowhere(Refusal::PersonUnknown, format!("unknown user {name:?} in `from:`")));
         }
         found.extend(page.people.iter().filter_map(|person| convert::person(&person.person)));
     }
@@ -195,7 +195,7 @@ async fn named_rooms(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<RoomId>, Fault> {
             found.extend(begin.iter().map(|(_, id)| *id));
         }
         if found.len() == before {
-            let why = format!("none of your rooms is called {name:?}, which `in:` names");
+            let why = format!("unknown room {name:?} in `in:`; use the name of one of your rooms");
             return Err(nowhere(Refusal::RoomUnknown, why));
         }
     }
@@ -205,7 +205,7 @@ async fn named_rooms(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<RoomId>, Fault> {
 /// The rooms that `in:` names by their ids.
 fn rooms_by_id(typed: &Typed) -> Result<Vec<RoomId>, Fault> {
     let id = |name: &String| {
-        let why = format!("in the record `in:` takes a room's id, and {name:?} is none: ListScopedRooms has them");
+        let why = format!("in an audit search, `in:` requires a room id from ListScopedRooms, not {name:?}");
         name.parse().map_err(|_| field(reason::INVALID_ARGUMENT, "text", why))
     };
     typed.rooms.iter().map(id).collect()

@@ -105,8 +105,8 @@ impl Typed {
             }
             Some("mentions") if word.trim_start_matches('@').eq_ignore_ascii_case("me") => self.mentions_me = true,
             Some(other) => {
-                let known = if other == "has" { "`has:mentions` and `has:file`" } else { "`mentions:me`" };
-                return Err(wrong(format!("`{other}:{word}` is not known; there is {known}, {AS_WORDS}")));
+                let known = if other == "has" { "`has:mentions` or `has:file`" } else { "`mentions:me`" };
+                return Err(wrong(format!("unknown filter `{other}:{word}`: use {known}, {AS_WORDS}")));
             }
         }
         Ok(())
@@ -114,7 +114,7 @@ impl Typed {
 }
 
 /// An error hint on how to search for text that looks like a field.
-const AS_WORDS: &str = "and what is to be found as it stands goes in quotes";
+const AS_WORDS: &str = "or put the text in quotes to search for it literally";
 
 fn wrong(text: String) -> Fault {
     field(reason::INVALID_ARGUMENT, "text", text)
@@ -130,7 +130,7 @@ fn date(name: &str, word: &str, now: Now) -> Result<Range<i64>, Fault> {
         word => days(word),
     };
     let days = days.ok_or_else(|| {
-        wrong(format!("`{name}:{word}` is no date: give it such as 2026-03-17, 2026-03 or 2026, {AS_WORDS}"))
+        wrong(format!("invalid date in `{name}:{word}`: use a form such as 2026-03-17, 2026-03 or 2026, {AS_WORDS}"))
     })?;
     Ok(days.start * DAY_US - offset_us..days.end * DAY_US - offset_us)
 }

@@ -109,7 +109,7 @@ impl Stage {
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        panic!("the router admits nobody");
+        panic!("the router admits no client");
     }
 }
 

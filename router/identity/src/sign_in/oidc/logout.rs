@@ -26,23 +26,23 @@ impl SignedOut {
     /// Reads a token whose signature holds.
     pub(super) fn read(claims: &Claims, wanted: &TokenRules, now_us: i64) -> Result<Self, OidcError> {
         if claims.get("events").and_then(|events| events.get(EVENT)).is_none() {
-            return Err(OidcError::Logout("its `events` tell of no logout"));
+            return Err(OidcError::Logout("`events` has no logout event"));
         }
         // Otherwise an ID token could pass as a logout token.
         if claims.get("nonce").is_some() {
-            return Err(OidcError::Logout("it has a `nonce`"));
+            return Err(OidcError::Logout("`nonce` is not allowed"));
         }
         claims.check_parties(wanted)?;
         // Many providers omit `exp`, which the standard did not require until December 2023.
         let (issued_s, _) = claims.check_times(wanted.leeway, now_us)?;
         if issued_s + AGE_S < now_us.div_euclid(1_000_000) {
-            return Err(OidcError::Logout("it is old"));
+            return Err(OidcError::Logout("the token is too old"));
         }
         let text = |claim: &str| claims.text(claim).filter(|text| !text.is_empty());
         let subject = text(&wanted.person_claim).or_else(|| text("sub")).unwrap_or_default().to_owned();
         let session = text("sid").unwrap_or_default().to_owned();
         match subject.is_empty() && session.is_empty() {
-            true => Err(OidcError::Logout("it names neither a person (`sub`) nor a session (`sid`)")),
+            true => Err(OidcError::Logout("it names neither a user (`sub`) nor a session (`sid`)")),
             false => Ok(Self { subject, session }),
         }
     }

@@ -40,7 +40,7 @@ fn provider(sign_in: &SignIn) -> Result<&Provider, Status> {
         status::new(
             Code::Unimplemented,
             reason::SIGN_IN_UNAVAILABLE,
-            "no identity provider is set: see `oidc_client_id`",
+            "no identity provider is configured: see `oidc_client_id`",
         )
     };
     sign_in.provider.as_ref().ok_or_else(none)
@@ -62,11 +62,11 @@ pub(crate) async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> 
             Ok(lead(&url, cookies))
         }
         Err(error) => {
-            tracing::warn!(%error, "the identity provider cannot be used");
+            tracing::warn!(%error, "identity provider is unavailable");
             sign_in.identity.metrics.sign_in_refused("provider_away");
             Ok(failed(
                 StatusCode::BAD_GATEWAY,
-                "The company's identity provider does not answer. Try again in a minute.",
+                "Your company's identity provider is unavailable. Try again in a minute.",
             ))
         }
     }
@@ -82,12 +82,12 @@ pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Reque
     let attempt = site.cookie(headers, &cookie_of(&state)).and_then(Attempt::read);
     // The attempt must have begun in this browser, or a link could sign a victim in as another person (login CSRF).
     let Some(attempt) = attempt.filter(|attempt| state == attempt.state()) else {
-        return Ok(failed(StatusCode::BAD_REQUEST, "This sign-in was begun elsewhere, or too long ago."));
+        return Ok(failed(StatusCode::BAD_REQUEST, "This sign-in has expired or was started in another browser."));
     };
     let Some(code) = field(query, "code") else {
-        tracing::info!(error = field(query, "error").unwrap_or_default(), "the identity provider let somebody not in");
+        tracing::info!(error = field(query, "error").unwrap_or_default(), "identity provider denied a sign-in");
         sign_in.identity.metrics.sign_in_refused("by_provider");
-        return Ok(failed(StatusCode::FORBIDDEN, "The company's identity provider did not let you in."));
+        return Ok(failed(StatusCode::FORBIDDEN, "Your company's identity provider denied the sign-in."));
     };
     let redirect = format!("{}{CALLBACK}", site.origin());
     let told = match provider
@@ -96,9 +96,10 @@ pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Reque
     {
         Ok(told) => told,
         Err(error) => {
-            tracing::warn!(%error, "somebody could not sign in at the identity provider");
+            tracing::warn!(%error, "a user could not sign in through the identity provider");
             sign_in.identity.metrics.sign_in_refused("provider_failed");
-            let text = "Signing in did not work. If it does not the next time either, tell whoever looks after this service: its log says why.";
+            let text = "Sign-in failed. If it fails again, contact your administrator, who can find the cause in the \
+                 router's log.";
             return Ok(failed(StatusCode::FORBIDDEN, text));
         }
     };

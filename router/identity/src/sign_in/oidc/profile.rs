@@ -44,7 +44,8 @@ impl ProfileClaims {
         if !operator && self.leaves_out(&operators.claim) {
             tracing::warn!(
                 claim = operators.claim,
-                "the provider leaves this claim out, as somebody is in too many groups, and nobody is an operator by it: use roles of the application"
+                "the identity provider omitted this claim because the user is in too many groups, so it cannot grant \
+                 the operator role: use application roles instead"
             );
         }
         let who = Checked { operator, ..who };
@@ -126,7 +127,7 @@ mod tests {
             &json!({"sub": "1", "realm_access": {"roles": ["operator"]}, "email": "zoe@example.com"}),
         )));
         assert!(!said.is_thin(&[], &roles) && said.is_thin(&[("hd".to_owned(), "example.com".to_owned())], &roles));
-        assert!(said.is_thin(&[], &operators("groups")), "groups may be told at UserInfo alone");
+        assert!(said.is_thin(&[], &operators("groups")), "groups may appear only in UserInfo");
         said.add(Some(claims(&json!({"sub": "1", "name": "Another", "hd": "example.com"}))));
         let told = told(&said, &[("hd".to_owned(), "example.com".to_owned())], "realm_access.roles").unwrap();
         assert_eq!((told.name.as_str(), told.email.as_str(), told.session.as_str()), ("Zoe", "zoe@example.com", "s"));

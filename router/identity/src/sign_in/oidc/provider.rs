@@ -35,7 +35,8 @@ pub(super) enum OidcError {
     Fetch(#[from] FetchError),
     /// It refuses the code.
     #[error(
-        "the provider exchanges no code ({code}, {error}): are client id, secret and redirect URL as they are there?"
+        "the identity provider rejected the authorisation code ({code}, {error}): check that the client id, secret \
+         and redirect URL match its configuration"
     )]
     Exchange {
         /// The HTTP status of the provider's response.
@@ -44,16 +45,16 @@ pub(super) enum OidcError {
         error: String,
     },
     /// Its token is not good.
-    #[error("the provider's token is not taken: {0}")]
+    #[error("invalid token from the identity provider: {0}")]
     Token(#[from] TokenError),
     /// Its token is for another try.
-    #[error("the provider's token is for another try")]
+    #[error("the identity provider's token belongs to another sign-in attempt")]
     Nonce,
     /// The person lacks a claim value that `oidc_require` demands.
-    #[error("the claim {0:?} is not as `oidc_require` wants it")]
+    #[error("the claim {0:?} does not match `oidc_require`")]
     Required(String),
     /// It is no logout token.
-    #[error("this is no logout token: {0}")]
+    #[error("invalid logout token: {0}")]
     Logout(&'static str),
 }
 
@@ -221,11 +222,11 @@ impl Provider {
         let answer = match timeout(PATIENCE, fetch).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(error)) => {
-                tracing::warn!(%error, "UserInfo says nothing, so somebody may lack a name or an e-mail address");
+                tracing::warn!(%error, "UserInfo request failed; the user's name or e-mail address may be missing");
                 return None;
             }
             Err(_) => {
-                tracing::warn!(place, "UserInfo takes too long, so somebody may lack a name or an e-mail address");
+                tracing::warn!(place, "UserInfo request timed out; the user's name or e-mail address may be missing");
                 return None;
             }
         };
