@@ -38,7 +38,7 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
         }
         Ok(())
     };
-    put().map_err(OpenError::io(format!("putting the data of node {node} aside")))?;
+    put().map_err(OpenError::io(format!("moving the data of node {node} aside")))?;
     Ok(Some(aside))
 }
 
@@ -63,7 +63,7 @@ pub fn put_in_place(made: &Path, dir: &Path) -> Result<(), OpenError> {
         }
         fs::remove_dir_all(made)
     };
-    put().map_err(OpenError::io(format!("putting what was made into {}", dir.display())))
+    put().map_err(OpenError::io(format!("moving the rebuilt data into {}", dir.display())))
 }
 
 #[cfg(test)]

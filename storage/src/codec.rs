@@ -4,13 +4,13 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
     /// The bytes end before the value does.
-    #[error("the bytes end too early")]
+    #[error("unexpected end of data")]
     Short,
     /// Bytes remain after the value.
-    #[error("{0} bytes are left over")]
+    #[error("{0} unexpected trailing bytes")]
     Long(usize),
     /// Another format version.
-    #[error("format version {0} is not known to this program")]
+    #[error("unsupported format version {0}")]
     Version(u8),
     /// A value outside its range, or a length that is not in its shortest form.
     #[error("a field is out of range")]

@@ -21,10 +21,10 @@ const SEAL_BYTES: usize = 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EntryError {
     /// They are something else, or damaged.
-    #[error("this is not a log entry: {0}")]
+    #[error("invalid log entry: {0}")]
     Codec(#[from] CodecError),
     /// They are sealed with a key that is not there.
-    #[error("this log entry can't be opened: it is damaged, or sealed with another key")]
+    #[error("cannot decrypt the log entry: it is damaged, or encrypted with another key")]
     Closed,
 }
 

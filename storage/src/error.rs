@@ -14,10 +14,10 @@ use crate::seal::KeyId;
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// Another process holds the directory.
-    #[error("{} is in use by another process: stop it first, or give this node a data directory of its own", .0.display())]
+    #[error("{} is in use by another process: stop that process, or use a separate data directory for this node", .0.display())]
     Locked(PathBuf),
     /// Written by a newer program.
-    #[error("{what} has format version {found}, this program knows up to {known}: start the newer program")]
+    #[error("{what} has format version {found}, but this release supports versions up to {known}: start a newer release")]
     NewerFormat {
         /// What was read.
         what: &'static str,
@@ -28,8 +28,8 @@ pub enum OpenError {
     },
     /// The cluster has risen to a feature level that this program cannot serve.
     #[error(
-        "this data directory is of feature level {level}, and this program serves levels up to {newest}: start Hansard \
-         {release} or later; nothing was changed",
+        "this data directory is at feature level {level}, but this release supports levels up to {newest}: start \
+         Hansard {release} or later; nothing was changed",
         newest = level::NEWEST
     )]
     NewerLevel {
@@ -40,9 +40,10 @@ pub enum OpenError {
     },
     /// Something in the directory is sealed with a key that is not there.
     #[error(
-        "this data directory is sealed with cluster key {id}, and {}: give cluster_key (--cluster-key, HANSARD_CLUSTER_KEY) a file that has \
-         it. The other nodes have the same file, and `hansard key restore` makes it from the copy in escrow. Nothing was changed",
-        if *has_others { "the key file has only others" } else { "no key file was given" }
+        "this data directory is encrypted with cluster key {id}, but {}: set cluster_key (--cluster-key, \
+         HANSARD_CLUSTER_KEY) to a file that contains the key. Copy the file from another node, or recover it from \
+         escrow with `hansard key restore`. Nothing was changed",
+        if *has_others { "the key file does not contain that key" } else { "no key file was given" }
     )]
     KeyMissing {
         /// What the key is called.
@@ -51,7 +52,8 @@ pub enum OpenError {
         has_others: bool,
     },
     /// Written by a program that is too old.
-    #[error("{what} has format version {found}, this program knows from {oldest} on: start the program that wrote it")]
+    #[error("{what} has format version {found}, but this release requires at least version {oldest}: start the release \
+         that wrote it")]
     OlderFormat {
         /// What was read.
         what: &'static str,
@@ -61,7 +63,7 @@ pub enum OpenError {
         oldest: u8,
     },
     /// The directory belongs to another cluster.
-    #[error("this directory belongs to cluster {found}, not to {expected}: give this node the right data directory")]
+    #[error("this directory belongs to cluster {found}, not to {expected}: check this node's data directory setting")]
     ForeignCluster {
         /// The cluster in the directory.
         found: ClusterId,
@@ -70,7 +72,8 @@ pub enum OpenError {
     },
     /// The disk has no room for what a node writes.
     #[error(
-        "the disk is full: {free} bytes are left, and a node needs {needed} to start: make room, or give it a larger disk"
+        "the disk is full: {free} bytes are free, but a node needs {needed} to start: free up space, or use a larger \
+         disk"
     )]
     Full {
         /// Bytes that can still be written.
@@ -105,9 +108,9 @@ pub enum OpenError {
 }
 
 /// Advice for damage: the replica is not lost for others, and its data may be the last copy.
-pub(crate) const KEEP_AND_REJOIN: &str = "Keep this directory: it may hold the last copy of something. First see whether the others \
-     have all: `hansard cluster status` names a leader for each shard then. If so, start this node with --rejoin and its id, which puts these \
-     files aside and begins anew; if not, restore what is missing, or ask for help";
+pub(crate) const KEEP_AND_REJOIN: &str = "Keep this directory: it may hold the last copy of some data. Run `hansard cluster status`. If every shard has a \
+     leader, start this node with --rejoin and its id, which moves these files aside and joins as a new node. \
+     Otherwise, restore the missing data, or ask for help";
 
 impl OpenError {
     pub(crate) fn damaged(what: impl Into<String>, place: impl Into<String>) -> Self {
@@ -127,16 +130,16 @@ pub enum StoreError {
     #[error("the state engine failed: {0}")]
     Engine(#[from] EngineError),
     /// Stored bytes of storage's own rows can't be read.
-    #[error("a row of the directory is unreadable: {0}; restart the node, and replace it if that does not help")]
+    #[error("a storage metadata row is unreadable: {0}; restart the node, and replace it if the error persists")]
     Row(#[from] CodecError),
     /// The shard was removed from this node.
-    #[error("the shard is not on this node any more")]
+    #[error("the shard is no longer on this node")]
     ShardGone,
     /// The log failed before; the process is about to end.
     #[error("the log failed: {0}")]
     Log(String),
     /// Another snapshot is being installed into this shard.
-    #[error("a snapshot is being installed into this shard: wait for it to end")]
+    #[error("a snapshot is being installed into this shard: wait for it to finish")]
     Installing,
 }
 
@@ -155,7 +158,7 @@ pub enum SnapshotError {
         source: CodecError,
     },
     /// Chunks or rows came out of order.
-    #[error("chunk {expected} was expected, {found} came; fetch the snapshot again")]
+    #[error("expected chunk {expected}, received {found}; fetch the snapshot again")]
     Order {
         /// The number expected.
         expected: u32,
@@ -163,13 +166,13 @@ pub enum SnapshotError {
         found: u32,
     },
     /// The snapshot does not end as it should.
-    #[error("the snapshot is incomplete or has too much; fetch it again")]
+    #[error("the snapshot is incomplete or has extra data; fetch it again")]
     Incomplete,
     /// Nothing, or something else, is kept of it.
-    #[error("so much of this snapshot is not here: ask again what is")]
+    #[error("cannot resume the snapshot at this position: query the transfer's progress again")]
     NotKept,
     /// The shard is already past it.
-    #[error("the snapshot ends at {offered}, the shard has applied {applied}: it is not needed")]
+    #[error("the snapshot is not needed: it ends at {offered}, and the shard has already applied {applied}")]
     Old {
         /// Index of the last applied entry.
         applied: u64,
@@ -180,6 +183,6 @@ pub enum SnapshotError {
     #[error("the shard is empty; apply an entry first")]
     Empty,
     /// A row that does not fit a chunk.
-    #[error("a row of {0} bytes does not fit a snapshot chunk")]
+    #[error("a row of {0} bytes does not fit in a snapshot chunk")]
     RowTooLong(usize),
 }

@@ -91,7 +91,7 @@ impl Store {
     }
 
     fn log_failed(&self, error: &std::io::Error) -> StoreError {
-        let what = format!("old segments of the log can't be removed: {error}");
+        let what = format!("cannot remove old log segments: {error}");
         (self.inner.fatal)(&what);
         StoreError::Log(what)
     }

@@ -161,7 +161,7 @@ impl IdentityFile {
             let raised = Identity { level, release, ..*known };
             self.write(&raised)?;
             if let Some(sealer) = self.sealer.as_ref().filter(|_| level >= seal::LEVEL) {
-                sealer.activate().map_err(|error| self.failed(&format!("SEALED could not be written: {error}")))?;
+                sealer.activate().map_err(|error| self.failed(&format!("`SEALED` could not be written: {error}")))?;
             }
             *known = raised;
             self.level.store(level, Ordering::Relaxed);

@@ -60,7 +60,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
 
     let sealer = Sealer::open(&disk, options.keys.as_deref())?;
     if let Some(sealer) = sealer.as_ref().filter(|_| identity.level >= seal::LEVEL) {
-        sealer.activate().map_err(OpenError::io("writing SEALED"))?;
+        sealer.activate().map_err(OpenError::io("writing `SEALED`"))?;
     }
     let room = Arc::clone(&space);
     let scanned = log::scan(LogConfig {
@@ -128,7 +128,7 @@ fn check(options: &Options) -> Result<(), OpenError> {
     let segment = options.segment_bytes;
     if !segment.is_multiple_of(4096) || !(32 << 10..=1 << 31).contains(&segment) {
         return Err(OpenError::BadOption(format!(
-            "segment_bytes is {segment}: a multiple of 4096 from 32 KiB to 2 GiB is needed"
+            "invalid segment_bytes {segment}: expected a multiple of 4096 from 32 KiB to 2 GiB"
         )));
     }
     if options.queue_operations == 0 || options.batch_bytes == 0 {
@@ -156,7 +156,7 @@ fn read_directory(state: &dyn View, identity: &Identity) -> Result<Vec<(ShardId,
     if let Some(row) = row {
         let (store, cluster) = directory::read_store_row(&row).map_err(|e| unreadable(e.into()))?;
         if store != identity.store {
-            return Err(OpenError::damaged("the state belongs to another store than IDENTITY says", "state/"));
+            return Err(OpenError::damaged("the state's store id does not match IDENTITY", "state/"));
         }
         if cluster.is_some() && cluster != identity.cluster {
             return Err(OpenError::damaged("IDENTITY is older than the state, or was replaced", "IDENTITY"));
@@ -172,7 +172,7 @@ fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, OpenEr
     let cluster = row.map(|row| directory::read_store_row(&row)).transpose().map_err(|e| unreadable(e.into()))?;
     let listed = directory::list(state).map_err(unreadable)?;
     if cluster.is_some_and(|(_, cluster)| cluster.is_some()) || !listed.is_empty() {
-        return Err(OpenError::damaged("IDENTITY is missing, but the state was used", "IDENTITY"));
+        return Err(OpenError::damaged("IDENTITY is missing, but the state is not empty", "IDENTITY"));
     }
     Ok(listed)
 }
@@ -212,14 +212,14 @@ fn compare(
         let at = |index| shard.position(index).or(shard.state.purged.filter(|(_, i)| *i == index));
         let repair = if last.is_none_or(|(_, index)| index < applied.1) {
             if last.map_or(0, |(_, index)| index) < listed.logged {
-                let what = format!("the log of shard {id} ends at {last:?}, but had entry {}", listed.logged);
+                let what = format!("the log of shard {id} ends at {last:?}, but previously contained entry {}", listed.logged);
                 return Err(OpenError::damaged(what, "log/"));
             }
             Repair::Reset(applied)
         } else if installed.is_some_and(|position| at(position.1) != Some(position)) {
             Repair::Reset(applied)
         } else if purged < Some(applied.1) && at(applied.1) != Some(applied) {
-            let what = format!("shard {id} has applied {applied:?}, its log has another entry there");
+            let what = format!("shard {id} has applied {applied:?}, but its log has a different entry at that index");
             return Err(OpenError::damaged(what, "log/ or state/"));
         } else {
             Repair::None
@@ -231,7 +231,7 @@ fn compare(
         if listed.row.removed {
             repairs.insert(*id, Repair::Remove);
         } else if listed.logged > 0 {
-            return Err(OpenError::damaged(format!("the log has nothing of shard {id}"), "log/"));
+            return Err(OpenError::damaged(format!("the log has no entries for shard {id}"), "log/"));
         } else if let Some(mark) = &listed.mark {
             repairs.insert(*id, Repair::Reset(mark.position()));
         } else {
@@ -278,7 +278,7 @@ fn assemble(
                 removed_any = true;
             }
             Some(Repair::Replay) => {
-                tracing::warn!(shard = %id, "this replica had left the node and come back: its rows are made anew from its log");
+                tracing::warn!(shard = %id, "replica was removed from this node and added again; rebuilding its state from the log");
                 tables.finish_remove(id, listed.row.keyspace, Vec::new())?;
                 removed_any = true;
             }

@@ -153,12 +153,13 @@ impl Seams {
 }
 
 /// What an operator does when it happens again and again.
-const ADVICE: &str = "check the disk and its free space, and start the node again; if it ends again, and `hansard cluster status` names a \
-     leader for each shard without it, start it with --rejoin and its id, on a sound disk: what it had is kept aside";
+const ADVICE: &str = "check the disk and its free space, then restart the node. If it fails again and `hansard cluster status` shows \
+     a leader for every shard, start the node on a healthy disk with --rejoin and its id, which moves the old data \
+     aside";
 
 /// Ends the process: after a failed write or sync nothing that memory says can be trusted to be on disk.
 fn abort(what: &str) {
-    tracing::error!(what, advice = ADVICE, "storage failed, the process ends");
-    eprintln!("hansard: storage failed, the process ends: {what}; {ADVICE}");
+    tracing::error!(what, advice = ADVICE, "storage failed, exiting");
+    eprintln!("hansard: storage failed, exiting: {what}; {ADVICE}");
     std::process::abort();
 }

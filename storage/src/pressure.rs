@@ -82,13 +82,13 @@ impl SpaceMonitor {
         let free = self.pressure().free_bytes;
         if free < self.end_below && !self.ended.swap(true, Ordering::Relaxed) {
             let needed = self.end_below;
-            fatal(&format!("the disk is full: {free} bytes are left, and a node needs {needed}; make room"));
+            fatal(&format!("the disk is full: {free} bytes are free, but a node needs {needed}; free up space"));
         }
     }
 
     fn free(&self) -> Option<u64> {
         let free = self.disk.free_bytes();
-        free.inspect_err(|error| tracing::warn!(%error, "free space could not be read")).ok()
+        free.inspect_err(|error| tracing::warn!(%error, "failed to determine free disk space")).ok()
     }
 
     /// Looks at the disk; gives the ballast up, or puts it back, as the thresholds say.
@@ -105,7 +105,7 @@ impl SpaceMonitor {
         let mut now = self.now.lock().unwrap_or_else(PoisonError::into_inner);
         let accepting = free >= self.stop_below && (now.ballast || self.ballast_bytes == 0);
         if accepting != now.accepting {
-            tracing::warn!(free_bytes = free, accepting, "the store changed whether it takes proposals");
+            tracing::warn!(free_bytes = free, accepting, "writes paused or resumed because free disk space changed");
         }
         (now.free_bytes, now.accepting) = (free, accepting);
         Stats::set(&self.stats.free_bytes, free);
@@ -118,7 +118,7 @@ impl SpaceMonitor {
             Ok(_) => self.now.lock().unwrap_or_else(PoisonError::into_inner).ballast = true,
             Err(error) => {
                 let _ = self.disk.remove(BALLAST);
-                tracing::warn!(%error, "the ballast file could not be made");
+                tracing::warn!(%error, "failed to create the ballast file");
             }
         }
     }
@@ -131,7 +131,7 @@ impl SpaceMonitor {
             return false;
         }
         failpoint::pass(Point::BallastFree);
-        tracing::warn!("the disk is nearly full: the ballast file is freed, no proposals are taken");
+        tracing::warn!("the disk is nearly full: released the ballast file and stopped accepting writes");
         self.disk.remove(BALLAST).is_ok()
     }
 }

@@ -138,7 +138,7 @@ pub struct Durable {
 }
 
 fn closed() -> io::Error {
-    io::Error::other("the log's writer is gone")
+    io::Error::other("the log writer has stopped")
 }
 
 impl Durable {

@@ -91,7 +91,7 @@ impl Store {
             *locked(&inner.background) = Some(background);
             if let Some(sealer) = &inner.sealer {
                 let again = Resealer::start(&inner.tables, Arc::clone(sealer), Arc::clone(&inner.space));
-                *locked(&inner.sealing) = Some(again.map_err(OpenError::io("starting the sealing thread"))?);
+                *locked(&inner.sealing) = Some(again.map_err(OpenError::io("starting the re-encryption thread"))?);
             }
         }
         Ok(Self { inner })

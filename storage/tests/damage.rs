@@ -196,7 +196,7 @@ fn an_old_copy_of_the_log() {
     assert!(refused(&rig).contains("synced up to"));
     // The state alone tells, too.
     hansard_storage::Disk::remove(&rig.disk, WITNESS).unwrap();
-    assert!(refused(&rig).contains("but had entry 40"));
+    assert!(refused(&rig).contains("but previously contained entry 40"));
 }
 
 // Promise damage-is-never-served.
@@ -291,7 +291,7 @@ fn identity_replaced_missing_or_flipped() {
     let mut theirs = Vec::new();
     other.disk.edit("IDENTITY", |bytes| theirs = bytes.clone());
     rig.disk.edit("IDENTITY", |bytes| *bytes = theirs);
-    assert!(refused(&rig).contains("another store"));
+    assert!(refused(&rig).contains("store id does not match"));
     rig.disk.kill();
 
     hansard_storage::Disk::remove(&rig.disk, "IDENTITY").unwrap();

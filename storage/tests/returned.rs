@@ -57,7 +57,7 @@ fn a_replica_that_came_back_is_not_taken_for_the_one_that_was_removed() {
     for _ in 0..2 {
         let shard = rig.open().shard(id(1)).unwrap();
         assert_eq!((shard.log().vote(), indexes(&shard).len()), (Some(vote), 8));
-        assert_eq!(shard.rows().applied(), None, "its rows are made anew from the log");
+        assert_eq!(shard.rows().applied(), None, "its rows are rebuilt from the log");
     }
 }
 

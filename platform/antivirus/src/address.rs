@@ -23,7 +23,8 @@ pub enum Address {
 /// It is no scanner's address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{0:?} is no scanner's address: give clamd's socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or icap://HOST:1344/SERVICE"
+    "invalid scanner address {0:?}: expected a clamd socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or \
+     icap://HOST:1344/SERVICE"
 )]
 pub struct AddressError(String);
 

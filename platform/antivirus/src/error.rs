@@ -14,7 +14,7 @@ pub enum ScanError {
         why: String,
     },
     /// The file itself could not be read.
-    #[error("the file can't be read: {0}")]
+    #[error("cannot read the file: {0}")]
     Content(#[source] io::Error),
 }
 
@@ -22,7 +22,7 @@ pub enum ScanError {
 #[derive(Debug, thiserror::Error)]
 pub enum ProofError {
     /// It let something pass: no file may be judged by it.
-    #[error("{scanner} calls {what} clean, so it would let viruses pass: {remedy}")]
+    #[error("{scanner} reports {what} as clean, so it could miss viruses: {remedy}")]
     Unfit {
         /// Its address.
         scanner: String,

@@ -44,7 +44,7 @@ pub(crate) async fn options(
     wire::send(&mut writer, format!("{}\r\n", place.head("OPTIONS")).as_bytes()).await?;
     let head = wire::answer(ResponseHead::read(&mut reader, "ICAP/")).await?;
     if head.status != 200 || !head.field("methods").is_some_and(|methods| methods.contains("RESPMOD")) {
-        return Err(Failure::Scanner(format!("the service takes no files: it answers {:?}", head.first)));
+        return Err(Failure::Scanner(format!("the ICAP service does not accept files (RESPMOD): it responded with {:?}", head.first)));
     }
     let text = |name| head.field(name).unwrap_or_default().trim_matches('"').to_owned();
     // Some megabytes are no preview.
@@ -142,7 +142,7 @@ async fn verdict(reader: &mut Reader, head: &ResponseHead, size: u64) -> Result<
             let whole = inner.status == 200 && came_back(reader, head, size).await?;
             Ok(if whole { Verdict::Clean } else { Verdict::held_back(&inner.first) })
         }
-        _ => Err(Failure::Scanner(format!("it answers {:?}", head.first))),
+        _ => Err(Failure::Scanner(format!("unexpected response {:?}", head.first))),
     }
 }
 
@@ -194,7 +194,7 @@ impl ResponseHead {
                 }
             }
         }
-        Err(Failure::Scanner("its answer has no end".to_owned()))
+        Err(Failure::Scanner("the response is too long".to_owned()))
     }
 
     fn field(&self, name: &str) -> Option<&str> {

@@ -39,22 +39,22 @@ impl Scanner {
         if !self.try_virus(&virus).await? {
             return Err(self.unfit(
                 "the EICAR test file",
-                "It has no signatures yet: run freshclam.",
-                "It has no signatures.",
+                "The scanner has no signatures yet: run freshclam.",
+                "The scanner has no signatures.",
             ));
         }
         let encrypted = zip::of("eicar.com", &[&[0; 12], &virus[..]].concat(), true);
         if self.scan(encrypted.len() as u64, pieces(encrypted)).await? == Verdict::Clean {
             let remedy = "Set `AlertEncrypted yes` in clamd.conf.";
-            return Err(self.unfit("an encrypted archive", remedy, "Have it block what is encrypted."));
+            return Err(self.unfit("an encrypted archive", remedy, "Configure it to block encrypted files."));
         }
         let deep = (0..DEEP).fold(virus.clone(), |file, _| zip::of("inner", &file, false));
         if self.scan(deep.len() as u64, pieces(deep)).await? == Verdict::Clean {
             let remedy = "Set `AlertExceedsMax yes` in clamd.conf.";
             return Err(self.unfit(
-                "a virus in archives within archives",
+                "a virus in deeply nested archives",
                 remedy,
-                "Have it block what is packed too deep.",
+                "Configure it to block archives that are nested too deeply.",
             ));
         }
         self.try_packings().await?;
@@ -65,14 +65,14 @@ impl Scanner {
             Verdict::Clean => {
                 let what = format!("a virus in an archive of {size} bytes");
                 let remedy = format!("Set `AlertExceedsMax yes` in clamd.conf, and `MaxFileSize` above {size}.");
-                Err(self.unfit(&what, &remedy, "Have it scan files of every size and type, or block them."))
+                Err(self.unfit(&what, &remedy, "Configure it to scan or block files of every size and type."))
             }
         }
     }
 
     fn unfit(&self, what: &str, clamd: &str, other: &str) -> ProofError {
         let remedy = match self.address() {
-            Address::Icap { .. } => format!("{other} If clamd is behind it: {clamd}"),
+            Address::Icap { .. } => format!("{other} If it uses clamd: {clamd}"),
             _ => clamd.to_owned(),
         };
         ProofError::Unfit { scanner: self.address().to_string(), what: what.to_owned(), remedy }

@@ -41,7 +41,7 @@ impl From<io::Error> for Failure {
 /// What came is no answer of such a scanner.
 pub(crate) fn garbage(answer: &[u8]) -> Failure {
     let shown: String = String::from_utf8_lossy(answer).chars().take(100).collect();
-    Failure::Scanner(format!("it answers {shown:?}, which no scanner of this kind says"))
+    Failure::Scanner(format!("unexpected response {shown:?}; check the scanner's address and protocol"))
 }
 
 /// Connects.
@@ -83,14 +83,14 @@ pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Fai
             found.push(last);
             Err(garbage(&found))
         }
-        None => Err(Failure::Scanner("it hung up without an answer".to_owned())),
+        None => Err(Failure::Scanner("connection closed without a response".to_owned())),
     }
 }
 
 /// Reads so many bytes, and forgets them.
 pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure> {
     let came = tokio::io::copy(&mut reader.take(bytes), &mut tokio::io::sink()).await?;
-    if came == bytes { Ok(()) } else { Err(Failure::Scanner("it hung up in the middle of its answer".to_owned())) }
+    if came == bytes { Ok(()) } else { Err(Failure::Scanner("connection closed in the middle of the response".to_owned())) }
 }
 
 /// Sends a file and hears what is said of it, at the same time: who has seen enough says so and hangs up, and who sends it back does so while it
@@ -118,5 +118,5 @@ pub(crate) async fn answer<T>(hearing: impl Future<Output = Result<T, Failure>>)
 }
 
 async fn within<T>(time: Duration, work: impl Future<Output = T>) -> Result<T, Failure> {
-    timeout(time, work).await.map_err(|_| Failure::Scanner(format!("it has said nothing for {} s", time.as_secs())))
+    timeout(time, work).await.map_err(|_| Failure::Scanner(format!("no response for {} s", time.as_secs())))
 }

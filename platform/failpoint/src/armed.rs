@@ -23,7 +23,7 @@ static LISTENING: AtomicBool = AtomicBool::new(false);
 /// # Panics
 /// If it is told to fail all the same.
 pub fn pass(point: Point) {
-    io(point).unwrap_or_else(|_| panic!("nothing can fail at {}", point.name()));
+    io(point).unwrap_or_else(|_| panic!("fail point {} cannot return an error", point.name()));
 }
 
 /// The process passes a point at which a step is about to be done that can fail.
@@ -47,7 +47,7 @@ fn fire(point: Point, what: &str) -> io::Result<()> {
         "crash" => process::abort(),
         "error" => return Err(io::Error::from_raw_os_error(INPUT_OUTPUT_ERROR)),
         "delay" => thread::sleep(DELAY),
-        _ => panic!("a fail point does crash, error or delay, not {what:?}"),
+        _ => panic!("invalid fail point action {what:?}: expected crash, error or delay"),
     }
     Ok(())
 }
@@ -60,7 +60,7 @@ fn fire(point: Point, what: &str) -> io::Result<()> {
 /// If a line makes no sense.
 pub fn listen() -> bool {
     let Some(path) = env::var_os(CONTROL).map(PathBuf::from) else { return false };
-    eprintln!("hansard: a test tells this process where to fail");
+    eprintln!("hansard: fail points are enabled for testing");
     LISTENING.store(true, Ordering::Relaxed);
     let mut armed = BTreeMap::new();
     arm(&path, &mut armed);

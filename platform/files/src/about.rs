@@ -159,7 +159,7 @@ mod tests {
     fn office_documents_are_no_archives_in_whatever_order_their_parts_are() {
         let docx = ["[Content_Types].xml", "_rels/.rels", "docProps/core.xml", "docProps/app.xml", "word/document.xml"];
         let (head, tail) = archive(&docx);
-        assert!(is_archive(&head), "what is known of archives tells them by their first parts alone");
+        assert!(is_archive(&head), "archives are detected by their first parts");
         assert!(media_type(&head, &[]).ends_with("wordprocessingml.document"));
         let (large, _) = archive(&docx[..2]);
         assert!(media_type(&large, &tail).ends_with("wordprocessingml.document"));

@@ -315,7 +315,7 @@ mod tests {
             assert_eq!(files.claim(&of.file, &[&room, &of.file], true).await.unwrap(), Claimed::Now);
             files.set_aside(of).await.unwrap();
         }
-        assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "they keep nobody from uploading more");
+        assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "they do not block further uploads");
         assert_eq!(files.unsaid().await.unwrap().len(), 2);
         files.keep(&room, 3, &sender, true, [said.id].into_iter()).await.unwrap();
         assert_eq!(files.unsaid().await.unwrap(), unsaid[1..]);

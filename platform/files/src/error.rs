@@ -8,28 +8,28 @@ use crate::upload::UPLOADS;
 #[derive(Debug, thiserror::Error)]
 pub enum FilesError {
     /// There is none, or not by this key.
-    #[error("there is no such file: it was deleted, or never uploaded")]
+    #[error("no such file: it was deleted or never uploaded")]
     Missing,
     /// Parts of it are to come.
-    #[error("the upload is not complete: go on with it")]
+    #[error("the upload is incomplete: resume it")]
     Incomplete,
     /// More came than was announced.
-    #[error("more bytes came than the upload was announced with")]
+    #[error("the upload exceeds its declared length")]
     TooLong,
     /// Each part is an object.
-    #[error("the upload came in too many pieces: begin another one, and send more at a time")]
+    #[error("the upload has too many parts: start a new upload with larger chunks")]
     TooManyParts,
     /// Two send the same upload.
-    #[error("somebody else goes on with this upload: ask how far it is")]
+    #[error("another request is writing to this upload: query its current offset")]
     Overtaken,
     /// A person has too many that are in no message.
-    #[error("you have {UPLOADS} files that are in no message: send or delete some first")]
+    #[error("you have {UPLOADS} uploads that are not attached to a message: send or delete some first")]
     TooManyUploads,
     /// What the store has is not what was written.
-    #[error("the file is damaged in its store")]
+    #[error("the stored file is damaged")]
     Damaged,
     /// It is no picture, or one that is too large to be looked at.
-    #[error("there is no preview of this file")]
+    #[error("no preview is available for this file")]
     NoPreview,
     /// The store failed, or refuses.
     #[error(transparent)]

@@ -127,7 +127,7 @@ mod tests {
         let part = folder.path().join("files").join(name(&ticket.id, &part_name(SEGMENT as u64 + 3)));
         let stored = std::fs::read(&part).unwrap();
         std::fs::write(&part, &stored[..SALT + 5 * SEALED]).unwrap();
-        assert!(read(0..bytes.len()).await.is_err(), "a cut part is found");
+        assert!(read(0..bytes.len()).await.is_err(), "a truncated part is detected");
         std::fs::remove_file(&part).unwrap();
         assert!(read(0..bytes.len()).await.is_err());
         assert!(read(0..100).await.is_ok());

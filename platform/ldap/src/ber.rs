@@ -62,7 +62,7 @@ fn fits_depth(mut bytes: &[u8], depth: usize) -> bool {
 /// # Errors
 /// Of the kind `Other` if it is no message, or is out of bounds.
 pub(crate) async fn read_message(server: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
-    let no_ldap = || io::Error::other("no message of LDAP");
+    let no_ldap = || io::Error::other("invalid LDAP message");
     let mut message = Vec::new();
     if (&mut *server).take(2).read_to_end(&mut message).await? == 0 {
         return Ok(None);

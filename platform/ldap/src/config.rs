@@ -46,16 +46,16 @@ pub struct Config {
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryError {
     /// An address is none.
-    #[error("ldap_urls has {0:?}: say ldaps://HOST or ldap://HOST, with :PORT if it is not the usual one")]
+    #[error("invalid ldap_urls entry {0:?}: expected ldaps://HOST[:PORT] or ldap://HOST[:PORT]")]
     Url(String),
     /// Something must be said.
-    #[error("{0} is empty, and needed beside ldap_urls")]
+    #[error("{0} is required when ldap_urls is set")]
     Empty(&'static str),
     /// A filter can't be read.
-    #[error("{0} is {1:?}, which is no LDAP filter, such as (objectClass=person)")]
+    #[error("invalid {0} {1:?}: expected an LDAP filter, such as (objectClass=person)")]
     Filter(&'static str, String),
     /// The authorities can't be read.
-    #[error("cannot read the authorities in {path}: {why}; name a PEM file with ldap_ca")]
+    #[error("cannot read the CA certificates in {path}: {why}; set ldap_ca to a PEM file")]
     Roots {
         /// The file.
         path: PathBuf,
@@ -63,7 +63,7 @@ pub enum DirectoryError {
         why: String,
     },
     /// No server answers.
-    #[error("no server of the directory can be used; {url} says: {why}")]
+    #[error("no LDAP server is available; {url}: {why}")]
     Unreachable {
         /// The last one that was tried.
         url: String,
@@ -71,10 +71,10 @@ pub enum DirectoryError {
         why: String,
     },
     /// It does not let Hansard read.
-    #[error("the directory does not take the account of ldap_user and ldap_password: {0}")]
+    #[error("the LDAP server rejected ldap_user and ldap_password: {0}")]
     Account(String),
     /// It answers something else than what was asked for.
-    #[error("the directory refuses to answer ({code}): {why}")]
+    #[error("the LDAP server refused the request ({code}): {why}")]
     Refused {
         /// LDAP's result code.
         code: u32,
@@ -82,13 +82,13 @@ pub enum DirectoryError {
         why: String,
     },
     /// The connection broke, or an answer took too long.
-    #[error("the directory does not answer: {0}")]
+    #[error("the LDAP connection failed: {0}")]
     Broken(String),
     /// What came is not what ldap3 can read.
-    #[error("the directory answers what is no LDAP: see that ldap_urls names its port for LDAP")]
+    #[error("the server's response is not valid LDAP: check the port in ldap_urls")]
     NotLdap,
     /// More than can be right.
-    #[error("the directory has more than {0} entries that fit: narrow ldap_base, ldap_people or ldap_groups")]
+    #[error("the directory has more than {0} matching entries: narrow ldap_base, ldap_people or ldap_groups")]
     TooMany(usize),
 }
 
@@ -104,7 +104,7 @@ impl From<LdapError> for DirectoryError {
 /// What a server says of a refusal, in a line.
 pub(crate) fn said(text: &str) -> String {
     let line: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).take(200).collect();
-    if line.trim().is_empty() { "it does not say why".to_owned() } else { line.trim().to_owned() }
+    if line.trim().is_empty() { "no reason given".to_owned() } else { line.trim().to_owned() }
 }
 
 impl Config {

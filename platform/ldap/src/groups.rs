@@ -148,7 +148,7 @@ impl NestedGroups<'_> {
 async fn inner_entry(link: &mut Link, dn: &str, any: &str, wanted: &[&str]) -> Result<Option<Entry>, DirectoryError> {
     match link.entry(dn, any, wanted).await {
         Err(DirectoryError::Refused { code, why }) => {
-            tracing::debug!(code, why, "a member of a group can't be looked at");
+            tracing::debug!(code, why, "failed to read an LDAP group member");
             Ok(None)
         }
         told => told,

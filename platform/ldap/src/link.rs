@@ -49,7 +49,7 @@ impl Directory {
                 Err(error @ DirectoryError::NotLdap) => error.to_string(),
                 told => return told,
             };
-            tracing::debug!(url, why, "a server of the directory can't be used");
+            tracing::debug!(url, why, "LDAP server is unavailable");
             last = DirectoryError::Unreachable { url: url.clone(), why };
         }
         Err(last)
@@ -67,7 +67,7 @@ impl Link {
     async fn open(config: &Config, url: &str, tls: Arc<ClientConfig>) -> Result<Self, DirectoryError> {
         let (ldap, driver) = match tokio::time::timeout(CONNECT, wire::open(url, config.plaintext, tls)).await {
             Ok(opened) => opened.map_err(line_error)?,
-            Err(_) => return Err(DirectoryError::Broken(format!("no answer within {} s", CONNECT.as_secs()))),
+            Err(_) => return Err(DirectoryError::Broken(format!("no response within {} s", CONNECT.as_secs()))),
         };
         Ok(Self { url: url.to_owned(), ldap, driver: Some(driver) })
     }
@@ -96,7 +96,7 @@ impl Link {
     pub(crate) async fn bind(&mut self, dn: &str, password: &str) -> Result<(u32, String), DirectoryError> {
         if dn.is_empty() || password.is_empty() {
             // Servers would take it for nobody in particular, and say yes.
-            return Ok((49, "there is no password".to_owned()));
+            return Ok((49, "the password is empty".to_owned()));
         }
         let Self { ldap, driver, .. } = self;
         let bound = async { ldap.with_timeout(ANSWER).simple_bind(dn, password).await.map_err(DirectoryError::from) };
@@ -202,7 +202,7 @@ async fn heard<T>(
     Err(match driver.await {
         Err(ended) if ended.is_panic() => DirectoryError::NotLdap,
         Ok(Err(error)) => line_error(error),
-        Ok(Ok(())) => DirectoryError::Broken("it has closed the connection".to_owned()),
+        Ok(Ok(())) => DirectoryError::Broken("the server closed the connection".to_owned()),
         Err(_) => DirectoryError::Broken(why),
     })
 }
@@ -226,7 +226,7 @@ fn tls(config: &Config) -> Result<Arc<ClientConfig>, DirectoryError> {
         // Bundles hold some that cannot be read; the others still count.
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         if roots.is_empty() {
-            return Err(failed("there is none in it".to_owned()));
+            return Err(failed("the file contains no certificates".to_owned()));
         }
     }
     let client = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));

@@ -206,7 +206,7 @@ mod tests {
         let ben = entry("uid=ben", &[("entryUUID", b"0a"), ("uid", b"ben"), ("givenName", b"Ben"), ("sn", b"Ott")]);
         let ben = names.person(&ben).unwrap();
         assert_eq!((ben.id.as_str(), ben.name.as_str(), ben.ends_s), ("0a", "Ben Ott", None));
-        assert_eq!(names.person(&entry("uid=x", &[("uid", b"x")])), None, "nobody could know them again");
+        assert_eq!(names.person(&entry("uid=x", &[("uid", b"x")])), None, "the entry has no stable id");
         assert_eq!((ends_s("0"), ends_s("9223372036854775807"), ends_s("")), (None, None, None));
     }
 }

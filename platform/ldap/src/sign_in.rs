@@ -67,7 +67,7 @@ impl Directory {
         let [entry] = &found[..] else {
             if found.len() > 1 {
                 tracing::warn!(
-                    "two people of the directory sign in by one name, so neither is let in: see ldap_user_name"
+                    "sign-in refused because two LDAP users have the same user name: check ldap_user_name"
                 );
             }
             return Ok(None);
@@ -125,6 +125,6 @@ mod tests {
         for data in ["52e", "525", "533", "775"] {
             assert_eq!(refused(&said(data)), SignIn::Refused, "{data}");
         }
-        assert_eq!(refused("it does not say why"), SignIn::Refused);
+        assert_eq!(refused("no reason given"), SignIn::Refused);
     }
 }

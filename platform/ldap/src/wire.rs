@@ -48,12 +48,12 @@ fn host_and_port(url: &str) -> (&str, u16) {
 
 async fn start_tls(server: &mut TcpStream) -> io::Result<()> {
     server.write_all(START_TLS).await?;
-    let closed = || io::Error::new(ErrorKind::UnexpectedEof, "it has closed the connection");
+    let closed = || io::Error::new(ErrorKind::UnexpectedEof, "the server closed the connection");
     let answer = ber::read_message(server).await?.ok_or_else(closed)?;
-    match result_of(&answer).ok_or_else(|| io::Error::other("no answer to StartTLS"))? {
+    match result_of(&answer).ok_or_else(|| io::Error::other("invalid response to StartTLS"))? {
         ([0], _) => Ok(()),
         (_, why) => {
-            let why = format!("it refuses StartTLS: {}", said(&String::from_utf8_lossy(why)));
+            let why = format!("the server refused StartTLS: {}", said(&String::from_utf8_lossy(why)));
             Err(io::Error::new(ErrorKind::Unsupported, why))
         }
     }

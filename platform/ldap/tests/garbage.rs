@@ -9,13 +9,13 @@ use tokio::net::TcpListener;
 /// What the first question of each connection is answered by, and what is said of it.
 const ANSWERS: [(&[u8], &str); 6] = [
     // The beginning of a message of 4 GiB.
-    (&[0x30, 0x84, 0xff, 0xff, 0xff, 0xff], "no LDAP"),
+    (&[0x30, 0x84, 0xff, 0xff, 0xff, 0xff], "not valid LDAP"),
     // A message that lacks its operation: ldap3 panics in the task that speaks with the server.
-    (&[0x30, 3, 2, 1, 1], "no LDAP"),
+    (&[0x30, 3, 2, 1, 1], "not valid LDAP"),
     // An answer that lacks its result: ldap3 panics where it is waited for.
-    (&[0x30, 5, 2, 1, 1, 0x61, 0], "no LDAP"),
+    (&[0x30, 5, 2, 1, 1, 0x61, 0], "not valid LDAP"),
     // What a port says that speaks TLS.
-    (&[0x15, 3, 1, 0, 2, 2, 70], "no LDAP"),
+    (&[0x15, 3, 1, 0, 2, 2, 70], "not valid LDAP"),
     (&[], "closed the connection"),
     // The account's password is wrong, says LDAP.
     (&[0x30, 12, 2, 1, 1, 0x61, 7, 10, 1, 49, 4, 0, 4, 0], "ldap_password"),
@@ -47,7 +47,7 @@ async fn said_of(answer: &[u8], listener: &TcpListener, directory: &Directory) -
     let both = async { tokio::join!(server, directory.find("ann")) };
     // Sooner than any wait for an answer ends.
     let both = tokio::time::timeout(Duration::from_secs(10), both).await;
-    both.expect("nobody waits for what never comes").1.err().unwrap().to_string()
+    both.expect("neither side hangs").1.err().unwrap().to_string()
 }
 
 #[tokio::test]
@@ -68,7 +68,7 @@ async fn an_answer_that_is_nested_without_end_overflows_no_stack_also_before_the
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     for plaintext in [true, false] {
         let error = said_of(&nested, &listener, &directory_at(&listener, plaintext)).await;
-        assert!(error.contains("no LDAP"), "{error}");
+        assert!(error.contains("not valid LDAP"), "{error}");
     }
 }
 
@@ -77,5 +77,5 @@ async fn a_server_that_refuses_to_encrypt_is_told_no_password() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let refusal = b"\x30\x0f\x02\x01\x01\x78\x0a\x0a\x01\x02\x04\x00\x04\x03why";
     let error = said_of(refusal, &listener, &directory_at(&listener, false)).await;
-    assert!(error.contains("it refuses StartTLS: why"), "{error}");
+    assert!(error.contains("the server refused StartTLS: why"), "{error}");
 }

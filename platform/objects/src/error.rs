@@ -10,16 +10,16 @@ pub enum ObjectsError {
     #[error("{0}")]
     Credentials(String),
     /// No name for an object.
-    #[error("{0:?} is no name for an object")]
+    #[error("invalid object name {0:?}")]
     Name(String),
     /// There is no such object.
-    #[error("there is no object {0}")]
+    #[error("object {0} does not exist")]
     Missing(String),
     /// There is one already.
-    #[error("there is an object {0} already")]
+    #[error("object {0} already exists")]
     Exists(String),
     /// The store refuses, and will again.
-    #[error("{place} refuses {name}: {why}")]
+    #[error("{place} refused the request for {name}: {why}")]
     Refused {
         /// The store.
         place: String,
@@ -29,7 +29,7 @@ pub enum ObjectsError {
         why: String,
     },
     /// It may work later.
-    #[error("{place} fails with {name}: {why}")]
+    #[error("the request to {place} for {name} failed: {why}")]
     Failed {
         /// The store.
         place: String,
@@ -52,7 +52,7 @@ impl ObjectsError {
             AlreadyExists { .. } | Precondition { .. } => Self::Exists(name),
             PermissionDenied { .. } | Unauthenticated { .. } => Self::Refused { place, name, why },
             _ if why.contains("x-amz-checksum") => {
-                let why = format!("{why}; for a store that knows no such checksums add &checksums=false to its place");
+                let why = format!("{why}; if the store does not support these checksums, add &checksums=false to its URL");
                 Self::Refused { place, name, why }
             }
             _ => Self::Failed { place, name, why, silent },

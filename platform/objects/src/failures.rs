@@ -46,7 +46,7 @@ impl FailureCounter {
         }
         self.add();
         if self.is_due() {
-            tracing::warn!(place, name, "the store has not answered within {} s; it is waited for", LONG.as_secs());
+            tracing::warn!(place, name, "object store has not responded within {} s; still waiting", LONG.as_secs());
         }
         call.await
     }

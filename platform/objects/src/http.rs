@@ -109,7 +109,7 @@ impl Service<Uri> for Dial {
 
 async fn connect(uri: Uri, tls: TlsConnector) -> io::Result<TokioIo<Stream>> {
     let secure = uri.scheme_str() == Some("https");
-    let host = uri.host().ok_or_else(|| io::Error::other("the address names no host"))?;
+    let host = uri.host().ok_or_else(|| io::Error::other("the URL has no host"))?;
     // An IPv6 address stands in brackets.
     let host = host.trim_matches(['[', ']']).to_owned();
     let port = uri.port_u16().unwrap_or(if secure { 443 } else { 80 });
@@ -123,7 +123,7 @@ async fn connect(uri: Uri, tls: TlsConnector) -> io::Result<TokioIo<Stream>> {
 
 /// Connects to the first of a host's addresses that answers.
 async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
-    let mut last = io::Error::new(io::ErrorKind::NotFound, "the host has no address");
+    let mut last = io::Error::new(io::ErrorKind::NotFound, "the host name did not resolve to any address");
     for address in tokio::net::lookup_host((host, port)).await? {
         let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
         socket.set_send_buffer_size(SEND_BUFFER)?;

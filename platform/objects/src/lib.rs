@@ -157,7 +157,7 @@ impl Objects {
         match location {
             Location::Bucket { .. } => credentials().map(drop),
             Location::Directory(path) if path.is_dir() || path.parent().is_some_and(|parent| parent.is_dir()) => Ok(()),
-            Location::Directory(_) => Err(ObjectsError::Location(format!("{location}: there is no such directory"))),
+            Location::Directory(_) => Err(ObjectsError::Location(format!("{location}: no such directory"))),
         }
     }
 
@@ -224,8 +224,8 @@ impl Objects {
             Ok(()) => {
                 self.troubles.add();
                 Err(ObjectsError::Location(format!(
-                    "{} replaces objects although it is asked not to (If-None-Match): take a store that keeps to \
-                     that, or a directory",
+                    "{} ignores If-None-Match and overwrites objects: use a store that supports conditional writes, \
+                     or a directory",
                     self.shown
                 )))
             }
@@ -345,7 +345,7 @@ impl Objects {
             Err(_) => Err(ObjectsError::Failed {
                 place: self.shown.clone(),
                 name: name.to_owned(),
-                why: format!("no answer within {} s", limit.as_secs()),
+                why: format!("no response within {} s", limit.as_secs()),
                 silent: true,
             }),
         };
@@ -381,7 +381,7 @@ mod tests {
         let none = || panic!("a directory needs no credentials");
         let objects = Objects::open_tidy(&place, none).unwrap();
         let mode = std::fs::metadata(folder.path().join("objects")).unwrap().permissions().mode();
-        assert_eq!(mode & 0o777, 0o700, "nobody else reads them");
+        assert_eq!(mode & 0o777, 0o700, "only the owner can read them");
         objects.create("a/one", Bytes::from_static(b"0123456789")).await.unwrap();
         let taken = objects.create("a/one", Bytes::from_static(b"other")).await;
         assert!(matches!(taken, Err(ObjectsError::Exists(_))), "{taken:?}");
@@ -404,7 +404,7 @@ mod tests {
         let shared = Objects::open(&place, none).unwrap();
         shared.create("b/one", Bytes::new()).await.unwrap();
         shared.delete("b/one").await.unwrap();
-        assert!(folder.path().join("objects/b").is_dir(), "somebody may be writing into it");
+        assert!(folder.path().join("objects/b").is_dir(), "a writer may be using it");
         for name in ["", "/a", "a//b", "../a", "a/..", "a b", "a%2f", "ä"] {
             assert!(matches!(objects.read(name).await, Err(ObjectsError::Name(_))), "{name:?}");
         }
@@ -426,7 +426,7 @@ mod tests {
             }
             match objects.list("").await {
                 Ok(found) => assert!(ends && found.len() == 3, "{found:?}"),
-                Err(error) => assert!(!ends && error.to_string().contains("no answer within"), "{error}"),
+                Err(error) => assert!(!ends && error.to_string().contains("no response within"), "{error}"),
             }
         }
     }

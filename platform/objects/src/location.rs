@@ -33,15 +33,15 @@ impl FromStr for Location {
     type Err = ObjectsError;
 
     fn from_str(text: &str) -> Result<Self, ObjectsError> {
-        let bad = |why: &str| ObjectsError::Location(format!("{text:?} is no place for objects: {why}"));
+        let bad = |why: &str| ObjectsError::Location(format!("invalid storage location {text:?}: {why}"));
         if let Some(rest) = text.strip_prefix("s3://") {
             return bucket(rest).map_err(|why| bad(&why));
         }
         let path = match text.strip_prefix("file://") {
             Some(path) if path.starts_with('/') => decoded(path).map_err(|why| bad(&why))?,
-            Some(_) => return Err(bad("file:// is followed by an absolute path, such as file:///srv/backup")),
-            None if text.contains("://") => return Err(bad("file:// and s3:// are known")),
-            None if text.is_empty() => return Err(bad("a directory, or s3://BUCKET/PREFIX, is needed")),
+            Some(_) => return Err(bad("file:// requires an absolute path, such as file:///srv/backup")),
+            None if text.contains("://") => return Err(bad("only file:// and s3:// are supported")),
+            None if text.is_empty() => return Err(bad("expected a directory or s3://BUCKET/PREFIX")),
             None => text.to_owned(),
         };
         Ok(Self::Directory(path.into()))
@@ -53,7 +53,7 @@ fn bucket(rest: &str) -> Result<Location, String> {
     let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
     let named = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-".contains(&byte);
     if bucket.is_empty() || !bucket.bytes().all(named) {
-        return Err("a bucket's name has small letters, digits, dots and dashes".to_owned());
+        return Err("a bucket name must consist of lower-case letters, digits, dots and dashes".to_owned());
     }
     let (mut region, mut endpoint, mut plaintext, mut checksums) = (None, None, false, true);
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
@@ -63,17 +63,17 @@ fn bucket(rest: &str) -> Result<Location, String> {
             "endpoint" => endpoint = Some(decoded(value)?.trim_end_matches('/').to_owned()),
             "plaintext" if value == "true" => plaintext = true,
             "checksums" if value == "false" => checksums = false,
-            _ => return Err(format!("{key:?} is not known; region, endpoint, plaintext=true and checksums=false are")),
+            _ => return Err(format!("unknown option {key:?}; expected region, endpoint, plaintext=true or checksums=false")),
         }
     }
     if let Some(endpoint) = &endpoint {
         let host = endpoint.strip_prefix("http://").map(|rest| rest.rsplit_once(':').map_or(rest, |(host, _)| host));
         let loopback = host.is_some_and(|host| ["127.0.0.1", "localhost", "[::1]"].contains(&host));
         if host.is_none() && !endpoint.starts_with("https://") {
-            return Err("an endpoint begins with https://".to_owned());
+            return Err("the endpoint must start with https://".to_owned());
         }
         if host.is_some() && !loopback && !plaintext {
-            return Err("it would be spoken to in the clear: use https://, or add plaintext=true".to_owned());
+            return Err("the endpoint is not encrypted: use https://, or add plaintext=true".to_owned());
         }
     }
     let prefix = decoded(prefix)?.trim_matches('/').to_owned();
@@ -82,7 +82,7 @@ fn bucket(rest: &str) -> Result<Location, String> {
 }
 
 fn decoded(text: &str) -> Result<String, String> {
-    let text = percent_decode_str(text).decode_utf8().map_err(|_| "it is not UTF-8".to_owned())?;
+    let text = percent_decode_str(text).decode_utf8().map_err(|_| "invalid UTF-8".to_owned())?;
     Ok(text.into_owned())
 }
 
@@ -116,13 +116,13 @@ mod tests {
         let local = "s3://chat/a/b/?endpoint=http://127.0.0.1:9000/&region=eu";
         assert_eq!(read(local), Ok(bucket("a/b", "eu", Some("http://127.0.0.1:9000"))));
         for (text, why) in [
-            ("", "is needed"),
+            ("", "expected a directory"),
             ("file://srv", "absolute"),
             ("gs://chat", "file:// and s3://"),
-            ("s3://", "a bucket's name"),
-            ("s3://chat?key=1", "\"key\" is not known"),
+            ("s3://", "a bucket name"),
+            ("s3://chat?key=1", "unknown option \"key\""),
             ("s3://chat?endpoint=store:9000", "https://"),
-            ("s3://chat?endpoint=http://store:9000", "in the clear"),
+            ("s3://chat?endpoint=http://store:9000", "not encrypted"),
         ] {
             assert!(read(text).unwrap_err().contains(why), "{text}");
         }

@@ -47,11 +47,11 @@ impl Kind {
     /// How such a value is written in the file.
     const fn written(self) -> &'static str {
         match self {
-            Self::Text | Self::Secret => "a text in quotes",
+            Self::Text | Self::Secret => "a quoted string",
             Self::Number => "a whole number without quotes",
             Self::Flag => "true or false without quotes",
-            Self::List => "a list of texts, such as [\"a\", \"b\"]",
-            Self::Table => "a table of its own, below all other keys",
+            Self::List => "a list of strings, such as [\"a\", \"b\"]",
+            Self::Table => "a TOML table, placed after all other keys",
         }
     }
 }
@@ -102,7 +102,7 @@ pub enum ConfigError {
         near: Option<String>,
     },
     /// A value that cannot be read.
-    #[error("{key} is {value:?} in the environment, which is no {wanted}")]
+    #[error("invalid value {value:?} for {key} in the environment: expected {wanted}")]
     Value {
         /// The variable.
         key: String,
@@ -112,7 +112,7 @@ pub enum ConfigError {
         wanted: &'static str,
     },
     /// A value of another kind than its key's.
-    #[error("{key} is of the wrong kind in {path} ({found}): write {wanted}")]
+    #[error("{key} has the wrong type in {path} ({found}): expected {wanted}")]
     Kind {
         /// The key.
         key: String,
@@ -124,7 +124,7 @@ pub enum ConfigError {
         wanted: &'static str,
     },
     /// The layers together make no configuration.
-    #[error("the configuration is not complete: {0}")]
+    #[error("the configuration is incomplete: {0}")]
     Invalid(String),
 }
 
@@ -220,13 +220,13 @@ fn parse(kind: Kind, variable: &str, text: &str) -> Result<Value, ConfigError> {
     let wrong = |wanted| ConfigError::Value { key: variable.to_owned(), value: text.to_owned(), wanted };
     Ok(match kind {
         Kind::Text | Kind::Secret => Value::String(text.to_owned()),
-        Kind::Number => Value::Integer(text.trim().parse().map_err(|_| wrong("whole number"))?),
+        Kind::Number => Value::Integer(text.trim().parse().map_err(|_| wrong("a whole number"))?),
         Kind::Flag => Value::Boolean(text.trim().parse().map_err(|_| wrong("true or false"))?),
         Kind::List => {
             let items = text.split(',').map(str::trim).filter(|item| !item.is_empty());
             Value::Array(items.map(|item| Value::String(item.to_owned())).collect())
         }
-        Kind::Table => return Err(wrong("table: set it in the file that --config names")),
+        Kind::Table => return Err(wrong("a table, which can only be set in the --config file")),
     })
 }
 
@@ -348,12 +348,12 @@ mod tests {
     #[test]
     fn bad_values_say_what_is_wanted() {
         let error = read("listen = 'x'", &[("HANSARD_SHARDS", "many")], &Flags::default()).unwrap_err().to_string();
-        assert!(error.contains("HANSARD_SHARDS") && error.contains("whole number"), "{error}");
+        assert!(error.contains("HANSARD_SHARDS") && error.contains("a whole number"), "{error}");
         let error = read("", &[], &Flags::default()).unwrap_err().to_string();
         assert!(error.contains("listen"), "{error}");
         for (file, key, wanted) in [
             ("listen = 'x'\nshards = '12'", "shards", "without quotes"),
-            ("listen = 7400", "listen", "a text in quotes"),
+            ("listen = 7400", "listen", "a quoted string"),
             ("listen = 'x'\nseeds = 'a:1'", "seeds", "a list"),
             ("listen = 'x'\nplain = 'yes'", "plain", "true or false"),
             ("listen = 'x'\nshards = -1", "shards", "-1"),

@@ -62,7 +62,7 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
 
     /// Adds a holder's item. What there is no room for is returned: the newest of whoever has more than their part,
     /// which may be this one.
-    #[must_use = "somebody must be told"]
+    #[must_use = "the dropped item's sender must be notified"]
     pub fn push(&mut self, holder: K, weight: usize, item: T) -> Vec<T> {
         self.len += 1;
         if self.turns.is_empty() && self.first.weight + weight <= self.together {
@@ -176,7 +176,7 @@ mod tests {
         for n in 0..10 {
             assert!(queue.push("a", 1, n).is_empty());
         }
-        assert_eq!(queue.push("a", 1, 10), [10], "nobody else is to blame");
+        assert_eq!(queue.push("a", 1, 10), [10], "no other holder is over its share");
         assert_eq!(queue.push("b", 1, 100), [9], "the newest, so that the order stays");
         assert_eq!(queue.push("b", 3, 101), [8, 7, 6]);
         assert_eq!(queue.push("b", 1, 102), [102], "now both have their part");

@@ -57,7 +57,7 @@ impl Health {
             ready: AtomicBool::new(false),
             live: AtomicBool::new(true),
             draining: AtomicBool::new(false),
-            lacks: Mutex::new("it has just begun".to_owned()),
+            lacks: Mutex::new("starting up".to_owned()),
             remark: Mutex::default(),
             jobs: OnceLock::new(),
         };
@@ -120,7 +120,7 @@ impl Health {
             return None;
         }
         if self.flags.draining.load(Ordering::SeqCst) {
-            return Some("it is about to end".to_owned());
+            return Some("shutting down".to_owned());
         }
         Some(self.flags.lacks.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
@@ -165,7 +165,7 @@ impl Default for Health {
 impl Collector for Health {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
         let ready = ConstGauge::new(i64::from(self.ready()));
-        let help = "Whether this process can do its work now; /readyz says what it lacks";
+        let help = "Whether this process is ready; if not, /readyz gives the reason";
         ready.encode(encoder.encode_descriptor("ready", help, None, ready.metric_type())?)
     }
 }
@@ -278,7 +278,7 @@ mod tests {
         let address = listener.address.clone();
         assert!(get(&address, "/livez").await.starts_with("HTTP/1.1 200"));
         assert!(get(&address, "/startupz").await.starts_with("HTTP/1.1 503"));
-        assert!(get(&address, "/readyz").await.ends_with("no: it has just begun\n"));
+        assert!(get(&address, "/readyz").await.ends_with("no: starting up\n"));
         health.set_started();
         health.set_ready(Err("shard 3 has no leader".to_owned()));
         let answer = get(&address, "/readyz").await;

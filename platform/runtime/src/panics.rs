@@ -19,7 +19,7 @@ pub fn abort_on_panic() {
     let default = panic::take_hook();
     panic::set_hook(Box::new(move |info| {
         if let Some(place) = info.location().filter(|place| is_caught(place.file())) {
-            tracing::warn!(%place, "a library can't read what it was given");
+            tracing::warn!(%place, "caught a library panic on unreadable input");
             return;
         }
         let place = info.location().map(ToString::to_string).unwrap_or_default();
@@ -29,7 +29,7 @@ pub fn abort_on_panic() {
             .map(|text| (*text).to_owned())
             .or_else(|| info.payload().downcast_ref::<String>().cloned())
             .unwrap_or_default();
-        tracing::error!(%place, backtrace = %Backtrace::force_capture(), "panic, the process ends: {message}");
+        tracing::error!(%place, backtrace = %Backtrace::force_capture(), "panic, exiting: {message}");
         default(info);
         std::process::abort();
     }));

@@ -22,7 +22,7 @@ pub fn read(path: &Path) -> io::Result<String> {
 pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     source.read_to_end(&mut bytes)?;
-    let wrong = "it is neither UTF-8 nor UTF-16; save it as UTF-8";
+    let wrong = "the file is neither UTF-8 nor UTF-16; save it as UTF-8";
     String::from_utf8(utf8(bytes)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, wrong))
 }
 

@@ -87,7 +87,7 @@ async fn silent_connections_of_one_address_hold_up_nobody_else() {
     for stream in &mut *over {
         closed(stream).await;
     }
-    assert_eq!(begun.elapsed(), Duration::ZERO, "nobody waits until the time of the silent is over");
+    assert_eq!(begun.elapsed(), Duration::ZERO, "silent connections do not delay others");
     assert_eq!(stage.incoming.refused().get(), over.len() as u64);
 }
 

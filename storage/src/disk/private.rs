@@ -22,7 +22,7 @@ pub(crate) fn create_private_dir(dir: &Path) -> io::Result<()> {
         && let Err(error) = fs::set_permissions(dir, Permissions::from_mode(private))
     {
         // A volume's own folder often belongs to root; what is made in it is closed all the same.
-        tracing::warn!(%error, dir = %dir.display(), "others may list this folder: take their rights from it (chmod o= DIR)");
+        tracing::warn!(%error, dir = %dir.display(), "other users can list this directory: restrict its permissions (chmod o= DIR)");
     }
     Ok(())
 }

@@ -160,7 +160,7 @@ impl Reclaim {
         }
         let theirs = Arc::clone(work);
         let begun = std::thread::Builder::new().name("state-reclaim".into()).spawn(move || theirs.run());
-        *thread = Some(begun.map_err(|error| EngineError(format!("no thread can be started: {error}")))?);
+        *thread = Some(begun.map_err(|error| EngineError(format!("cannot start a thread: {error}")))?);
         Ok(())
     }
 }
@@ -312,7 +312,7 @@ impl Work {
     fn rewrite_met(&self, share: f64) -> Result<(), EngineError> {
         let mut rewritten = locked(&self.rewritten);
         if *rewritten != share {
-            tracing::info!(share, "dead bytes of the state: this share of the blob files is written anew");
+            tracing::info!(share, "changed the share of blob files that are rewritten to reclaim space");
             self.db.set_options(&[(REWRITTEN, &share.to_string())]).map_err(failed)?;
             *rewritten = share;
         }
@@ -355,7 +355,7 @@ impl Work {
 }
 
 fn unusable(error: &io::Error) -> EngineError {
-    EngineError(format!("the state's directory can't be used: {error}"))
+    EngineError(format!("cannot use the state directory: {error}"))
 }
 
 /// What compacting a range that was dropped writes, at most, before it gives anything back: the files of the first level, and those of

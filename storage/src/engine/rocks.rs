@@ -147,7 +147,7 @@ impl RocksEngine {
             let reader = DB::open_for_read_only(&engine_options(options)?, dir, false).map_err(failed)?;
             check(&Reader(reader))?;
         } else if holds_rows(dir).map_err(OpenError::io("listing state/"))? {
-            return Err(OpenError::damaged("CURRENT is missing, but files with rows are there", "state/"));
+            return Err(OpenError::damaged("CURRENT is missing, but data files exist", "state/"));
         } else {
             check(&EmptyView)?;
         }
@@ -346,13 +346,13 @@ impl Engine for RocksEngine {
     fn watch(&self) -> Result<(), EngineError> {
         // RocksDB would try again by itself. A manifest that can't be written twice in a row costs the good one, before 9.5.
         if property(&self.db, "rocksdb.background-errors")? > 0 {
-            return Err(EngineError("a flush or a compaction failed; state/LOG says how".into()));
+            return Err(EngineError("a flush or compaction failed; see state/LOG".into()));
         }
-        let free = free_bytes(&self.dir).map_err(|error| EngineError(format!("free space can't be read: {error}")))?;
+        let free = free_bytes(&self.dir).map_err(|error| EngineError(format!("cannot determine free disk space: {error}")))?;
         let tables = property(&self.db, "rocksdb.live-sst-files-size")?;
         let held = free < self.reserve_bytes.saturating_add(tables.min(COMPACTED_BYTES));
         if self.held.swap(held, Ordering::Relaxed) != held {
-            tracing::warn!(free, tables, held, "whether compactions of the state wait for room on the disk");
+            tracing::warn!(free, tables, held, "compactions paused or resumed because free disk space changed");
             self.db.set_options(&[("disable_auto_compactions", &held.to_string())]).map_err(failed)?;
         }
         Ok(())

@@ -53,14 +53,14 @@ impl Ledger {
             Record::Checkpoint { .. } => return self.apply_checkpoint(record),
             Record::Create(id) => return self.create(number, *id),
             Record::Remove => {
-                let gone = self.shards.remove(&number).ok_or("removal of a shard that is not there")?;
+                let gone = self.shards.remove(&number).ok_or("removal of an unknown shard")?;
                 gone.entries.values().for_each(|(_, place)| release(&mut self.live, *place));
                 return Ok(());
             }
             _ => {}
         }
         let live = &mut self.live;
-        let shard = self.shards.get_mut(&number).ok_or("record of a shard that is not there")?;
+        let shard = self.shards.get_mut(&number).ok_or("record for an unknown shard")?;
         match record {
             Record::Entry(frame) => shard.append(live, frame, place)?,
             Record::Relocated(frame) => shard.relocate(live, frame, place)?,
@@ -103,7 +103,7 @@ impl Ledger {
             }
             self.started = true;
         } else if *record != self.checkpoint() {
-            return Err("a checkpoint differs from what the records before it say".into());
+            return Err("a checkpoint does not match the preceding records".into());
         }
         Ok(())
     }
@@ -141,7 +141,7 @@ impl Ledger {
                 && shard.entries.first_key_value().is_none_or(|(first, _)| *first == from)
                 && shard.entries.last_key_value().is_none_or(|(key, (term, _))| *last == Some((*term, *key)));
             if !right {
-                return Err(format!("shard {id} should have entries {from}..{end}, {have} are there"));
+                return Err(format!("shard {id} should have entries {from}..{end}, but has {have}"));
             }
         }
         Ok(())
@@ -169,7 +169,7 @@ impl ShardLedger {
             None => index <= 1,
         };
         if !follows {
-            return Err(format!("entry {index} of shard {} leaves a hole", self.state.id));
+            return Err(format!("entry {index} of shard {} leaves a gap", self.state.id));
         }
         self.put(live, term, index, place);
         self.state.last = Some((term, index));
@@ -187,7 +187,7 @@ impl ShardLedger {
             (self.state.purged.map_or(0, |(_, index)| index + 1), self.state.last.map_or(0, |(_, index)| index));
         let same = self.entries.get(&index).is_none_or(|(old, _)| *old == term);
         if index < bounds.0 || index > bounds.1 || !same {
-            return Err(format!("entry {index} of shard {} was written again, but is not live", self.state.id));
+            return Err(format!("entry {index} of shard {} was rewritten but is not live", self.state.id));
         }
         if let Some((_, old)) = self.entries.remove(&index) {
             release(live, old);

@@ -170,13 +170,13 @@ impl NodeLog {
                 Ok(Ok(entry)) if (entry.term, entry.index) == (term, index) => {
                     return Ok(Some(entry));
                 }
-                Ok(Ok(entry)) => problem = format!("entry {} of term {} is there", entry.index, entry.term),
+                Ok(Ok(entry)) => problem = format!("found entry {} of term {} instead", entry.index, entry.term),
                 Ok(Err(error)) => problem = error.to_string(),
                 Err(error) => return Err(error),
             }
         }
         let what =
-            format!("log entry {index} of shard {} can't be read back: {problem}; the disk is damaged", front.id);
+            format!("cannot read log entry {index} of shard {}: {problem}; the disk is damaged", front.id);
         Err(io::Error::new(io::ErrorKind::InvalidData, what))
     }
 }

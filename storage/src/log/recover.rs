@@ -137,7 +137,7 @@ impl ScannedLog<'_> {
 
 /// Makes the log of a new directory. A directory without an identity may hold a log that was never written to.
 fn found(disk: &dyn Disk, store: [u8; 16], segments: &Segments) -> Result<Survey, OpenError> {
-    disk.create_dir(DIR).map_err(OpenError::io("making log/"))?;
+    disk.create_dir(DIR).map_err(OpenError::io("creating log/"))?;
     for name in disk.list(DIR).map_err(OpenError::io("listing log/"))? {
         let path = format!("{DIR}/{name}");
         if path == witness::FILE {
@@ -154,7 +154,7 @@ fn found(disk: &dyn Disk, store: [u8; 16], segments: &Segments) -> Result<Survey
         disk.remove(&path).map_err(OpenError::io(format!("removing {path}")))?;
     }
     let header = SegmentHeader { store, segment: 1, counter: 0, epoch: 0, synced: 0, first_live: 1, next: false };
-    let ready = segments.take(header).map_err(OpenError::io("making the first log segment"))?;
+    let ready = segments.take(header).map_err(OpenError::io("creating the first log segment"))?;
     Ok(Survey::of_one(ready))
 }
 
@@ -182,7 +182,7 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
     let (of, mut told) = (segments.len(), Instant::now());
     for (read, (number, file)) in segments.into_iter().enumerate() {
         if told.elapsed() >= TELL_EVERY {
-            tracing::info!(read, of, "reading the log's segments");
+            tracing::info!(read, of, "reading log segments");
             told = Instant::now();
         }
         let path = segment_name(number);
@@ -194,7 +194,7 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
         let got_some = chain.expected != before;
         let previous_says_next = number == survey.first_live || survey.headers[&(number - 1)].next;
         if got_some && !previous_says_next {
-            return Err(OpenError::damaged("a segment has records, but the one before it does not say so", path));
+            return Err(OpenError::damaged("a segment has records, but the previous segment does not link to it", path));
         }
         if number == survey.first_live || previous_says_next {
             end = (number, offset);
@@ -225,7 +225,7 @@ pub(crate) fn last_record(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenE
     }
     // An older copy is whole.
     if last < survey.synced() {
-        return Err(OpenError::damaged(format!("the log ends at record {last}, before its mark"), DIR));
+        return Err(OpenError::damaged(format!("the log ends at record {last}, before its tail mark"), DIR));
     }
     Ok(last)
 }
@@ -270,7 +270,7 @@ impl Chain {
         let record = Record::decode(header.kind, &body).map_err(|e| format!("record {}: {e}", header.lsn))?;
         let first_of_segment = u64::from(place.offset) == DATA_START + RECORD_HEADER as u64;
         if first_of_segment != matches!(record, Record::Checkpoint { .. }) {
-            return Err(format!("record {} is no checkpoint, or one in the wrong place", header.lsn));
+            return Err(format!("missing or misplaced checkpoint at record {}", header.lsn));
         }
         if !self.ledger.started() && !matches!(record, Record::Checkpoint { .. }) {
             return Err(format!("record {} comes before any checkpoint", header.lsn));
@@ -291,7 +291,7 @@ impl Chain {
             self.highest_epoch = self.highest_epoch.max(found.epoch);
             if found.epoch >= epoch && found.batch() > expected && !bug::is(Bug::DamageCutsLog) {
                 let what = format!(
-                    "record {expected} is missing or damaged, but record {} of a later batch is there",
+                    "record {expected} is missing or damaged, but record {} of a later batch exists",
                     found.lsn
                 );
                 return Err(OpenError::damaged(what, place));

@@ -195,7 +195,7 @@ impl Segments {
                 Some(Ok(ready)) => state.ready = Some(ready),
                 // Tried again, by the writer, when the segment is needed.
                 Some(Err(error)) => {
-                    tracing::warn!(%error, "the next log segment could not be made ready")
+                    tracing::warn!(%error, "failed to prepare the next log segment")
                 }
                 None => {}
             }

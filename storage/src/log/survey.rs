@@ -86,7 +86,7 @@ pub(super) fn survey(disk: &dyn Disk, store: [u8; 16]) -> Result<Survey, OpenErr
 fn header(file: &dyn DiskFile, number: u64, store: [u8; 16]) -> Result<SegmentHeader, OpenError> {
     let path = segment_name(number);
     if file.len() < DATA_START {
-        return Err(OpenError::damaged(format!("the segment has {} bytes only", file.len()), path));
+        return Err(OpenError::damaged(format!("the segment has only {} bytes", file.len()), path));
     }
     let (mut best, mut other): (Option<SegmentHeader>, _) = (None, None);
     for slot in 0..2 {
@@ -110,7 +110,7 @@ fn header(file: &dyn DiskFile, number: u64, store: [u8; 16]) -> Result<SegmentHe
         (None, _) => return Err(OpenError::damaged("both header slots are unreadable", path)),
     };
     if header.store != store {
-        return Err(OpenError::damaged("the segment belongs to another store than IDENTITY says", path));
+        return Err(OpenError::damaged("the segment's store id does not match IDENTITY", path));
     }
     Ok(header)
 }

@@ -149,7 +149,7 @@ impl Writer {
         }
         if !self.fits(size) {
             return Err(io::Error::other(
-                "the checkpoint of all shards leaves no room in a segment: make segments larger",
+                "the checkpoint of all shards fills a log segment: increase the segment size",
             ));
         }
         for (record, body) in op.records {

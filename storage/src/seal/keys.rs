@@ -12,8 +12,8 @@ const MOST_KEYS: usize = 100;
 /// What a line with a key begins with.
 const LINE: &str = "hansard-cluster-key";
 const COMMENT: &str = "\
-# The keys with which a Hansard cluster seals what it stores. Whoever has them and a node's disk reads everything; without them nobody
-# does. All nodes have the same file. The first key seals, the others still open what they have sealed. Keep a copy: hansard key escrow
+# Hansard cluster keys for encryption at rest. Keep this file secret: it decrypts every node's disk. Without it, the data is unreadable.
+# All nodes use the same file. The first key encrypts new data; the others decrypt older data. To keep a copy, run: hansard key escrow
 ";
 
 /// What a key is called: the beginning of a hash of it.
@@ -36,7 +36,8 @@ impl fmt::Debug for KeyId {
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The file can't be read.
-    #[error("the cluster's key file {} can't be read: {source}; `hansard key make` makes one, `hansard key restore` brings one back", path.display())]
+    #[error("cannot read the cluster key file {}: {source}; create one with `hansard key make`, or recover it with \
+         `hansard key restore`", path.display())]
     Unreadable {
         /// Which.
         path: PathBuf,
@@ -45,15 +46,16 @@ pub enum KeyError {
     },
     /// It holds something else.
     #[error(
-        "line {0} of the cluster's key file is none of a key: copy the file whole, as `hansard key make` has written it"
+        "line {0} of the cluster key file is not a valid key: copy the file exactly as `hansard key make` wrote it"
     )]
     Line(usize),
     /// It holds nothing.
-    #[error("the cluster's key file has no key: `hansard key make` makes one")]
+    #[error("the cluster key file has no key: create one with `hansard key make`")]
     Empty,
     /// It holds too much.
     #[error(
-        "the cluster's key file has more than {MOST_KEYS} keys: take out those that `hansard key check` on each node calls unused"
+        "the cluster key file has more than {MOST_KEYS} keys: remove the keys that `hansard key check` reports as \
+         unused on every node"
     )]
     TooMany,
 }

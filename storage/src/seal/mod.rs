@@ -70,7 +70,7 @@ pub(crate) struct Sealer {
 
 /// The bytes can't be opened.
 fn closed(what: &str) -> EngineError {
-    EngineError(format!("{what} can't be opened: it is damaged, or was sealed with another key"))
+    EngineError(format!("cannot decrypt {what}: it is damaged, or was encrypted with another key"))
 }
 
 /// Ciphers need a nonce. With this one it may repeat; that of neighbours differs.
@@ -134,7 +134,7 @@ impl Sealer {
     pub(crate) fn caught_up(&self) -> std::io::Result<()> {
         let next = Note { keys: [self.newest].into(), clear: false };
         next.write(self.disk.as_ref())?;
-        tracing::info!(key = %self.newest, "everything on this disk is sealed with the newest cluster key; this node needs no other");
+        tracing::info!(key = %self.newest, "all data on this disk is encrypted with the newest cluster key; this node no longer needs older keys");
         *self.note() = Some(next);
         Ok(())
     }

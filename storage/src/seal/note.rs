@@ -22,8 +22,8 @@ pub(super) struct Note {
 impl Note {
     /// What the directory says; nothing if nothing in it is sealed.
     pub(super) fn read(disk: &dyn Disk) -> Result<Option<Self>, OpenError> {
-        let Some(bytes) = disk.read(FILE).map_err(OpenError::io("reading SEALED"))? else { return Ok(None) };
-        let unreadable = || OpenError::damaged("it is unreadable", FILE);
+        let Some(bytes) = disk.read(FILE).map_err(OpenError::io("reading `SEALED`"))? else { return Ok(None) };
+        let unreadable = || OpenError::damaged("unreadable content", FILE);
         let text = std::str::from_utf8(&bytes).map_err(|_| unreadable())?;
         let mut lines = text.lines();
         if lines.next() != Some(VERSION) {

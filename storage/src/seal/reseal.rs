@@ -83,7 +83,7 @@ fn work(
             while !space.is_ample() {
                 if !std::mem::replace(&mut told, true) {
                     tracing::warn!(
-                        "the disk has little room: what is on it is sealed with the newest cluster key later"
+                        "disk space is low; postponing re-encryption with the newest cluster key"
                     );
                 }
                 if waits(stop, LOOK) {
@@ -99,7 +99,7 @@ fn work(
             }
         }
     }
-    tracing::info!(rows, key = %sealer.newest, "the state is sealed with the newest cluster key; what the disk had before goes in time");
+    tracing::info!(rows, key = %sealer.newest, "state re-encrypted with the newest cluster key; old copies on disk will be removed later");
     tables.upgrade().map_or(Ok(()), |tables| tables.forget_all())
 }
 

@@ -142,7 +142,7 @@ impl Sealer {
                 return Ok(Some(block));
             }
         }
-        Err(closed("a content whose key is gone"))
+        Err(closed("content whose key is missing"))
     }
 
     /// The block; nothing if a salt that it needs is gone.
@@ -176,7 +176,7 @@ impl Sealer {
                     out.extend_from_slice(salt);
                     let mut content = block[at..entry.entry.end].to_vec();
                     let opened = key_of(salt).open_in_place(once(), Aad::empty(), &mut content);
-                    out.extend_from_slice(opened.map_err(|_| closed("a content"))?);
+                    out.extend_from_slice(opened.map_err(|_| closed("an entry's content"))?);
                 }
                 None => out.extend_from_slice(&block[entry.entry]),
             }

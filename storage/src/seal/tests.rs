@@ -119,7 +119,7 @@ impl World {
     fn settle(&self) {
         let until = Instant::now() + LONG;
         while !self.store.has_to_forget() {
-            assert!(Instant::now() < until, "nothing is sealed anew");
+            assert!(Instant::now() < until, "nothing is re-encrypted");
             std::thread::sleep(Duration::from_millis(10));
         }
         self.forget();
@@ -237,7 +237,7 @@ fn without_the_key_nothing_is_opened_and_the_error_says_what_to_do() {
     let mut world = World::open(dir.path(), &[1]);
     world.found();
     drop(world);
-    for (keys, why) in [(&[][..], "no key file was given"), (&[2], "only others")] {
+    for (keys, why) in [(&[][..], "no key file was given"), (&[2], "does not contain that key")] {
         let refused = try_open(dir.path(), keys).err().unwrap().to_string();
         let id = ring(&[1]).newest().id().to_string();
         assert!(refused.contains(why) && refused.contains(&id) && refused.contains("--cluster-key"), "{refused}");
@@ -261,7 +261,7 @@ fn a_key_that_comes_later_or_another_one_seals_what_is_there_and_changes_no_answ
     // The last key of each is the newest; the last step needs no other.
     for keys in [&[1][..], &[1, 2], &[2]] {
         let mut world = World::open(dir.path(), keys);
-        assert_eq!(world.rows(), rows, "whoever reads sees no difference");
+        assert_eq!(world.rows(), rows, "readers see no difference");
         assert_eq!(world.say(2, SECRET), first);
         if keys != [2] {
             world.settle();

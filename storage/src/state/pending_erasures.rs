@@ -146,7 +146,7 @@ impl Tables {
             *known = None;
         }
         if let Some(sealer) = self.sealer.as_ref().filter(|sealer| all.sealed_again == Some(sealer.view().newest)) {
-            sealer.caught_up().map_err(|e| self.failed(EngineError(format!("SEALED could not be written: {e}"))))?;
+            sealer.caught_up().map_err(|e| self.failed(EngineError(format!("`SEALED` could not be written: {e}"))))?;
         }
         Ok(())
     }

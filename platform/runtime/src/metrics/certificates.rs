@@ -41,7 +41,7 @@ impl Collector for CertificateExpiries {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
         let now_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64());
         let kind = ConstGauge::new(0.0).metric_type();
-        let help = "Time until a certificate in use ends; negative once it has";
+        let help = "Time until a certificate in use expires; negative after expiry";
         let mut samples = encoder.encode_descriptor("certificate_left", help, Some(&Unit::Seconds), kind)?;
         for (of, tls) in self.0.lock().unwrap_or_else(PoisonError::into_inner).iter() {
             let ends = tls.ends();

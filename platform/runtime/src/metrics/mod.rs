@@ -38,7 +38,7 @@ impl Metrics {
     pub fn introduce(&self, process: &'static str, name: &str, site: &str) {
         let facts = [("version", env!("CARGO_PKG_VERSION")), ("process", process), ("name", name), ("site", site)];
         let facts: Vec<(String, String)> = facts.iter().map(|(key, fact)| ((*key).into(), (*fact).into())).collect();
-        self.register(|registry| registry.register("build", "What runs here, and where", Info::new(facts)));
+        self.register(|registry| registry.register("build", "Version, process type, name and site", Info::new(facts)));
     }
 
     /// Shows for how long an identity still counts: `internal` among processes, `clients` for people's clients.

@@ -39,10 +39,10 @@ impl Collector for Process {
         let (open, most) = self.files(open_files(), most_open_files());
         let memory = resident_bytes().map(|bytes| bytes as f64);
         let gauges = [
-            ("process_resident_memory", "Memory held", Some(Unit::Bytes), memory),
+            ("process_resident_memory", "Resident memory size", Some(Unit::Bytes), memory),
             ("process_open_fds", "Open file descriptors", None, Some(open)),
-            ("process_max_fds", "File descriptors that may be open", None, Some(most)),
-            ("process_start_time", "When the process began, Unix time", Some(Unit::Seconds), Some(self.started_s)),
+            ("process_max_fds", "Maximum number of open file descriptors", None, Some(most)),
+            ("process_start_time", "Process start time, Unix time", Some(Unit::Seconds), Some(self.started_s)),
         ];
         for (name, help, unit, value) in gauges {
             let Some(value) = value else { continue };

@@ -32,7 +32,7 @@ pub const LINK_FRAME: u32 = (64 << 10) - 9;
 /// When `address` is not `host:port`.
 pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls>>, role: Role) -> io::Result<Channel> {
     let uri: Uri = format!("http://{address}").parse().map_err(|error| {
-        io::Error::new(io::ErrorKind::InvalidInput, format!("{address:?} is not an address like host:port: {error}"))
+        io::Error::new(io::ErrorKind::InvalidInput, format!("invalid address {address:?}, expected host:port: {error}"))
     })?;
     let mut endpoint = Endpoint::from(uri)
         .connect_timeout(CONNECT_TIMEOUT)
@@ -57,8 +57,8 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
                 }
             };
             let late = |_| {
-                let by = transport.way_to(&address).map(|way| format!(" by {way} (reach)")).unwrap_or_default();
-                io::Error::new(io::ErrorKind::TimedOut, format!("no connection to {address}{by} in time"))
+                let by = transport.way_to(&address).map(|way| format!(" via {way} (reach)")).unwrap_or_default();
+                io::Error::new(io::ErrorKind::TimedOut, format!("timed out connecting to {address}{by}"))
             };
             tokio::time::timeout(CONNECT_TIMEOUT, connect).await.map_err(late)?.map(TokioIo::new)
         }

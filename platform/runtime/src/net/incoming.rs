@@ -163,7 +163,7 @@ async fn accept_all(
         };
         let Some(admittance) = strangers.as_ref().map_or(Some(Admittance::default()), |all| all.take(&address)) else {
             refused.inc();
-            tracing::debug!(%address, "the address has as many connections on which nobody is admitted as it may");
+            tracing::debug!(%address, "too many unauthenticated connections from this address");
             continue;
         };
         let patience = strangers.as_ref().map(|_| admittance.patience());
@@ -192,13 +192,13 @@ async fn accept_all(
         }
         let queued = strangers.as_ref().and_then(|_| handshakes.queue_of(&greeting.info.address));
         let Some(queued) = queued else {
-            greeting.refuse("the address has its share of handshakes under way");
+            greeting.refuse("too many concurrent handshakes from this address");
             continue;
         };
         let handshakes = handshakes.clone();
         tokio::spawn(async move {
             let Some(share) = handshakes.turn_of(&greeting.info.address).await else {
-                return greeting.refuse("others from the address took too long");
+                return greeting.refuse("timed out waiting for other handshakes from this address");
             };
             let _held = (share, handshakes.slot().await);
             drop(queued);
@@ -236,7 +236,7 @@ impl PendingHandshake {
             }
             Err(_) => {
                 refused.inc();
-                tracing::info!(address = %info.address, "handshake took too long");
+                tracing::info!(address = %info.address, "handshake timed out");
             }
         }
     }

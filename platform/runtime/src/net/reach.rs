@@ -21,10 +21,10 @@ const WRONG_REACH: &str = "hansard-wrong-reach";
 #[derive(Debug, thiserror::Error)]
 pub enum ReachError {
     /// A line is not two addresses.
-    #[error("reach has {0:?}; write ADVERTISED=HOST:PORT, such as node3.example.com:7400=10.1.0.7:7400")]
+    #[error("invalid reach entry {0:?}: expected ADVERTISED=HOST:PORT, such as node3.example.com:7400=10.1.0.7:7400")]
     Malformed(String),
     /// Two lines are for one address.
-    #[error("reach has two lines for {0}; keep one")]
+    #[error("reach has two entries for {0}; remove one")]
     Twice(String),
 }
 
@@ -92,8 +92,8 @@ pub fn check_reach(headers: &MetadataMap, name: &str, advertised: &str) -> Resul
     let line = || headers.get("user-agent")?.to_str().ok()?.strip_prefix(AGENT)?.split_once(')')?.0.split_once('=');
     let Some((meant, way)) = line().filter(|(meant, _)| *meant != advertised) else { return Ok(()) };
     let mut refusal = Status::failed_precondition(format!(
-        "the line \"{meant}={way}\" of the setting reach leads to {name}, which advertises {advertised}: correct the \
-         line, or the gateway at {way}"
+        "the entry \"{meant}={way}\" of the setting reach leads to {name}, which advertises {advertised}: correct \
+         the entry, or the gateway at {way}"
     ));
     refusal.metadata_mut().insert(WRONG_REACH, MetadataValue::from_static("1"));
     Err(refusal)
@@ -123,6 +123,6 @@ mod tests {
         for bad in ["n3:7400", "n3=m:1", "n3:1=m", "n3:1=:1", "n3:1=m:0", "n3:1=http://m:1", "a:1=b:1=c:1", ""] {
             assert!(reach(&[bad]).err().unwrap().contains(&format!("{bad:?}")), "{bad}");
         }
-        assert!(reach(&["a:1=b:1", "a:1=c:1"]).err().unwrap().contains("two lines for a:1"));
+        assert!(reach(&["a:1=b:1", "a:1=c:1"]).err().unwrap().contains("two entries for a:1"));
     }
 }

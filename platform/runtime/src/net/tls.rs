@@ -56,7 +56,7 @@ pub enum TlsError {
         reason: String,
     },
     /// Whoever is shown the certificate would refuse it.
-    #[error("others will refuse the certificate in {cert}: {reason}")]
+    #[error("peers will refuse the certificate in {cert}: {reason}")]
     Refused {
         /// The certificate's file.
         cert: PathBuf,
@@ -174,7 +174,7 @@ impl Tls {
     /// When the handshake fails, or the server has another role.
     pub async fn connect(&self, io: BoxIo, address: &str, role: Role) -> io::Result<BoxIo> {
         let Some(client) = self.current().client else {
-            return Err(io::Error::other("a public TLS identity cannot connect; give it a CA file"));
+            return Err(io::Error::other("a public TLS identity cannot open connections; configure a CA file"));
         };
         let name = server_name(address, role)?;
         Ok(Box::new(TlsConnector::from(client).connect(name, buffered(io)).await?))
@@ -205,7 +205,7 @@ impl Tls {
         let cert = self.paths.cert.display();
         if end_s <= now_s {
             let days_ago = (now_s - end_s) / DAY_S;
-            tracing::error!(%cert, days_ago, "the certificate of this process has expired: all others refuse it until it is renewed");
+            tracing::error!(%cert, days_ago, "the certificate of this process has expired: peers refuse connections until it is renewed");
         } else if (end_s - now_s) / DAY_S < WARN_DAYS {
             let days_left = (end_s - now_s) / DAY_S;
             tracing::warn!(%cert, days_left, "the certificate of this process expires soon: renew it");
@@ -282,7 +282,7 @@ fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsErr
 
 pub(super) fn holder_of(chain: Option<&[CertificateDer<'_>]>) -> io::Result<Holder> {
     let refused = |why: &str| io::Error::new(io::ErrorKind::PermissionDenied, why.to_owned());
-    let leaf = chain.and_then(<[_]>::first).ok_or_else(|| refused("the client showed no certificate"))?;
+    let leaf = chain.and_then(<[_]>::first).ok_or_else(|| refused("the client presented no certificate"))?;
     let parsed = ParsedCertificate::try_from(leaf).map_err(io::Error::other)?;
     let holds = |role: &Role| {
         ServerName::try_from(role.dns_name()).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok())
@@ -293,6 +293,6 @@ pub(super) fn holder_of(chain: Option<&[CertificateDer<'_>]>) -> io::Result<Hold
         (None, _) => Err(refused(
             "the client's certificate names no role; it needs node.hansard.internal, router.hansard.internal or worker.hansard.internal as a DNS name",
         )),
-        (Some(_), Some(_)) => Err(refused("the client's certificate names several roles; give each process its own")),
+        (Some(_), Some(_)) => Err(refused("the client's certificate names several roles; use a separate certificate for each role")),
     }
 }

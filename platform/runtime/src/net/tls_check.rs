@@ -105,7 +105,7 @@ fn reason(error: &Error, now: UnixTime) -> String {
             format!("it expired {} days ago", days(*not_after, now))
         }
         Error::InvalidCertificate(CertificateError::NotValidYetContext { not_before, .. }) => {
-            format!("it begins to count in {} days", days(now, *not_before))
+            format!("it is not valid for another {} days", days(now, *not_before))
         }
         other => other.to_string(),
     }

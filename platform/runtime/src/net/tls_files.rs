@@ -105,7 +105,7 @@ impl PemFile {
             .collect::<Result<_, _>>()
             .map_err(|error| self.unusable(error))?;
         if found.is_empty() {
-            return Err(self.unusable("it holds no certificate in PEM form (BEGIN CERTIFICATE)"));
+            return Err(self.unusable("the file contains no certificate in PEM format (BEGIN CERTIFICATE)"));
         }
         Ok(found)
     }

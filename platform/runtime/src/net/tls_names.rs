@@ -83,13 +83,13 @@ pub(super) fn office_of(leaf: &CertificateDer<'_>) -> io::Result<Option<String>>
     let Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. })) =
         verify_server_name(&leaf, &absent)
     else {
-        return Err(io::Error::other("the names of the certificate cannot be read"));
+        return Err(io::Error::other("cannot read the certificate's DNS names"));
     };
     let names = presented.join(" ").to_ascii_lowercase();
     let mut offices = names.split(['"', '(', ')', ' ']).filter_map(|name| name.strip_suffix(OFFICE));
     match (offices.next(), offices.next()) {
         (office, None) => Ok(office.map(str::to_owned)),
-        _ => Err(io::Error::other("the certificate names several offices; give each office its own")),
+        _ => Err(io::Error::other("the certificate names several offices; use a separate certificate for each office")),
     }
 }
 
@@ -97,8 +97,8 @@ pub(super) fn office_of(leaf: &CertificateDer<'_>) -> io::Result<Option<String>>
 pub(super) fn check_site(office: Option<&str>, site: &str) -> Result<(), String> {
     match office {
         Some(office) if !office.eq_ignore_ascii_case(site) => Err(format!(
-            "it is for the office {office} ({}), but site is {site:?}; set site to {office}, or take a certificate of \
-             this office",
+            "it was issued for the office {office} ({}), but site is {site:?}; set site to {office}, or use a \
+             certificate issued for this site",
             office_name(office)
         )),
         _ => Ok(()),

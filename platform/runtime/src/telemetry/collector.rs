@@ -52,7 +52,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
             return CollectorChoice::default();
         }
         if !named.any(|exporter| exporter == "otlp") {
-            warnings.push(format!("OTEL_TRACES_EXPORTER is {exporters:?}: traces go by otlp, or none"));
+            warnings.push(format!("unsupported OTEL_TRACES_EXPORTER {exporters:?}: expected otlp or none"));
         }
     }
     let (endpoint, protocol) = match own {
@@ -63,7 +63,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
                     "grpc" => Protocol::Grpc,
                     "http/protobuf" => Protocol::Http,
                     other => {
-                        warnings.push(format!("{name} is {other:?}: traces go by http/protobuf, or by grpc"));
+                        warnings.push(format!("unsupported {name} {other:?}: expected http/protobuf or grpc"));
                         Protocol::Http
                     }
                 });
@@ -79,7 +79,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
         return CollectorChoice { collector: None, warnings };
     }
     if let Some((name, compression)) = of_traces("COMPRESSION").filter(|(_, compression)| compression != "none") {
-        warnings.push(format!("{name} is {compression:?}: traces are sent as they are"));
+        warnings.push(format!("unsupported {name} {compression:?}: traces are sent uncompressed"));
     }
     let protocol = protocol.unwrap_or_else(|| usual(&endpoint));
     let endpoint = if protocol == Protocol::Http && !has_path(&endpoint) { below(&endpoint) } else { endpoint };

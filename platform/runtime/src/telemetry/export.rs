@@ -57,9 +57,9 @@ impl opentelemetry_sdk::trace::SpanExporter for Exporter {
         let (collector, was_lost) = (&self.endpoint, self.lost.swap(sent.is_err(), Ordering::Relaxed));
         match &sent {
             Err(error) if !was_lost => {
-                tracing::warn!(collector, %error, "traces do not reach the collector: they are dropped")
+                tracing::warn!(collector, %error, "trace export failed; dropping traces")
             }
-            Ok(()) if was_lost => tracing::info!(collector, "traces reach the collector again"),
+            Ok(()) if was_lost => tracing::info!(collector, "trace export resumed"),
             _ => {}
         }
         sent
@@ -81,6 +81,6 @@ impl opentelemetry_sdk::trace::SpanExporter for Exporter {
 fn read_roots(given: Option<&Path>) -> Result<Vec<u8>, String> {
     let known = || SYSTEM_ROOTS.iter().map(PathBuf::from).find(|path| path.exists());
     let path = given.map(Path::to_owned).or_else(known);
-    let path = path.ok_or("this machine has no list of authorities; name one with OTEL_EXPORTER_OTLP_CERTIFICATE")?;
-    fs::read(&path).map_err(|error| format!("the authorities in {} can't be read: {error}", path.display()))
+    let path = path.ok_or("no system CA certificates found; set OTEL_EXPORTER_OTLP_CERTIFICATE")?;
+    fs::read(&path).map_err(|error| format!("cannot read the CA certificates in {}: {error}", path.display()))
 }

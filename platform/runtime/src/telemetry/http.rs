@@ -64,7 +64,7 @@ impl HttpClient for Http {
 }
 
 async fn post(request: Request<Bytes>, tls: Option<TlsConnector>) -> io::Result<Response<Bytes>> {
-    let host = request.uri().host().ok_or_else(|| io::Error::other("the URL names no host"))?;
+    let host = request.uri().host().ok_or_else(|| io::Error::other("the URL has no host"))?;
     // An IPv6 address stands in brackets.
     let host = host.trim_matches(['[', ']']).to_owned();
     let port = request.uri().port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 });

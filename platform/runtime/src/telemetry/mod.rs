@@ -57,7 +57,7 @@ pub struct TelemetryConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
     /// The log filter cannot be read.
-    #[error("the log filter {filter:?} cannot be read ({reason}); write it like info,hansard_node=debug")]
+    #[error("invalid log filter {filter:?} ({reason}); expected a value such as info,hansard_node=debug")]
     Filter {
         /// What was given.
         filter: String,
@@ -90,7 +90,7 @@ pub fn init(config: &TelemetryConfig, service: &str, instance: &str) -> Result<T
     let mut found = collector::find(config.otlp_endpoint.as_deref(), |name| std::env::var(name).ok());
     let exporter = found.collector.as_ref().and_then(|collector| {
         let made = Exporter::new(collector);
-        made.map_err(|why| found.warnings.push(format!("no traces are sent to {:?}: {why}", collector.endpoint))).ok()
+        made.map_err(|why| found.warnings.push(format!("cannot export traces to {:?}: {why}", collector.endpoint))).ok()
     });
     let traced = if exporter.is_some() { TRACED } else { LOGGED };
     let provider = provider(exporter, service, instance);
