@@ -30,5 +30,5 @@ fn main() {
     let begun = Instant::now();
     let found: usize = (0..ROUNDS).flat_map(|_| &messages).map(|text| finder.find(text).len()).sum();
     let each = begun.elapsed().as_secs_f64() * 1e6 / (ROUNDS * messages.len()) as f64;
-    println!("{each:.2} us a message, {found} finds");
+    println!("{each:.2} us per message, {found} matches");
 }

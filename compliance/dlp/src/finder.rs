@@ -81,13 +81,13 @@ pub fn check_pattern(pattern: &str) -> Result<(), SoughtError> {
 fn compile(pattern: &str) -> Result<Regex, SoughtError> {
     let wrong = |why: &str| Err(SoughtError(why.to_owned()));
     if pattern.is_empty() || pattern.len() > MAX_PATTERN_BYTES {
-        return wrong("a pattern has 1 to 1000 bytes: write several");
+        return wrong("a pattern must be 1 to 1000 bytes long: split a longer one into several");
     }
     if !pattern.is_ascii() {
-        return wrong("patterns have ASCII letters alone: put words with other letters into `words`");
+        return wrong("patterns support only ASCII: put words with other characters in `words`");
     }
     if asks_for_unicode(pattern) {
-        return wrong("patterns know ASCII letters alone: leave out the flag u");
+        return wrong("patterns support only ASCII: remove the flag u");
     }
     let built = RegexBuilder::new(pattern)
         .unicode(false)
@@ -96,12 +96,12 @@ fn compile(pattern: &str) -> Result<Regex, SoughtError> {
         .nest_limit(NESTING)
         .build();
     let pattern = built.map_err(|error| match error {
-        regex::Error::CompiledTooBig(_) => SoughtError("this pattern costs too much: repeat less in it".to_owned()),
+        regex::Error::CompiledTooBig(_) => SoughtError("this pattern is too complex: use fewer repetitions".to_owned()),
         // The last line says what is wrong, those before show where.
         error => SoughtError(error.to_string().lines().last().unwrap_or_default().trim().replacen("error: ", "", 1)),
     })?;
     if pattern.is_match(b"") {
-        wrong("this pattern is found in every text: say what must be there")
+        wrong("this pattern matches every text: make it require at least one character")
     } else {
         Ok(pattern)
     }
@@ -142,7 +142,7 @@ impl Finder {
             let (numbers, near, times) = (of.numbers.clone(), !of.near.is_empty(), of.times.max(1));
             rules.push(Rule { numbers, near, times });
         }
-        let build = |error: &dyn std::fmt::Display| SoughtError(format!("all rules together cost too much: {error}"));
+        let build = |error: &dyn std::fmt::Display| SoughtError(format!("the combined rules are too complex: {error}"));
         let words = match texts.is_empty() {
             true => None,
             false => {
@@ -256,8 +256,8 @@ mod tests {
     #[test]
     fn what_costs_too_much_or_makes_no_sense_is_refused_with_a_word_of_help() {
         for (pattern, why) in [
-            (r"(\w{1,200}){1,200}", "repeat less"),
-            ("((a{0,100}){0,100}){0,100}b", "repeat less"),
+            (r"(\w{1,200}){1,200}", "fewer repetitions"),
+            ("((a{0,100}){0,100}){0,100}b", "fewer repetitions"),
             ("straße", "`words`"),
             (r"(?u:\w)x", "flag u"),
             ("a*", "every text"),

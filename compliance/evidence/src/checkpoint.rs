@@ -28,7 +28,7 @@ impl FromStr for Origin {
     type Err = NoteError;
 
     fn from_str(text: &str) -> Result<Self, NoteError> {
-        let wrong = NoteError::Malformed("its first line does not name a record of Hansard");
+        let wrong = NoteError::Malformed("the first line does not name a Hansard audit log");
         let (cluster, shard) =
             text.strip_prefix("hansard/").and_then(|ids| ids.split_once('/')).ok_or(wrong.clone())?;
         let cluster = cluster.parse().map_err(|_| wrong.clone())?;
@@ -56,9 +56,9 @@ impl Checkpoint {
     /// It is no checkpoint of a record.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
         let mut lines = text.lines();
-        let mut line = || lines.next().ok_or(NoteError::Malformed("a checkpoint has three lines at least"));
+        let mut line = || lines.next().ok_or(NoteError::Malformed("a checkpoint must have at least three lines"));
         let (origin, size, root) = (line()?.parse()?, line()?, line()?);
-        let wrong = NoteError::Malformed("the second line of a checkpoint is a number, the third a hash");
+        let wrong = NoteError::Malformed("a checkpoint's second line must be a number, and its third a hash");
         let number: u64 = size.parse().map_err(|_| wrong.clone())?;
         let root = BASE64.decode(root.as_bytes()).ok().and_then(|root| root.try_into().ok()).ok_or(wrong.clone())?;
         if number.to_string() == size { Ok(Self { origin, size: number, root }) } else { Err(wrong) }

@@ -38,7 +38,8 @@ pub enum Refused {
     Note(#[from] NoteError),
     /// Too few of those who vote have signed it with keys that are known.
     #[error(
-        "{signed} of {voters} nodes have signed the checkpoint of {log} with keys that are known here, and more than half are needed: try again"
+        "only {signed} of {voters} nodes have signed the checkpoint of {log} with known keys, but a majority is \
+         required: try again"
     )]
     Unsigned {
         /// Which record.
@@ -50,7 +51,8 @@ pub enum Refused {
     },
     /// It is older than what is remembered: whoever told it was behind.
     #[error(
-        "the checkpoint of {log} has {size} entries, and {known} were there before: try again; if it stays so, the end of the record was cut off"
+        "the checkpoint of {log} has {size} entries, but an earlier one had {known}: try again; if the error \
+         persists, the audit log was truncated"
     )]
     Older {
         /// Which record.
@@ -62,7 +64,8 @@ pub enum Refused {
     },
     /// The record is not what it was.
     #[error(
-        "the history of {log} was forked: its first {known} entries are not those that were there before. Keep what you remember, and have whoever runs the cluster explain it"
+        "the history of {log} was forked: its first {known} entries differ from those seen earlier. Keep your saved \
+         checkpoints as evidence, and ask the cluster's operators for an explanation"
     )]
     Forked {
         /// Which record.
@@ -72,8 +75,9 @@ pub enum Refused {
     },
     /// It is of a cluster of which nothing is remembered, but of another one.
     #[error(
-        "this is cluster {found}, and {known} is the one that you remember: it was restored from a backup, and its records say what is missing, \
-         or it is a stranger. Ask whoever runs it, and forget what you remember to go on"
+        "this is cluster {found}, but your saved checkpoints are from {known}. Either it was restored from a backup, \
+         in which case its audit log states what is missing, or it is a different cluster. Check with its operators, \
+         then remove the saved checkpoints to continue"
     )]
     Other {
         /// The cluster that is remembered.
@@ -188,7 +192,7 @@ impl History {
         let checkpoint = Checkpoint::parse(&parsed.text)?;
         let Checkpoint { origin, size, root } = checkpoint;
         self.is_of(&origin)?;
-        let (log, before) = (format!("the record of shard {}", origin.shard), self.newest(&origin));
+        let (log, before) = (format!("the audit log of shard {}", origin.shard), self.newest(&origin));
         let signers: BTreeSet<&Verifier> = voters.iter().filter(|voter| parsed.is_signed_by(voter)).collect();
         let counted = signers.iter().filter(|key| before.is_none() || self.knows(key)).count();
         // Who tells the voters may leave some out: there are at least as many as have signed before.
@@ -263,7 +267,7 @@ mod tests {
         let forked = accept(ORIGIN, b"abXdefghi", &[1, 2], &[1, 2, 4]);
         assert_eq!(
             forked,
-            Err(Refused::Forked { log: "the record of shard 01010101010101010101010101010101".into(), known: 8 })
+            Err(Refused::Forked { log: "the audit log of shard 01010101010101010101010101010101".into(), known: 8 })
         );
         assert!(matches!(
             accept(ORIGIN, b"abcdefg", &[1, 2], &[1, 2, 4]),

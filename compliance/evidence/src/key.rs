@@ -60,7 +60,7 @@ pub struct Verifier {
 
 /// Text that is no key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("this is no key: a line such as hansard/CLUSTER/node/ID+1a2b3c4d+AQ... is wanted")]
+#[error("invalid key: expected a line such as hansard/CLUSTER/node/ID+1a2b3c4d+AQ...")]
 pub struct KeyError;
 
 impl Verifier {

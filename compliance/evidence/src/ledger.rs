@@ -31,12 +31,13 @@ pub enum LedgerError {
     Codec(#[from] CodecError),
     /// Nobody but the node itself can have another key.
     #[error(
-        "the new key of {0} is not signed with the one before: somebody else may have set it; ask whoever runs that node"
+        "the new key of {0} is not signed with its previous key and may be forged: contact the node's operator"
     )]
     NotFollowed(String),
     /// It is another cluster's.
     #[error(
-        "the checkpoint is of {found}, and this is the record of cluster {wanted}: take the checkpoint of this cluster"
+        "the checkpoint is from {found}, but this audit log belongs to cluster {wanted}: use a checkpoint from this \
+         cluster"
     )]
     Foreign {
         /// The cluster of the record.
@@ -45,16 +46,17 @@ pub enum LedgerError {
         found: String,
     },
     /// A signature is no signature of this text.
-    #[error("the signature of {0} is not of this checkpoint: the checkpoint was changed, or is forged")]
+    #[error("the signature of {0} does not match this checkpoint: the checkpoint was changed, or is forged")]
     Forged(String),
     /// Too few of those who vote have signed.
     #[error(
-        "{signed} of the {voters} nodes that keep this record have signed the checkpoint{}, and more than half are needed: {advice}",
-        if *.known_only { " with a key that you know" } else { "" },
+        "only {signed} of the {voters} nodes that store this audit log have signed the checkpoint{}, but a majority \
+         is required: {advice}",
+        if *.known_only { " with a known key" } else { "" },
         advice = if *.known_only {
-            "have the cluster's keys told anew by a way that you trust (`hansard audit keys`), or do without --known"
+            "obtain the cluster's current keys over a trusted channel (`hansard audit keys`), or omit --known"
         } else {
-            "fetch it again; if that does not help, it may be forged"
+            "fetch the checkpoint again; if the error persists, it may be forged"
         }
     )]
     TooFew {
@@ -261,8 +263,8 @@ mod tests {
         assert_eq!(check(&[(1, 1), (3, 3)]), Ok(vec![1, 3]));
         let few = LedgerError::TooFew { signed: 1, voters: 3, known_only: false };
         assert_eq!(check(&[(1, 1)]), Err(few.clone()));
-        assert_eq!(check(&[(1, 1), (1, 1)]), Err(few.clone()), "nobody counts twice");
-        assert_eq!(check(&[(1, 1), (2, 7), (4, 4)]), Err(few), "keys that nobody has announced");
+        assert_eq!(check(&[(1, 1), (1, 1)]), Err(few.clone()), "no signer counts twice");
+        assert_eq!(check(&[(1, 1), (2, 7), (4, 4)]), Err(few), "unannounced keys");
         let (mut note, checkpoint) = signed(&[(1, 1), (2, 2)]);
         note.text = note.text.replace("\n7\n", "\n8\n");
         assert!(
@@ -285,7 +287,7 @@ mod tests {
         };
         assert_eq!(knows(&[(1, 1), (2, 2)]), Ok(vec![1, 2]), "the first key stands for the second");
         let wrong = knows(&[(1, 1), (2, 9)]).unwrap_err();
-        assert!(wrong.to_string().contains("with a key that you know"), "{wrong}");
+        assert!(wrong.to_string().contains("with a known key"), "{wrong}");
         let (old, checkpoint) = signed(&[(1, 1), (2, 2)]);
         assert!(ledger.check(&old, &checkpoint, None).is_err(), "a key that was exchanged signs nothing more");
     }

@@ -34,7 +34,7 @@ pub struct Signature {
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NoteError {
     /// It has no signatures, or something stands among them.
-    #[error("it is no signed note: {0}")]
+    #[error("invalid signed note: {0}")]
     Malformed(&'static str),
 }
 
@@ -45,16 +45,16 @@ impl Note {
     /// It is none.
     pub fn parse(note: &str) -> Result<Self, NoteError> {
         if note.len() > MAX_BYTES {
-            return Err(NoteError::Malformed("it is too long"));
+            return Err(NoteError::Malformed("too long"));
         }
         if note.chars().any(|char| char < ' ' && char != '\n') {
-            return Err(NoteError::Malformed("it has control characters"));
+            return Err(NoteError::Malformed("contains control characters"));
         }
-        let end = note.rfind("\n\n").ok_or(NoteError::Malformed("no empty line stands before the signatures"))?;
+        let end = note.rfind("\n\n").ok_or(NoteError::Malformed("no empty line before the signatures"))?;
         let (text, lines) = (&note[..=end], &note[end + 2..]);
-        let lines = lines.strip_suffix('\n').ok_or(NoteError::Malformed("it does not end with a newline"))?;
+        let lines = lines.strip_suffix('\n').ok_or(NoteError::Malformed("no final newline"))?;
         let signatures = lines.split('\n').map(Signature::parse).collect::<Option<Vec<_>>>();
-        let signatures = signatures.ok_or(NoteError::Malformed("a line after the text is no signature"))?;
+        let signatures = signatures.ok_or(NoteError::Malformed("malformed signature line"))?;
         Ok(Self { text: text.to_owned(), signatures })
     }
 }

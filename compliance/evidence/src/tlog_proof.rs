@@ -32,7 +32,7 @@ impl TlogProof {
     /// # Errors
     /// It is none.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
-        let wrong = NoteError::Malformed("its lines are not those of a tlog-proof");
+        let wrong = NoteError::Malformed("not in the tlog-proof format");
         let (head, note) = text.strip_prefix(TITLE).and_then(|rest| rest.split_once("\n\n")).ok_or(wrong.clone())?;
         let mut lines = head.lines().peekable();
         let extra = lines.next_if(|line| line.starts_with("extra ")).map(|line| &line["extra ".len()..]);

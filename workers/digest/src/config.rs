@@ -35,16 +35,16 @@ pub struct DigestConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum DigestError {
     /// The address of the server is none.
-    #[error("smtp_url is {0:?}: say smtps://HOST or smtp://HOST, with :PORT if it is not the usual one")]
+    #[error("invalid smtp_url {0:?}: expected smtps://HOST[:PORT] or smtp://HOST[:PORT]")]
     Server(String),
     /// The sender is none.
-    #[error("mail_from is {0:?}: say who the e-mails are from, as in \"Hansard <chat@example.com>\"")]
+    #[error("invalid mail_from {0:?}: expected a sender address, such as \"Hansard <chat@example.com>\"")]
     From(String),
     /// The link leads nowhere.
-    #[error("public_url is {0:?}: say where people find a router with their browser, such as https://chat.example.com")]
+    #[error("invalid public_url {0:?}: expected the URL of the web client, such as https://chat.example.com")]
     Link(String),
     /// The authorities can't be read.
-    #[error("cannot read the authorities in {path}: {why}; name a PEM file with smtp_ca")]
+    #[error("cannot read the CA certificates in {path}: {why}; set smtp_ca to a PEM file")]
     Roots {
         /// The file.
         path: PathBuf,
@@ -52,7 +52,7 @@ pub enum DigestError {
         why: String,
     },
     /// The mail server can't be used now.
-    #[error("the mail server takes nothing: {0}")]
+    #[error("the mail server is unavailable: {0}")]
     Mail(String),
     /// The cluster can't be asked.
     #[error(transparent)]

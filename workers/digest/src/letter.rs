@@ -199,7 +199,7 @@ mod tests {
         let head = whole.split("\r\n\r\n").next().unwrap();
         assert!(!head.lines().any(|line| line.starts_with("Bcc")), "{head}");
         assert!(head.contains("X-Auto-Response-Suppress: All"), "{head}");
-        assert!(head.contains("Auto-Submitted: auto-generated") && head.contains("66 messages wait for you"), "{head}");
+        assert!(head.contains("Auto-Submitted: auto-generated") && head.contains("66 unread messages"), "{head}");
         assert!(text.contains("- <img src=x>  foo: 3 messages, 1 mentions you\n- and 2 more\n"), "{text}");
         assert!(page.contains("&lt;img src=x&gt;") && !page.contains("<img"), "{page}");
     }

@@ -63,7 +63,7 @@ impl Mailer {
     pub(crate) async fn check(&self) -> Result<(), DigestError> {
         match self.0.test_connection().await {
             Ok(true) => Ok(()),
-            Ok(false) => Err(DigestError::Mail("it ends every connection".to_owned())),
+            Ok(false) => Err(DigestError::Mail("the server closed the connection".to_owned())),
             Err(error) => Err(DigestError::Mail(error.to_string())),
         }
     }

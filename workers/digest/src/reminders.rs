@@ -26,7 +26,7 @@ impl Digest {
     pub(crate) async fn reminders(&self) -> Infallible {
         loop {
             if let Err(error) = self.remind().await {
-                tracing::warn!(%error, "reminders wait");
+                tracing::warn!(%error, "failed to process reminders; retrying");
             }
             tokio::time::sleep(EVERY.min(self.config.every)).await;
         }
@@ -39,7 +39,7 @@ impl Digest {
             // A shard without a leader holds up only its own reminders.
             match self.record.reminded(shard).await {
                 Ok(people) => people.into_iter().for_each(|person| shards_of.entry(person).or_default().push(shard)),
-                Err(error) => tracing::warn!(%error, %shard, "the reminders of a shard wait"),
+                Err(error) => tracing::warn!(%error, %shard, "failed to read a shard's reminders; retrying"),
             }
         }
         for people in shards_of.keys().cloned().collect::<Vec<_>>().chunks(MAX_PAGE) {
@@ -70,7 +70,7 @@ impl Digest {
         if let Some(letter) = compose_reminder(&self.from, who, count, &link).filter(|_| count > 0 && !who.wish.off) {
             if let SendOutcome::NotTaken(why) | SendOutcome::Unknown(why) = self.mailer.send(letter).await {
                 self.counters.failed.inc();
-                tracing::warn!(person = %who.person, why, "a reminder did not go out, and is tried again");
+                tracing::warn!(person = %who.person, why, "reminder e-mail failed or is unconfirmed; retrying");
                 return Ok(());
             }
             self.counters.sent.inc();

@@ -45,7 +45,7 @@ impl Digest {
             let mut later = Vec::new();
             for person in waiting.drain(..) {
                 if let Err(error) = self.reset(person).await {
-                    tracing::warn!(%error, %person, "a link for another password waits");
+                    tracing::warn!(%error, %person, "password reset e-mail failed; retrying");
                     later.push(person);
                 }
             }
@@ -61,7 +61,7 @@ impl Digest {
         OsEntropy.fill(&mut secret);
         let hash: [u8; 32] = Sha256::digest(secret).into();
         let Some(who) = self.record.mail_reset(person, hash).await?.and_then(Addressee::read) else {
-            tracing::info!(%person, "no link for another password goes by e-mail: another operator says yes or no");
+            tracing::info!(%person, "password reset link cannot be e-mailed; a second operator must approve or refuse the request");
             return Ok(());
         };
         let link =
@@ -73,16 +73,16 @@ impl Digest {
                     self.counters.sent.inc();
                     return Ok(());
                 }
-                SendOutcome::NotTaken(why) => tracing::warn!(%person, why, "the mail server puts a letter off"),
+                SendOutcome::NotTaken(why) => tracing::warn!(%person, why, "mail server deferred a password reset e-mail"),
                 SendOutcome::Unknown(why) => {
-                    tracing::warn!(%person, why, "a letter with a link for another password did not go out");
+                    tracing::warn!(%person, why, "password reset e-mail delivery is unconfirmed; not retrying");
                     break;
                 }
             }
             tokio::time::sleep(AGAIN).await;
         }
         self.counters.failed.inc();
-        tracing::warn!(%person, "the link is lost: have an operator ask for another one");
+        tracing::warn!(%person, "gave up sending the password reset link: an operator must request a new one");
         Ok(())
     }
 }

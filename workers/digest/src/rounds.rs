@@ -42,8 +42,8 @@ impl Counters {
     /// Shows them.
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
-            registry.register("digests_sent", "E-mails that the mail server has taken", self.sent.clone());
-            registry.register("digests_failed", "Tries that it has not, or was not there for", self.failed.clone());
+            registry.register("digests_sent", "E-mails accepted by the mail server", self.sent.clone());
+            registry.register("digests_failed", "Failed e-mail delivery attempts", self.failed.clone());
         });
     }
 }
@@ -99,7 +99,7 @@ impl Digest {
         tokio::select! {
             ended = hansard_record::run(&self.record, self.activity.clone(), Until::Stopped) => {
                 ended?;
-                Err(DigestError::Record(RecordError::Work("the record's feed has ended".to_owned())))
+                Err(DigestError::Record(RecordError::Work("the audit log feed has ended".to_owned())))
             }
             never = self.rounds() => match never {},
             never = self.reminders() => match never {},
@@ -111,7 +111,7 @@ impl Digest {
         let mut plans = HashMap::new();
         loop {
             if let Err(error) = self.round(&mut plans).await {
-                tracing::warn!(%error, "nobody is written to now; trying on");
+                tracing::warn!(%error, "digest run failed; retrying");
             }
             tokio::time::sleep(self.config.every).await;
         }
@@ -181,7 +181,7 @@ impl Digest {
         self.name_peers(&mut waits).await?;
         plan.look_us = now_us + AGAIN_US;
         let Some(letter) = compose(&self.from, who, &waits, &self.config.link) else {
-            tracing::info!(person = %who.person, "this person's e-mail address is none");
+            tracing::info!(person = %who.person, "skipping digest: invalid e-mail address");
             return Ok(());
         };
         if !self.record.note_digest(who.person, who.revision, now_us).await? {
@@ -196,14 +196,14 @@ impl Digest {
             SendOutcome::NotTaken(why) => {
                 self.counters.failed.inc();
                 plan.tries += 1;
-                tracing::warn!(person = %who.person, why, tries = plan.tries, "the mail server does not take a letter");
+                tracing::warn!(person = %who.person, why, tries = plan.tries, "mail server did not accept a digest e-mail");
                 if plan.tries < TRIES {
                     self.record.note_digest(who.person, who.revision + 1, who.told_us).await?;
                 }
             }
             SendOutcome::Unknown(why) => {
                 self.counters.failed.inc();
-                tracing::warn!(person = %who.person, why, "a letter did not go out, and is not sent again");
+                tracing::warn!(person = %who.person, why, "digest e-mail delivery is unconfirmed; not retrying");
             }
         }
         Ok(())

@@ -23,10 +23,10 @@ impl Language {
 
     pub(crate) fn subject(self, messages: u64) -> String {
         match (self, messages) {
-            (Self::English, 1) => "A message waits for you".to_owned(),
-            (Self::English, _) => format!("{messages} messages wait for you"),
-            (Self::German, 1) => "Eine Nachricht wartet auf Sie".to_owned(),
-            (Self::German, _) => format!("{messages} Nachrichten warten auf Sie"),
+            (Self::English, 1) => "You have 1 unread message".to_owned(),
+            (Self::English, _) => format!("You have {messages} unread messages"),
+            (Self::German, 1) => "Sie haben 1 ungelesene Nachricht".to_owned(),
+            (Self::German, _) => format!("Sie haben {messages} ungelesene Nachrichten"),
         }
     }
 
@@ -39,8 +39,8 @@ impl Language {
 
     pub(crate) fn intro(self) -> &'static str {
         match self {
-            Self::English => "while you were away, messages have come that you have not read:",
-            Self::German => "während Sie fort waren, sind Nachrichten gekommen, die Sie noch nicht gelesen haben:",
+            Self::English => "You received new messages while you were away:",
+            Self::German => "während Ihrer Abwesenheit haben Sie neue Nachrichten erhalten:",
         }
     }
 
@@ -72,31 +72,33 @@ impl Language {
     pub(crate) fn reset(self) -> &'static str {
         match self {
             Self::English => {
-                "an operator has asked for a link by which you choose another password. It is good for a day, and only you have got it:"
+                "An operator has requested a password reset for your account. This link is valid for one day and was \
+                 sent only to you:"
             }
             Self::German => {
-                "ein Operator hat einen Link angefordert, mit dem Sie ein anderes Passwort wählen. Er gilt einen Tag, und nur Sie haben ihn bekommen:"
+                "ein Operator hat das Zurücksetzen Ihres Passworts angefordert. Dieser Link ist einen Tag gültig und \
+                 wurde nur an Sie gesendet:"
             }
         }
     }
 
     pub(crate) fn choose(self) -> &'static str {
-        if self == Self::German { "Ein anderes Passwort wählen" } else { "Choose another password" }
+        if self == Self::German { "Passwort zurücksetzen" } else { "Reset your password" }
     }
 
     pub(crate) fn not_asked(self) -> &'static str {
         match self {
-            Self::English => "If you did not ask for this, leave it, and tell your IT.",
+            Self::English => "If you did not ask for this, do not open the link. Contact your IT team.",
             Self::German => {
-                "Wenn Sie nicht darum gebeten haben, lassen Sie ihn liegen und sagen Sie Ihrer IT Bescheid."
+                "Wenn Sie dies nicht angefordert haben, öffnen Sie den Link nicht und wenden Sie sich an Ihre IT."
             }
         }
     }
 
     pub(crate) fn reminder_subject(self, messages: usize) -> String {
         match (self, messages) {
-            (Self::English, 1) => "Reminder: a message waits for you".to_owned(),
-            (Self::English, _) => format!("Reminder: {messages} messages wait for you"),
+            (Self::English, 1) => "Reminder: 1 message needs your attention".to_owned(),
+            (Self::English, _) => format!("Reminder: {messages} messages need your attention"),
             (Self::German, 1) => "Erinnerung: Eine Nachricht wartet auf Sie".to_owned(),
             (Self::German, _) => format!("Erinnerung: {messages} Nachrichten warten auf Sie"),
         }
@@ -104,33 +106,36 @@ impl Language {
 
     pub(crate) fn reminder_intro(self) -> &'static str {
         match self {
-            Self::English => "this is to remind you of something that you saved, or are asked to confirm:",
-            Self::German => "dies erinnert Sie an etwas, das Sie sich gemerkt haben oder bestätigen sollen:",
+            Self::English => "This is a reminder about messages that you saved or were asked to confirm:",
+            Self::German => "dies ist eine Erinnerung an Nachrichten, die Sie gespeichert haben oder bestätigen sollen:",
         }
     }
 
     pub(crate) fn open_saved(self) -> &'static str {
-        if self == Self::German { "Gemerkte Nachrichten öffnen" } else { "Open your saved messages" }
+        if self == Self::German { "Gespeicherte Nachrichten öffnen" } else { "Open your saved messages" }
     }
 
     pub(crate) fn reminder_why(self) -> &'static str {
         match self {
-            Self::English => "This e-mail holds no messages, and nobody reads answers to it.",
-            Self::German => "Diese E-Mail enthält keine Nachrichten, und niemand liest Antworten darauf.",
+            Self::English => "This e-mail contains no message content. Please do not reply.",
+            Self::German => "Diese E-Mail enthält keine Nachrichteninhalte. Bitte antworten Sie nicht darauf.",
         }
     }
 
     pub(crate) fn read(self) -> &'static str {
-        if self == Self::German { "Lesen" } else { "Read them" }
+        if self == Self::German { "Lesen" } else { "Read your messages" }
     }
 
     pub(crate) fn why(self) -> &'static str {
         match self {
             Self::English => {
-                "You get one such e-mail each time you are away. It holds no messages, and nobody reads answers to it. Your settings say whether and when it comes."
+                "You receive one such e-mail each time you are away. It contains no message content. Please do not \
+                 reply. You can change or turn off these e-mails in your settings."
             }
             Self::German => {
-                "Sie bekommen eine solche E-Mail, sooft Sie länger fort sind. Sie enthält keine Nachrichten, und niemand liest Antworten darauf. Ihre Einstellungen sagen, ob und wann sie kommt."
+                "Sie erhalten pro Abwesenheit eine solche E-Mail. Sie enthält keine Nachrichteninhalte. Bitte \
+                 antworten Sie nicht darauf. In Ihren Einstellungen können Sie diese E-Mails anpassen oder \
+                 abschalten."
             }
         }
     }

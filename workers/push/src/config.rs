@@ -26,23 +26,25 @@ pub struct PushConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// The key can't be read.
-    #[error("vapid_key {0:?} gives no key ({1}): make one with `hansard key vapid FILE`")]
+    #[error("cannot load vapid_key {0:?} ({1}): create a key with `hansard key vapid FILE`")]
     Key(PathBuf, String),
     /// Push services would refuse the contact.
     #[error(
-        "contact is {0:?}: say where push services reach you, such as mailto:it@example.com; Apple refuses localhost"
+        "invalid contact {0:?}: expected an address where push services can reach you, such as \
+         mailto:it@example.com; Apple refuses localhost"
     )]
     Contact(String),
     /// The allow-list is none.
     #[error(
-        "push_hosts is {0:?}: name 1 to {MAX_HOSTS} hosts in lower case, such as fcm.googleapis.com or *.push.apple.com"
+        "invalid push_hosts {0:?}: expected 1 to {MAX_HOSTS} lower-case host names, such as fcm.googleapis.com or \
+         *.push.apple.com"
     )]
     Hosts(Vec<String>),
     /// The proxy's address is none. It is not shown, since it may hold a password.
-    #[error("proxy is no proxy's address: say http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")]
+    #[error("invalid proxy: expected http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")]
     Proxy,
     /// The authorities can't be read.
-    #[error("push_ca {0:?} gives no certificate: name a PEM file that this process can read")]
+    #[error("cannot load a certificate from push_ca {0:?}: set it to a readable PEM file")]
     Authorities(PathBuf),
 }
 

@@ -80,7 +80,7 @@ impl Push {
 async fn retry<T, F: Future<Output = Result<T, RecordError>>>(call: impl Fn() -> F) -> Result<T, RecordError> {
     loop {
         match call().await {
-            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "pushes wait; trying on"),
+            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; delaying push notifications"),
             answer => return answer,
         }
         tokio::time::sleep(watch::POLL).await;

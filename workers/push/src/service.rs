@@ -47,13 +47,13 @@ impl Counters {
     /// Shows them.
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
-            registry.register("pushes_sent", "Pushes that a push service has taken", self.sent.clone());
+            registry.register("pushes_sent", "Notifications accepted by a push service", self.sent.clone());
             registry.register(
                 "pushes_failed",
-                "Tries that it has not, and pushes that were dropped",
+                "Failed push attempts and dropped notifications",
                 self.failed.clone(),
             );
-            registry.register("pushes_expired", "Pushes to subscriptions that it has given up", self.expired.clone());
+            registry.register("pushes_expired", "Notifications sent to expired subscriptions", self.expired.clone());
         });
     }
 }
@@ -137,7 +137,7 @@ impl Push {
                 }
                 Ok((status, head)) => {
                     self.counters.failed.inc();
-                    tracing::warn!(host, status, "a push service does not take a push");
+                    tracing::warn!(host, status, "push service rejected a notification");
                     if !matches!(status, 429 | 500..) {
                         break;
                     }
@@ -148,7 +148,7 @@ impl Push {
                     tracing::warn!(
                         host,
                         ?error,
-                        "a push did not get to its service: see the settings proxy and push_ca"
+                        "cannot reach the push service: check the settings proxy and push_ca"
                     );
                 }
             }

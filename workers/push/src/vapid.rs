@@ -31,7 +31,7 @@ impl Vapid {
         let wrong = |why: String| ConfigError::Key(path.to_owned(), why);
         let der = PrivatePkcs8KeyDer::from_pem_file(path).map_err(|error| wrong(error.to_string()))?;
         let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, der.secret_pkcs8_der());
-        Ok(Self { key: key.map_err(|_| wrong("it is not of P-256".to_owned()))?, contact, tokens: Mutex::default() })
+        Ok(Self { key: key.map_err(|_| wrong("not a P-256 key".to_owned()))?, contact, tokens: Mutex::default() })
     }
 
     pub(crate) fn public_key(&self) -> &[u8] {

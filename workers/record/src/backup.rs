@@ -115,14 +115,14 @@ impl Record {
         refused?;
         let lacking = shards.iter().filter(|shard| !cut.shards.contains_key(shard)).count();
         if lacking > 0 {
-            why.push(format!("{lacking} of {} shards have no leader that could hold them", shards.len()));
+            why.push(format!("{lacking} of {} shards have no leader that could pause writes", shards.len()));
             return Ok(Err(why.join("; ")));
         }
         if cut.at_us == 0 {
-            return Ok(Err("no node that leads a shard knows what time it is".to_owned()));
+            return Ok(Err("no shard leader has a reliable clock".to_owned()));
         }
         if !released.into_iter().all(|held| held) {
-            return Ok(Err("the shards went on before all stood still".to_owned()));
+            return Ok(Err("some shards resumed before all were paused".to_owned()));
         }
         Ok(Ok(cut))
     }
@@ -175,7 +175,7 @@ impl Record {
             readers = self.shared.look().await?.readers(shard, &self.shared.config.site);
         }
         let unknown =
-            || RecordError::Unreachable { waited_s: 0, why: format!("nobody is known to have shard {shard}") };
+            || RecordError::Unreachable { waited_s: 0, why: format!("no known node has a replica of shard {shard}") };
         readers.get(tries % readers.len().max(1)).cloned().ok_or_else(unknown)
     }
 }
@@ -188,7 +188,7 @@ fn told(address: &str, status: &tonic::Status) -> RecordError {
 }
 
 fn silent(address: &str) -> RecordError {
-    RecordError::Unreachable { waited_s: SILENCE.as_secs(), why: format!("{address} has fallen silent") }
+    RecordError::Unreachable { waited_s: SILENCE.as_secs(), why: format!("{address} stopped responding") }
 }
 
 /// A shard's rows on their way.
@@ -235,7 +235,7 @@ impl ShardLog {
                 Err(error @ RecordError::Unreachable { .. }) if self.failed < TRIES => error,
                 done => return done,
             };
-            tracing::debug!(shard = %self.shard, %error, "the log is read elsewhere");
+            tracing::debug!(shard = %self.shard, %error, "log read failed; trying another node");
             (self.pages, self.failed) = (None, self.failed + 1);
             tokio::time::sleep(PAUSE).await;
         }

@@ -13,7 +13,7 @@ pub enum RecordError {
     #[error(transparent)]
     Address(#[from] std::io::Error),
     /// A node refuses what it is asked, and will again.
-    #[error("{node} refuses: {why}")]
+    #[error("{node} refused the request: {why}")]
     Refused {
         /// The node's address.
         node: String,
@@ -21,7 +21,7 @@ pub enum RecordError {
         why: String,
     },
     /// No node could be asked for as long as was to be waited.
-    #[error("no answer within {waited_s} s; the last try: {why}")]
+    #[error("no response within {waited_s} s; last error: {why}")]
     Unreachable {
         /// Seconds.
         waited_s: u64,
@@ -30,8 +30,8 @@ pub enum RecordError {
     },
     /// The nodes are of another cluster than before.
     #[error(
-        "the nodes are of cluster {found} now, and were of {known}: it was restored from a backup, or it is a stranger. Ask whoever runs it, and \
-         start this again if it was restored"
+        "the nodes now belong to cluster {found} instead of {known}: it was restored from a backup, or it is a \
+         different cluster. Check with its operators, and restart this process if it was restored"
     )]
     Restored {
         /// The cluster of before.
@@ -41,14 +41,15 @@ pub enum RecordError {
     },
     /// A shard goes on from a copy outside its office.
     #[error(
-        "shard {shard} was rescued from a lost office, and what was read of it last may be given up: start this again"
+        "shard {shard} was failed over from a lost office, so the entries read most recently may have been \
+         discarded: restart this process"
     )]
     Rescued {
         /// The shard.
         shard: ShardId,
     },
     /// What came is not what the record can hold.
-    #[error("the record of shard {shard} is not to be read at entry {index}: {why}")]
+    #[error("cannot read the audit log of shard {shard} at entry {index}: {why}")]
     Broken {
         /// The shard.
         shard: ShardId,
@@ -59,7 +60,8 @@ pub enum RecordError {
     },
     /// Two processes go by one name.
     #[error(
-        "another process moves the cursor of {worker} in shard {shard}: it is at {index}, beyond what was done here; stop one of them"
+        "another process has advanced the cursor of {worker} in shard {shard} to {index}, ahead of this process: \
+         stop one of them"
     )]
     Doubled {
         /// The worker's name.
@@ -70,7 +72,7 @@ pub enum RecordError {
         index: u64,
     },
     /// A shard's log begins later by now.
-    #[error("the log of shard {shard} does not go back to entry {after} any more")]
+    #[error("the log of shard {shard} no longer goes back to entry {after}")]
     Purged {
         /// The shard.
         shard: ShardId,

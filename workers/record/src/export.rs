@@ -42,7 +42,7 @@ impl Record {
         if self.note(note, Some(counting)).await? {
             return Ok(());
         }
-        let why = "it is of an earlier release, which does not know whether that may be counted".to_owned();
+        let why = "it runs an earlier release, which cannot authorise message statistics".to_owned();
         Err(RecordError::Refused { node: "the cluster".to_owned(), why })
     }
 

@@ -74,7 +74,7 @@ impl Follow {
                 Ok(Ok(Some(told))) => told,
                 Ok(Err(status)) if !is_for_now(&status) => return Err(refused(address, &status)),
                 ended => {
-                    tracing::debug!(shard = %self.shard, address, ?ended, "the feed ended; it is followed elsewhere");
+                    tracing::debug!(shard = %self.shard, address, ?ended, "feed ended; trying another node");
                     (self.feed, self.failed) = (None, self.failed + 1);
                     continue;
                 }
@@ -85,7 +85,7 @@ impl Follow {
             for (bytes, index) in told.entries.iter().zip(self.next..) {
                 let entry = RecordEntry::decode(bytes).map_err(|error| broken(index, error.to_string()))?;
                 if (entry.header.shard, entry.header.index) != (self.shard, index) {
-                    return Err(broken(index, format!("entry {} came", entry.header.index)));
+                    return Err(broken(index, format!("received entry {} instead", entry.header.index)));
                 }
                 entries.push(entry);
             }
@@ -105,7 +105,7 @@ impl Follow {
             places = match shared.look().await {
                 Ok(places) => places,
                 Err(RecordError::Unreachable { why, .. }) => {
-                    tracing::warn!(shard = %self.shard, why, "no node is within reach; trying on");
+                    tracing::warn!(shard = %self.shard, why, "no node is reachable; retrying");
                     return Ok(());
                 }
                 Err(error) => return Err(error),

@@ -376,7 +376,7 @@ impl Shared {
     /// Asks the nodes, one after the other, where everything is.
     pub(crate) async fn look(&self) -> Result<ShardLocations, RecordError> {
         let until = Instant::now() + self.config.patience;
-        let mut why = "no node is named".to_owned();
+        let mut why = "no nodes are configured".to_owned();
         loop {
             let known = self.places();
             let addresses = self.config.nodes.iter().map(String::as_str).chain(known.addresses());
@@ -392,7 +392,7 @@ impl Shared {
                     }
                     Ok(Err(status)) if !is_for_now(&status) => return Err(refused(address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),
-                    Err(_) => why = format!("{address} does not answer"),
+                    Err(_) => why = format!("{address} did not respond"),
                 }
             }
             self.pause(until, PAUSE, &why).await?;
@@ -405,14 +405,14 @@ impl Shared {
         F: Future<Output = Result<T, Status>>,
     {
         let until = Instant::now() + self.config.patience;
-        let mut why = format!("nobody is known to have a replica of shard {shard}");
+        let mut why = format!("no known node has a replica of shard {shard}");
         loop {
             for address in self.places().readers(shard, &self.config.site) {
                 match tokio::time::timeout(ANSWER, call(self.client(&address)?)).await {
                     Ok(Ok(answer)) => return Ok(answer),
                     Ok(Err(status)) if !is_for_now(&status) => return Err(refused(&address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),
-                    Err(_) => why = format!("{address} does not answer"),
+                    Err(_) => why = format!("{address} did not respond"),
                 }
             }
             self.pause(until, PAUSE, &why).await?;
@@ -438,7 +438,7 @@ impl Shared {
         let (mut address, mut tries) = (self.places().whom(shard, 0), 0);
         loop {
             let why = match &address {
-                None => format!("nobody is known to lead shard {shard}"),
+                None => format!("shard {shard} has no known leader"),
                 Some(at) => match tokio::time::timeout(ANSWER, call(self.client(at)?)).await {
                     Ok(Ok(Ok(answer))) => return Ok(answer),
                     Ok(Ok(Err(leader))) => {
@@ -453,7 +453,7 @@ impl Shared {
                     }
                     Ok(Err(status)) if !is_for_now(&status) => return Err(refused(at, &status)),
                     Ok(Err(status)) => format!("{at}: {}", status.message()),
-                    Err(_) => format!("{at} does not answer"),
+                    Err(_) => format!("{at} did not respond"),
                 },
             };
             self.pause(until, PAUSE, &why).await?;

@@ -69,7 +69,7 @@ pub async fn run(
                     }
                 }
             }
-            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "trying on"),
+            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; retrying"),
             Err(error) => return Err(error),
         }
         if let Ok(Some(ended)) = tokio::time::timeout(LOOKING, shards.join_next()).await {
@@ -157,7 +157,7 @@ async fn tell(
         };
         match told {
             Err(error @ RecordError::Unreachable { .. }) => {
-                tracing::warn!(%error, "a cursor could not be moved yet");
+                tracing::warn!(%error, "failed to save the cursor; retrying");
                 tokio::time::sleep(TELLING).await;
             }
             told => {

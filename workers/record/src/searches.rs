@@ -70,7 +70,7 @@ pub async fn answer_searches(
                     }
                 }
             }
-            Err(RecordError::Unreachable { why, .. }) => tracing::warn!(why, "no node is within reach; trying on"),
+            Err(RecordError::Unreachable { why, .. }) => tracing::warn!(why, "no node is reachable; retrying"),
             Err(error) => return Err(error),
         }
         tokio::time::sleep(LOOKING).await;
@@ -83,7 +83,7 @@ pub async fn answer_searches(
 async fn offer(record: Record, address: String, worker: String, answerer: Arc<impl SearchHandler>) {
     loop {
         if let Err(why) = offer_once(&record, &address, &worker, &answerer).await {
-            tracing::debug!(address, why, "the node takes no answers now");
+            tracing::debug!(address, why, "search stream to node failed; retrying");
         }
         tokio::time::sleep(PAUSE).await;
     }
@@ -106,14 +106,14 @@ async fn offer_once(
     answers.send(told(answerer)).await.map_err(|error| error.to_string())?;
     let mut client = record.shared.connect(address).map_err(|error| error.to_string())?;
     let opened = timeout(SILENCE, client.answer_searches(ReceiverStream::new(sent))).await;
-    let opened = opened.map_err(|_| "no answer in time".to_owned())?;
+    let opened = opened.map_err(|_| "timed out".to_owned())?;
     let mut questions = opened.map_err(|status| status.message().to_owned())?.into_inner();
     let (mut tick, mut under_way, mut heard) = (interval(TELLING), JoinSet::new(), Instant::now());
     loop {
         tokio::select! {
             question = timeout_at(heard + SILENCE, questions.message()) => {
                 heard = Instant::now();
-                let question = question.map_err(|_| "it is silent".to_owned())?;
+                let question = question.map_err(|_| "the node stopped responding".to_owned())?;
                 let question = question.map_err(|status| status.message().to_owned())?;
                 let Some(question) = question else { return Ok(()) };
                 if question.id != 0 {

@@ -42,22 +42,22 @@ impl Counters {
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
             let gauges = [
-                ("scan_waiting_messages", "Messages with files that wait for a scanner's verdict", &self.waiting),
-                ("scan_oldest_waiting_seconds", "For how long the oldest of them has waited", &self.oldest),
+                ("scan_waiting_messages", "Messages with files waiting for a virus scan", &self.waiting),
+                ("scan_oldest_waiting_seconds", "Longest current wait for a virus scan", &self.oldest),
                 (
                     "scan_away_seconds",
-                    "For how long no scanner has been there that lets nothing pass unseen",
+                    "How long no scanner has been reachable and passing its self-test",
                     &self.away,
                 ),
-                ("scan_signatures_age_seconds", "How old the scanner's signatures are", &self.signatures_age),
+                ("scan_signatures_age_seconds", "Age of the scanner's signatures", &self.signatures_age),
             ];
             for (name, help, gauge) in gauges {
                 registry.register(name, help, gauge.clone());
             }
             let counters = [
-                ("scan_clean", "Files in which nothing was found", &self.clean),
-                ("scan_infected", "Files in which something was found", &self.infected),
-                ("scan_unscannable", "Files that the scanner could not look into", &self.unscannable),
+                ("scan_clean", "Files found clean", &self.clean),
+                ("scan_infected", "Files found infected", &self.infected),
+                ("scan_unscannable", "Files that could not be scanned", &self.unscannable),
             ];
             for (name, help, counter) in counters {
                 registry.register(name, help, counter.clone());

@@ -100,7 +100,7 @@ impl FileScanner {
                 break (basis, FileState::Unscannable, lost.to_owned());
             }
             let SentFile { room, seq, place, .. } = sent;
-            tracing::warn!(%room, seq, place, %why, "a file could not be scanned, and waits");
+            tracing::warn!(%room, seq, place, %why, "file scan failed; retrying");
             sleep(PAUSE.min(Duration::from_millis(500 << tries.min(10)))).await;
         };
         let scanner = basis.signatures.scanner;
@@ -117,7 +117,7 @@ impl FileScanner {
                     }
                     return Ok(());
                 }
-                Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "a verdict is not recorded yet"),
+                Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "failed to record a scan result; retrying"),
                 Err(error) => return Err(error),
             }
         }

@@ -31,7 +31,7 @@ pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible
                     shards.spawn(one(file_scanner.clone(), shard));
                 }
             }
-            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "trying on"),
+            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; retrying"),
             Err(error) => return Err(error),
         }
         tokio::select! {
@@ -73,7 +73,7 @@ async fn one(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallibl
                 match file_scanner.record.move_cursor(&file_scanner.name, shard, done).await {
                     Ok(_) => told = Some(done),
                     Err(error @ RecordError::Unreachable { .. }) => {
-                        tracing::warn!(%error, "a cursor could not be moved yet");
+                        tracing::warn!(%error, "failed to save the cursor; retrying");
                     }
                     Err(error) => return Err(error),
                 }

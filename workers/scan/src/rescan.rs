@@ -25,7 +25,7 @@ pub(crate) async fn rounds(file_scanner: &FileScanner, clock: &dyn Clock) -> Res
         match round(file_scanner, clock.now_us() - WEEK_US).await {
             Ok(()) => done = Some(basis.signatures.version),
             Err(error @ RecordError::Unreachable { .. }) => {
-                tracing::warn!(%error, "files are not scanned again yet");
+                tracing::warn!(%error, "rescan failed; retrying");
                 sleep(AGAIN).await;
             }
             Err(error) => return Err(error),

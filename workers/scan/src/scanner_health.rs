@@ -75,7 +75,7 @@ impl ScannerHealth {
             let pause = match self.look(&mut proved).await {
                 Ok(()) => {
                     if !std::mem::take(&mut said).is_empty() {
-                        tracing::info!(scanner = %self.scanner.address(), "files are scanned again");
+                        tracing::info!(scanner = %self.scanner.address(), "file scanning resumed");
                     }
                     LOOKING
                 }
@@ -85,7 +85,7 @@ impl ScannerHealth {
                     let told = error.to_string();
                     // Once, not with every try.
                     if told != said {
-                        tracing::error!(error = told, "files are not scanned, and wait");
+                        tracing::error!(error = told, "file scanning is unavailable; new files stay blocked");
                         said = told;
                     }
                     if matches!(error, ProofError::Unfit { .. }) { MENDING } else { AGAIN }
@@ -108,7 +108,7 @@ impl ScannerHealth {
         }
         if let Some(why) = self.scanner.prove().await? {
             let (scanner, bytes) = (self.scanner.address(), self.scanner.largest());
-            tracing::warn!(%scanner, why, bytes, "the largest files can't be scanned, and will wait for a records officer");
+            tracing::warn!(%scanner, why, bytes, "files of the maximum size cannot be scanned; a records officer will have to release them");
         }
         *proved = Some(Instant::now());
         let since_us = signatures.date_s.map(|seconds| seconds.saturating_mul(1_000_000));

@@ -139,7 +139,7 @@ fn search(index: &Index, words: &[String]) {
             })
             .collect();
         each.sort_by(f64::total_cmp);
-        println!("  {what}: p50 {:.1} ms, most {:.1} ms", each[10], each[19]);
+        println!("  {what}: p50 {:.1} ms, max {:.1} ms", each[10], each[19]);
         took.extend(each);
     };
     measure("a rare word", &all, false, &rare);

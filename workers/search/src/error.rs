@@ -8,10 +8,10 @@ use hansard_record::RecordError;
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
     /// Another process writes to it.
-    #[error("another process keeps the search index in {}: give this one a folder of its own", .0.display())]
+    #[error("another process is using the search index in {}: use a separate directory for this process", .0.display())]
     Locked(PathBuf),
     /// The folder can't be used.
-    #[error("the search index in {}: {source}", .folder.display())]
+    #[error("cannot use the search index in {}: {source}", .folder.display())]
     Folder {
         /// Which.
         folder: PathBuf,
@@ -19,10 +19,10 @@ pub enum SearchError {
         source: std::io::Error,
     },
     /// The index can't be read or written.
-    #[error("the search index: {0}")]
+    #[error("search index error: {0}")]
     Index(#[from] tantivy::TantivyError),
     /// A file of the index was damaged after it was opened.
-    #[error("the search index is damaged: the next start makes it anew from the record")]
+    #[error("the search index is damaged: restart to rebuild it from the audit log")]
     Damaged,
     /// The record can't be followed.
     #[error(transparent)]

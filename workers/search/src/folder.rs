@@ -32,16 +32,16 @@ fn read_payload(payload: &str, cluster: &str) -> Result<NextIndexes, String> {
     let (head, shards) = payload.split_once('\n').unwrap_or((payload, ""));
     let (version, of) = head.split_once(' ').unwrap_or_default();
     if version != VERSION.to_string() {
-        return Err("another release cut texts into words in another way".to_owned());
+        return Err("the index was built by a release with a different tokeniser".to_owned());
     }
     if of != cluster {
-        return Err(format!("it is of another cluster, {of}"));
+        return Err(format!("the index belongs to another cluster, {of}"));
     }
     let shard = |line: &str| {
         let (shard, next) = line.split_once(' ')?;
         Some((shard.parse().ok()?, next.parse().ok()?))
     };
-    shards.lines().map(|line| shard(line).ok_or_else(|| format!("it says {line:?}"))).collect()
+    shards.lines().map(|line| shard(line).ok_or_else(|| format!("invalid index metadata {line:?}"))).collect()
 }
 
 /// An index that is whole, and up to where it goes. The lock is to be held as long as it is used.
@@ -58,11 +58,11 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
     if path.exists() {
         // Tantivy panics at some files that are damaged.
         let found =
-            catch_unwind(|| whole(&path, cluster)).unwrap_or_else(|_| Err("a file of it is damaged".to_owned()));
+            catch_unwind(|| whole(&path, cluster)).unwrap_or_else(|_| Err("an index file is damaged".to_owned()));
         match found {
             Ok((index, next)) => return Ok((index, next, lock)),
             Err(why) => {
-                tracing::warn!(folder = %path.display(), why, "the search index is made anew from the record");
+                tracing::warn!(folder = %path.display(), why, "rebuilding the search index from the audit log");
                 fs::remove_dir_all(&path).map_err(failed)?;
             }
         }
@@ -78,9 +78,9 @@ fn whole(path: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes), St
     let directory = MmapDirectory::open(path).map_err(|error| error.to_string())?;
     let index = tantivy::Index::open(directory).map_err(say)?;
     if index.schema() != Fields::schema().0 {
-        return Err("another release has other fields".to_owned());
+        return Err("the index was built by a release with a different schema".to_owned());
     }
-    let payload = index.load_metas().map_err(say)?.payload.ok_or("it was never finished")?;
+    let payload = index.load_metas().map_err(say)?.payload.ok_or("the index is incomplete")?;
     let next = read_payload(&payload, cluster)?;
     if let Some(file) = index.validate_checksum().map_err(say)?.into_iter().next() {
         return Err(format!("{} is damaged", file.display()));

@@ -275,7 +275,7 @@ impl Index {
             // One that is being merged with others is written anew by that.
             let merged = self.lock().writer.merge(&[segment.id()]);
             if let Err(error) = merged.wait() {
-                tracing::debug!(%error, "a file of the search index is being merged already");
+                tracing::debug!(%error, "search index segment is already being merged");
                 self.lock().deleted_since = overdue();
             }
         }

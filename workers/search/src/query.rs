@@ -55,7 +55,7 @@ impl SearchQuery {
         let after = match &*search.after {
             [] => None,
             place => Some(SortKey::read(place).ok_or_else(|| {
-                let why = "`page_token` is none that a page before gave";
+                let why = "`page_token` must come from a previous page";
                 status::with_metadata(
                     Code::InvalidArgument,
                     reason::INVALID_ARGUMENT,
@@ -73,7 +73,7 @@ impl SearchQuery {
         }
         let is_begun = |phrase: &&Vec<Part>| phrase.last().is_some_and(|part| part.is_beginning);
         if phrases.iter().filter(is_begun).count() > BEGUN {
-            let why = format!("`text` has more than {BEGUN} words of which only the beginning is said: write some out");
+            let why = format!("`text` has more than {BEGUN} prefix terms: replace some with complete words");
             return Err(status::with_metadata(
                 Code::InvalidArgument,
                 reason::INVALID_ARGUMENT,

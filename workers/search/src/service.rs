@@ -186,6 +186,6 @@ fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) 
 /// Another index may do better.
 fn failed(error: impl std::fmt::Display) -> Status {
     tracing::warn!(%error, "a search failed");
-    let why = "the search index could not answer; try again";
+    let why = "the search failed; try again";
     status::retryable(Code::Unavailable, reason::SEARCH_UNAVAILABLE, why, status::DEFAULT_RETRY)
 }

@@ -57,7 +57,7 @@ impl TryFrom<String> for Reply {
             "ask" => Ok(Self::Ask),
             "hold" => Ok(Self::Hold),
             "refuse" => Ok(Self::Refuse),
-            _ => Err(format!("{word:?} is no answer: write `log`, `ask`, `hold` or `refuse`")),
+            _ => Err(format!("invalid answer {word:?}: expected `log`, `ask`, `hold` or `refuse`")),
         }
     }
 }
@@ -86,23 +86,23 @@ impl Draft {
     pub(super) fn content_rule(&self, texts: &Texts) -> Result<ContentRule, TextError> {
         let plain = |list: &[Name]| list.iter().map(|one| one.get_ref().clone()).collect::<Vec<_>>();
         if texts.numbers.is_empty() && texts.words.is_empty() && texts.patterns.is_empty() {
-            return Err(self.wrong(&texts.name, "say what it looks for: `numbers`, `words` or `patterns`"));
+            return Err(self.wrong(&texts.name, "a content rule needs `numbers`, `words` or `patterns`"));
         }
         if let Some(unknown) = texts.numbers.iter().find(|name| Number::named(&name.get_ref().to_lowercase()).is_none())
         {
-            return Err(self.wrong(unknown, "there is no such kind of number: write card, iban or us_ssn"));
+            return Err(self.wrong(unknown, "unknown number type: expected card, iban or us_ssn"));
         }
         if let Some(empty) =
             texts.words.iter().chain(&texts.near).find(|word| word.get_ref().trim_matches([' ', '*']).is_empty())
         {
-            return Err(self.wrong(empty, "this is no word"));
+            return Err(self.wrong(empty, "a word must not be empty"));
         }
         for pattern in &texts.patterns {
             check_pattern(pattern.get_ref()).map_err(|error| self.wrong(pattern, &error.to_string()))?;
         }
         let side = |names: &Option<Vec<Name>>| match names {
             Some(names) if names.is_empty() => {
-                Err(self.wrong(&texts.name, "`between` and `and` each need somebody; left out they are everybody"))
+                Err(self.wrong(&texts.name, "`between` and `and` must not be empty; omit them to match all users"))
             }
             Some(names) => self.side(names),
             None => Ok(Segments::EVERYBODY),
@@ -123,7 +123,7 @@ impl Draft {
     /// How much reviewers see of whom.
     pub(super) fn share(&self, Reviews { group, share }: &Reviews) -> Result<Share, TextError> {
         let percent = u8::try_from(*share.get_ref()).ok().filter(|percent| (1..=100).contains(percent));
-        let percent = percent.ok_or_else(|| self.wrong_at(share.span().start, "`share` is a percentage, 1 to 100"))?;
+        let percent = percent.ok_or_else(|| self.wrong_at(share.span().start, "`share` must be a percentage from 1 to 100"))?;
         Ok(Share { of: self.side(std::slice::from_ref(group))?, percent })
     }
 }

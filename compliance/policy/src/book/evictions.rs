@@ -83,7 +83,7 @@ mod tests {
         let between = [Segments::of(0), Segments::of(1)];
         let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between, note: String::new() }];
         let segments = vec![segment("one"), segment("other")];
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a policy");
         let one = |number: u8, role, since, segments| Present {
             person: PersonId::from_bytes([number; 16]),
             role,
@@ -119,7 +119,7 @@ mod tests {
             rule(Effect::Open, [Segments::of(0), zone(Zone::Outside)]),
         ];
         let segments = vec![Segment { name: "sales".into(), ..Segment::default() }];
-        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a policy");
         let [customer, seller, engineer, friend] = [1, 2, 3, 4].map(|number| PersonId::from_bytes([number; 16]));
         let one = |person, since, segments| Present { person, role: Role::Member, since, segments };
         let people = vec![
@@ -129,7 +129,7 @@ mod tests {
             one(friend, 4, zone(Zone::Inside)),
         ];
         let approved = |pair: [PersonId; 2]| Ok::<_, std::convert::Infallible>(pair.contains(&friend));
-        assert_eq!(who_leaves(&book, people.clone(), approved), Ok(vec![]), "books of before leave rooms as they are");
+        assert_eq!(who_leaves(&book, people.clone(), approved), Ok(vec![]), "earlier policies leave rooms unchanged");
         assert_eq!(who_leaves(&book.with_contacts_in_rooms(), people, approved), Ok(vec![engineer]));
     }
 }

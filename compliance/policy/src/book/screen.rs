@@ -52,7 +52,7 @@ impl Screen {
     pub fn failing_closed(book: &Book) -> Self {
         let mut screen = Self::with(book, None);
         for rule in &mut screen.rules {
-            rule.note = "Texts cannot be checked against your company's rules now: tell your IT.".to_owned();
+            rule.note = "Messages cannot be checked against company policy right now. Contact your IT team.".to_owned();
         }
         screen
     }
@@ -164,7 +164,7 @@ mod tests {
         ];
         let segments = vec![Segment { name: "traders".into(), ..Segment::default() }];
         let shares = vec![Share { of: Segments::of(0), percent: 5 }];
-        let book = Book::new(Chapters { content, segments, shares, ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { content, segments, shares, ..Chapters::default() }).expect("a policy");
         Screen::new(&book).expect("rules").expect("it has some")
     }
 
@@ -192,7 +192,7 @@ mod tests {
         let (patterns, between) = (vec!["(".to_owned()], [INSIDE, OUTSIDE]);
         let rule =
             ContentRule { name: "odd".into(), patterns, between, answer: ContentAction::Refuse, ..Default::default() };
-        let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a book");
+        let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a policy");
         assert!(Screen::new(&book).is_err());
         let screen = Screen::failing_closed(&book);
         let found = screen.find(&Content::text("lunch"));

@@ -122,16 +122,16 @@ impl Draft {
             &self.file;
         if let Some(taken) = segments.keys().find(|name| *name == EVERYBODY || Zone::named(name).is_some()) {
             let start = self.text.find(&format!("segments.{taken}")).unwrap_or(0);
-            return Err(at(&self.text, start, "this name is taken: it means a zone, or everybody"));
+            return Err(at(&self.text, start, "this name is reserved for a zone or for `everybody`"));
         }
         let mut chapters = Chapters { contact_days: approval.days, ..Chapters::default() };
         for (name, members) in segments {
             let groups = self.each(
                 &members.groups,
                 &group,
-                "there is no such group; ListGroups of PersonService has their names",
+                "no such group; PersonService.ListGroups lists the group names",
             )?;
-            let people = self.each(&members.people, &person, "there is nobody with this user name, subject or id")?;
+            let people = self.each(&members.people, &person, "no user has this user name, subject or id")?;
             chapters.segments.push(Segment { name: name.clone(), groups, people });
         }
         if !outside_talks_to.is_empty() {
@@ -148,7 +148,7 @@ impl Draft {
             for entry in entries {
                 let between = [self.side(&entry.between)?, self.side(&entry.and)?];
                 if between.iter().any(|side| side.is_none()) {
-                    return Err(self.wrong(&entry.name, "`between` and `and` each need somebody"));
+                    return Err(self.wrong(&entry.name, "`between` and `and` must not be empty"));
                 }
                 let (name, note) = (entry.name.get_ref().clone(), entry.note.clone());
                 chapters.rules.push(Rule { name, effect, between, note });
@@ -160,7 +160,7 @@ impl Draft {
         chapters.approvers = self.side(&approval.by)?;
         let room = |text: &str| text.parse::<RoomId>().ok();
         chapters.common_rooms =
-            self.each(common_rooms, &room, "this is no room's id; `hansard room list` shows them")?;
+            self.each(common_rooms, &room, "invalid room id; `hansard room list` shows the ids")?;
         Book::new(chapters).map_err(|error| at(&self.text, 0, &error.to_string()))
     }
 
@@ -172,7 +172,7 @@ impl Draft {
     pub(super) fn side(&self, names: &[Name]) -> Result<Segments, TextError> {
         let mut side = Segments::NONE;
         for name in names {
-            let why = "there is no such segment: write [segments.NAME], or say inside, dmz, outside or everybody";
+            let why = "no such segment: define it as [segments.NAME], or use inside, dmz, outside or everybody";
             side = side.and(self.segments_named(name.get_ref()).ok_or_else(|| self.wrong(name, why))?);
         }
         Ok(side)
@@ -354,7 +354,7 @@ over_mb = 5
 
     #[test]
     fn a_book_is_read_and_written_as_people_do() {
-        let draft = Draft::read(TEXT).expect("a book");
+        let draft = Draft::read(TEXT).expect("a policy");
         assert_eq!((draft.groups().collect::<Vec<_>>(), draft.people().count()), (vec!["Research", "Sales"], 1));
         let book = draft.book(group, person).expect("all are there");
         let chapters = book.chapters();
@@ -373,7 +373,7 @@ over_mb = 5
 
     #[test]
     fn names_are_read_in_whatever_case() {
-        let read = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).expect("a book");
+        let read = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).expect("a policy");
         let mut shouted = TEXT.to_owned();
         for name in ["research", "outside", "everybody", "card", "ask", "video/*"] {
             shouted = shouted.replace(&format!("\"{name}\""), &format!("\"{}\"", name.to_uppercase()));
@@ -387,7 +387,7 @@ over_mb = 5
     fn who_alone_talks_to_customers_is_said_in_a_line() {
         let text = "outside_talks_to = [\"sales\"]\n[segments.sales]\ngroups = [\"Sales\"]\n";
         let book =
-            Draft::read(text).and_then(|draft| draft.book(|_| Some(GroupId::default()), |_| None)).expect("a book");
+            Draft::read(text).and_then(|draft| draft.book(|_| Some(GroupId::default()), |_| None)).expect("a policy");
         let (inside, outside) = (Segments::zone(Zone::Inside), Segments::zone(Zone::Outside));
         let said = |one| book.may_meet(one, outside, false).meeting;
         assert_eq!([said(inside), said(inside.and(Segments::of(0)))], [Meeting::Ask, Meeting::Free]);
@@ -400,7 +400,7 @@ over_mb = 5
         let changed = |from: &str, to: &str| why(&TEXT.replacen(from, to, 1));
         let error = changed("\"Sales\",", "\"Salez\",");
         assert_eq!((error.line, &error.key[..]), (14, "groups"), "{error}");
-        assert!(error.why.contains("\"Salez\": there is no such group"), "{error}");
+        assert!(error.why.contains("\"Salez\": no such group"), "{error}");
         let error = changed("and = [\"sales\", \"outside\"]", "and = [\"nobody\"]");
         assert_eq!((error.line, &error.key[..]), (21, "and"), "{error}");
         let error = changed("note =", "notes =");
@@ -418,7 +418,7 @@ over_mb = 5
             ("numbers = [\"card\"]", "numbers = [\"visa\"]", 31, "numbers", "card, iban or us_ssn"),
             ("PRJ-", "(PRJ-", 33, "patterns", "unclosed group"),
             ("answer = \"ask\"", "answer = \"no\"", 38, "answer", "`refuse`"),
-            ("numbers = [\"iban\"]", "", 41, "name", "say what it looks for"),
+            ("numbers = [\"iban\"]", "", 41, "name", "a content rule needs"),
             ("share = 5", "share = 0", 46, "share", "1 to 100"),
         ] {
             let error = changed(from, to);

@@ -133,7 +133,7 @@ mod tests {
         let mut add = |person, what, number, at_s| counts.add(person, what, &known, room(number), 10, at_s);
         let passed = (0..50).filter(|number| add(ANN, 7, *number, *number).is_ok()).count();
         assert_eq!(passed, 8, "two had it already");
-        assert_eq!(add(ANN, 7, 60, 50), Err(LimitReached { talks: 10, news: false }), "it was told before");
+        assert_eq!(add(ANN, 7, 60, 50), Err(LimitReached { talks: 10, news: false }), "already reported");
         assert_eq!((add(ANN, 7, 3, 50), add(ANN, 8, 60, 50), add(BEN, 7, 60, 50)), (Ok(()), Ok(()), Ok(())));
         assert_eq!(add(ANN, 7, 60, 50 + PAUSE_S + 1), Ok(()));
     }

@@ -202,7 +202,7 @@ mod tests {
         assert_eq!(say(&mut watch, room(4), LINK, true, 1), BrakeDecision::Refused(118));
         assert!(matches!(say(&mut watch, room(4), LINK, true, 9), BrakeDecision::Ask(_)));
         watch.learn(ANN, room(4), &whats, Some(118), 9);
-        assert!(matches!(say(&mut watch, room(4), LINK, false, 9), BrakeDecision::Ask(_)), "an operator let it go on");
+        assert!(matches!(say(&mut watch, room(4), LINK, false, 9), BrakeDecision::Ask(_)), "an operator released it");
         let BrakeDecision::Ask(asks) = say(&mut watch, room(4), "ok", true, 9) else { panic!("whatever it is") };
         assert_eq!(asks[0].carried.what, Carried::ANYTHING);
         watch.learn(ANN, room(4), &[Carried::ANYTHING], Some(119), 20);
