@@ -1,6 +1,11 @@
 //! The tree of commands, as clap parses it.
 
-use clap::{Parser, Subcommand};
+mod examples;
+mod groups;
+#[cfg(test)]
+mod manual;
+
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use hansard_loadtest::LoadCommand;
 
@@ -16,7 +21,17 @@ use crate::tools::key::KeyCommand;
 use crate::tools::proto::ProtoCommand;
 use crate::worker::WorkerCommand;
 
-/// A replicated messaging backend whose audit log is the message store.
+/// The command tree, with its examples and its grouped help.
+pub(crate) fn command() -> clap::Command {
+    groups::apply(examples::apply(Cli::command()))
+}
+
+/// Parses the process's arguments. Exits after printing help or a usage error.
+pub(crate) fn parse() -> Cli {
+    Cli::from_arg_matches(&command().get_matches()).unwrap_or_else(|error| error.format(&mut command()).exit())
+}
+
+/// Self-hosted company chat that stores every message in a replicated audit log.
 #[derive(Debug, Parser)]
 #[command(name = "hansard", version, max_term_width = 110, after_help = exit::HELP)]
 pub(crate) struct Cli {
@@ -26,76 +41,108 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a node: keeps shards of the record and agrees on them with the other nodes.
+    /// Run a node, which stores and replicates shards of the audit log.
     ///
-    /// Settings come from the file given by --config (TOML), over it the environment (HANSARD_ and the flag's name, such
-    /// as HANSARD_LISTEN), over it the flags. Unknown keys are refused.
+    /// Flags override environment variables (such as HANSARD_LISTEN), which override the TOML file given by --config.
+    /// Unknown settings are an error.
     Node(Box<NodeArgs>),
-    /// Run a router: the stateless edge that people's clients connect to.
+    /// Run a router, the stateless server that clients connect to.
     ///
-    /// Settings come from the file given by --config (TOML), over it the environment (HANSARD_ and the flag's name, such
-    /// as HANSARD_NODES), over it the flags. Unknown keys are refused.
+    /// Flags override environment variables (such as HANSARD_NODES), which override the TOML file given by --config.
+    /// Unknown settings are an error.
     Router(Box<RouterArgs>),
-    /// Work on the whole record, such as exporting it.
+    /// Run a worker for exports, backups, search, virus scanning or notifications.
     ///
-    /// Settings come from the file given by --config (TOML), over it the environment (HANSARD_ and the flag's name, such
-    /// as HANSARD_NODES), over it the flags. Unknown keys are refused.
+    /// Workers read the audit log directly from the nodes, and authenticate with a worker certificate.
+    ///
+    /// Flags override environment variables (such as HANSARD_NODES), which override the TOML file given by --config.
+    /// Unknown settings are an error.
     #[command(subcommand)]
     Worker(WorkerCommand),
-    /// Take backups of a cluster, and make a cluster from one.
+    /// Create, list, verify and restore backups.
     #[command(subcommand)]
     Backup(BackupCommand),
-    /// Go on from what is left when most nodes are lost for good, with their disks.
+    /// Rebuild a cluster from the surviving disks after permanently losing most nodes.
     ///
-    /// Says what is left and what will be missing, and does nothing before that is accepted. Run it where the new cluster's first node is
-    /// to run, with that node's own settings and an empty data directory.
+    /// WARNING: messages and other changes that were stored only on the lost nodes are lost. If you can still start a
+    /// majority of the nodes, do that instead.
+    ///
+    /// Run this on the machine of the new cluster's first node, with that node's settings and an empty data directory.
+    /// The first run changes nothing: it reports what would be lost and prints a confirmation code. To proceed, run it
+    /// again with --accept CODE.
     Recover(Box<RecoverArgs>),
-    /// After a failover, bring back the lost messages from the office's disks.
+    /// Recover lost messages from an office's disks after a forced failover.
     ///
-    /// Run it on the machine of a running node, with that node's settings (--config). It also replays deletions, removals
-    /// and revocations. You can run it again: nothing is duplicated. It exits with 3 if it could not recover everything.
+    /// Run this on the machine of a running node, with that node's settings (--config). It also replays deletions,
+    /// member removals and revocations. Running it again duplicates nothing. Exits with status 3 if some changes could
+    /// not be recovered.
     RecoverOffice(Box<RecoverOfficeArgs>),
-    /// Run a whole cluster on this machine, for development.
+    /// Run a development cluster on this machine.
     ///
-    /// Starts nodes and routers as processes on loopback, with certificates and tokens of their own, and stays in the
-    /// foreground until Ctrl-C. Everything is kept under the data directory; starting it again goes on where it ended.
+    /// Starts nodes and routers on the loopback interface, generates their certificates and tokens, and runs until you
+    /// press Ctrl-C. All state is kept in the data directory and reused at the next start. Use the subcommands from a
+    /// second terminal to control the running cluster.
     Dev(DevArgs),
-    /// Issue and revoke the tokens by which people log in.
+    /// Create, list and revoke access tokens.
     #[command(subcommand)]
     Token(TokenCommand),
-    /// Make and keep the key with which a cluster seals what it stores.
+    /// Manage the keys for encryption at rest and for Web Push.
     #[command(subcommand)]
     Key(KeyCommand),
     #[command(flatten)]
     Client(ClientCommand),
-    /// Answer for the record: cases, auditors, holds, retention, erasure, the notice. Find out whether it is whole.
+    /// Manage cases, legal holds, retention and erasure, and verify the audit log.
     #[command(subcommand)]
     Audit(AuditCommand),
-    /// Gather what support needs to see.
+    /// Collect diagnostics for a support request.
     #[command(subcommand)]
     Debug(DebugCommand),
-    /// Load a cluster, and count in the same run whether everything arrived once and in order.
+    /// Run a load test, and check that every message arrives once and in order.
     #[command(subcommand)]
     Load(LoadCommand),
-    /// Take the protocol's .proto files along, to write a client in another language.
+    /// Export the .proto files for writing a client in another language.
     #[command(subcommand)]
     Proto(ProtoCommand),
-    /// Print a completion script for a shell, such as: hansard completions bash > ~/.local/share/bash-completion/completions/hansard
+    /// Print a shell completion script.
     Completions {
-        /// The shell.
+        /// The shell to generate the script for.
         shell: Shell,
     },
 }
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     #[test]
     fn the_tree_is_sound() {
-        Cli::command().debug_assert();
+        command().debug_assert();
+    }
+
+    #[test]
+    fn old_names_parse_like_the_new_ones_and_are_hidden() {
+        for (parent, new, old, rest) in [
+            ("", "avatar", "face", "remove"),
+            ("operator", "approve", "confirm", "7"),
+            ("operator", "trust-clocks", "believe-clocks", ""),
+            ("policy", "dry-run", "rehearse", "policy.toml"),
+            ("audit", "partitions", "cuts", ""),
+            ("cluster", "failover", "rescue", "denver"),
+            ("dev", "partition", "cut", "denver"),
+            ("cluster office set", "--lease", "--alone", "1h denver"),
+            ("cluster office set", "--offsite-ack", "--beyond", "false denver"),
+            ("audit export", "--mask", "--blacken", "a.csv --collection c --folder f"),
+        ] {
+            let run = |name: &str| {
+                let line = format!("hansard {parent} {name} {rest}");
+                command().try_get_matches_from(line.split_whitespace())
+            };
+            let parsed = |name: &str| format!("{:?}", Cli::from_arg_matches(&run(name).unwrap()).unwrap());
+            assert_eq!(parsed(new), parsed(old));
+            let help = run("--help").unwrap_err().to_string();
+            let shows = |name: &str| help.split([' ', '\n', ']']).any(|word| word == name);
+            assert!(shows(new) && !shows(old), "{help}");
+        }
     }
 
     #[test]

@@ -17,24 +17,24 @@ use crate::output::waiting::waiting_for;
 const ABSENT: Duration = Duration::from_secs(1);
 
 /// The heading in `--help` for the options that all commands take; a command's own options come first.
-const CONNECTION: &str = "Options of all commands";
+const CONNECTION: &str = "Common options";
 
 /// Where the cluster is, and who asks.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct ConnectArgs {
-    /// Routers to use, separated by commas, such as http://127.0.0.1:7500; the next is tried when one fails.
+    /// Comma-separated router URLs, such as http://127.0.0.1:7500. If one fails, the next is tried.
     #[arg(long, env = "HANSARD_ROUTER", value_delimiter = ',', value_name = "URL", global = true, help_heading = CONNECTION)]
     pub(crate) router: Vec<String>,
-    /// The token that says who asks; better given by environment, where other users of this machine do not see it.
+    /// Your access token. Prefer the environment variable, because other users of this machine can see flags.
     #[arg(long, env = "HANSARD_TOKEN", hide_env_values = true, value_name = "TOKEN", global = true, help_heading = CONNECTION)]
     pub(crate) token: Option<String>,
-    /// A file that holds the token; read anew whenever a session begins.
+    /// A file containing your access token. It is read again for each new session.
     #[arg(long, env = "HANSARD_TOKEN_FILE", value_name = "FILE", conflicts_with = "token", global = true, help_heading = CONNECTION)]
     pub(crate) token_file: Option<PathBuf>,
-    /// A file of authorities (PEM) to trust for https routers [default: those that this machine trusts].
+    /// A PEM file of CA certificates to trust for HTTPS routers [default: the system's CAs].
     #[arg(long, env = "HANSARD_CA", value_name = "FILE", global = true, help_heading = CONNECTION)]
     pub(crate) ca: Option<PathBuf>,
-    /// How to write results.
+    /// The output format.
     #[arg(long, env = "HANSARD_OUTPUT", value_enum, default_value_t, global = true, help_heading = CONNECTION)]
     pub(crate) output: Output,
 }
@@ -42,8 +42,8 @@ pub(crate) struct ConnectArgs {
 /// For commands that change something.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct RepeatArgs {
-    /// The request id that a command printed whose outcome is unknown. With it the same command has one effect, however often it is
-    /// repeated, and prints what came of it.
+    /// Retry a command whose outcome was unknown, using the request id that it printed. The command takes effect at
+    /// most once, and prints the result.
     #[arg(long, value_name = "ID", global = true, help_heading = CONNECTION)]
     pub(crate) request_id: Option<RequestId>,
 }
@@ -60,8 +60,8 @@ impl ConnectArgs {
     pub(crate) fn config(&self) -> Result<Config> {
         if self.router.iter().all(String::is_empty) {
             return Err(Failure::usage(
-                "no router was named; give --router http://host:port or set HANSARD_ROUTER (under `hansard dev`: \
-                 eval \"$(hansard dev env alice)\")",
+                "no router specified; pass --router http://host:port or set HANSARD_ROUTER (with `hansard dev`: eval \
+                 \"$(hansard dev env alice)\")",
             )
             .into());
         }
@@ -70,8 +70,8 @@ impl ConnectArgs {
             (None, Some(file)) => kept_in(file)?,
             (None, None) => {
                 return Err(Failure::usage(
-                    "no token was given; set HANSARD_TOKEN or give --token (under `hansard dev`: eval \"$(hansard \
-                     dev env alice)\")",
+                    "no token specified; set HANSARD_TOKEN or pass --token (with `hansard dev`: eval \"$(hansard dev \
+                     env alice)\")",
                 )
                 .into());
             }
@@ -81,7 +81,7 @@ impl ConnectArgs {
         config.agent = concat!("hansard/", env!("CARGO_PKG_VERSION")).to_owned();
         if let Some(ca) = &self.ca {
             let pem =
-                std::fs::read(ca).with_context(|| format!("cannot read the authorities in {} (--ca)", ca.display()))?;
+                std::fs::read(ca).with_context(|| format!("cannot read the CA certificates in {} (--ca)", ca.display()))?;
             config.ca_pem = Some(text::utf8(pem));
         }
         Ok(config)
@@ -93,7 +93,7 @@ impl ConnectArgs {
         config.connect_deadline = Duration::from_secs(30);
         config.absent_deadline = Some(ABSENT);
         let what =
-            format!("a session at {}: no router answers, or none reaches its cluster", config.routers.join(", "));
+            format!("a session at {}: the routers are not responding, or cannot reach the cluster", config.routers.join(", "));
         Ok(waiting_for(&what, Client::connect(config)).await?)
     }
 }

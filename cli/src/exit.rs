@@ -9,14 +9,14 @@ use hansard_record::RecordError;
 /// The table at the end of `--help`.
 pub(crate) const HELP: &str = "\
 Exit codes:
-  0   done
-  1   something went wrong here: a file, the configuration, a bug
-  2   the command line makes no sense
-  3   refused: it was not done, and repeating it gives the same answer
-  4   unknown: it may or may not have been done; repeat it with --request-id and the id that was printed
-  5   not admitted: the token is missing, forged, expired or revoked
-  6   no such room, person, node or shard
-  7   no router can be reached
+  0   success
+  1   local error, such as an unreadable file, a bad configuration or a bug
+  2   invalid command line
+  3   refused: the operation was not performed, and a retry gives the same result
+  4   outcome unknown: the operation may have succeeded; retry with --request-id and the printed id
+  5   authentication failed: the token is missing, invalid, expired or revoked
+  6   room, user, node or shard not found
+  7   no router is reachable
   99  a load test missed a threshold";
 
 /// gRPC's code for what does not exist.

@@ -24,8 +24,7 @@ mod worker;
 use std::process::ExitCode;
 
 use anyhow::Result;
-use args::{Cli, Command};
-use clap::{CommandFactory, Parser};
+use args::Command;
 use exit::Exit;
 use hansard_allocator as _;
 use output::print;
@@ -35,7 +34,7 @@ const _: () = assert!(!hansard_domain::bug::PLANTED, "bugs that are planted for 
 
 fn main() -> ExitCode {
     // clap itself ends the process with 2 (usage) or, for --help, 0.
-    let cli = Cli::parse();
+    let cli = args::parse();
     match run(cli.command) {
         Ok(exit) => exit.into(),
         Err(error) if error.is::<print::ReaderGone>() => Exit::Ok.into(),
@@ -68,7 +67,7 @@ fn run(command: Command) -> Result<Exit> {
         Command::Proto(command) => tools::proto::run(command),
         Command::Completions { shell } => {
             let mut script = Vec::new();
-            clap_complete::generate(shell, &mut Cli::command(), "hansard", &mut script);
+            clap_complete::generate(shell, &mut args::command(), "hansard", &mut script);
             print::line(String::from_utf8(script)?.trim_end())?;
             Ok(Exit::Ok)
         }

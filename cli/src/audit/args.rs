@@ -22,50 +22,62 @@ use crate::parse::timestamp::time;
 /// written 2026-03-01, "2026-03-01 12:30" or as RFC 3339.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
-    /// Say who are the records officers, by two operators.
+    /// Add or remove records officers, who manage cases, legal holds and retention.
     Officer(With<OfficerCommand>),
     /// Open, close and list cases.
     Case(With<CaseCommand>),
-    /// Say what an auditor may read, for a case and until a day, by two people.
+    /// Manage scopes, which give an auditor temporary read access for a case.
     Scope(With<ScopeCommand>),
-    /// Say yes to what another records officer or operator asked for.
+    /// Approve a request made by another records officer or operator.
     Confirm(With<ActArgs>),
-    /// For auditors: find the rooms in which your scopes show something.
+    /// List the rooms that your scopes cover (auditors).
     Rooms(With<RoomsArgs>),
-    /// For auditors: read a talk as its people saw it, at any moment.
+    /// Read a conversation as its members saw it at a given time (auditors).
     Read(With<ReadArgs>),
-    /// For auditors: show each version of a message, and what hid it.
+    /// Show every version of a message, including edits and its deletion (auditors).
     Versions(With<MessageArgs>),
-    /// For auditors: show who has confirmed a message since when, and which members have not.
+    /// Show which members have confirmed reading a message, and when (auditors).
     Confirmations(With<MessageArgs>),
-    /// For auditors: find in scope what was said, in each version of a message.
+    /// Search all versions of the messages that your scopes cover (auditors).
     Search(With<SearchArgs>),
-    /// For auditors: put messages together in a case, with notes and tags.
+    /// Collect messages for a case, with notes and tags (auditors).
     Collection(With<CollectionCommand>),
-    /// For auditors: write a collection into a folder, with what proves it to `hansard audit verify`.
+    /// Export a collection to a directory, with proofs for `hansard audit verify` (auditors).
     Export(With<ExportArgs>),
-    /// For auditors: prove a single message by a file in C2SP's format tlog-proof. Prints the line that it proves.
+    /// Write a proof that one message is in the audit log (auditors).
+    ///
+    /// The proof file uses the C2SP tlog-proof format. The command also prints the message's entry.
     Proof(With<ProofArgs>),
-    /// For auditors, as reviewers: see what waits for a look, and decide about it.
+    /// Review held, flagged and randomly sampled messages (reviewers).
     Queue(With<QueueCommand>),
-    /// Show looks, exports, holds, erasures and all else that was done with the record, newest first.
+    /// List audit events, such as auditor access, exports, legal holds and erasures, newest first.
     Log(With<LogArgs>),
-    /// Keep contents from being erased.
+    /// Manage legal holds, which protect messages from erasure and expiry.
     Hold(With<HoldCommand>),
-    /// Say how long contents are kept.
+    /// Manage how long messages are retained.
     Retention(With<RetentionCommand>),
-    /// Erase messages for good, on a legal ground. Their places and hashes stay, so that the record still verifies.
-    /// What a hold keeps is named, and stays as it was: then it ends with 3.
+    /// Permanently erase messages on a legal ground.
+    ///
+    /// WARNING: the content of every version of these messages is destroyed and cannot be recovered.
+    ///
+    /// Each entry's position, author and hash remain, so the audit log still verifies. Existing exports are not
+    /// changed. Messages under a legal hold are listed and not erased; the command then exits with status 3.
     Erase(With<EraseArgs>),
-    /// Erase all that somebody has said, in all rooms, on a legal ground. It says what stays, and why, and then ends with 3.
+    /// Permanently erase all of a user's messages, in all rooms, on a legal ground.
+    ///
+    /// WARNING: the content of the messages and the user's avatar are destroyed and cannot be recovered.
+    ///
+    /// The account and existing exports are not changed. If a legal hold or a minimum retention period protects some
+    /// messages, the command lists them and exits with status 3.
     Forget(With<ForgetArgs>),
-    /// List files that nobody can open, since a virus was found in them, or no scanner can look into them.
+    /// List files that are blocked because they are infected or cannot be scanned.
     Quarantine(With<QuarantineArgs>),
-    /// Release a file that no scanner can look into, to those who see its message. Files with a virus stay closed.
+    /// Allow users to open a file that cannot be scanned. Infected files cannot be released.
     Release(With<ReleaseArgs>),
-    /// List when offices went on alone while they were cut off, and which entries of which records that was.
+    /// List the periods in which an office was isolated, and the entries written during each.
+    #[command(name = "partitions", alias = "cuts")]
     Cuts(With<CutsArgs>),
-    /// Tell people that talks are recorded, and see who has accepted it.
+    /// Manage the notice that informs users that their conversations are recorded.
     Notice(With<NoticeCommand>),
 }
 
@@ -106,91 +118,94 @@ commands! {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Officer {
-    /// Ask for somebody to become a records officer.
+    /// Make a user a records officer. Requires approval by a second operator.
     Add {
-        /// Whom.
+        /// The user: an id, a user name or a token subject.
         person: String,
     },
-    /// Ask for somebody to be a records officer no more.
+    /// Remove a user's records officer role. Requires approval by a second operator.
     Remove {
-        /// Whom.
+        /// The user: an id, a user name or a token subject.
         person: String,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Case {
-    /// Open a case, or give it another title.
+    /// Open a case, or change its title.
     Open {
-        /// The company's own number of it, at most 40 bytes.
+        /// Your company's case number, at most 40 bytes.
         number: String,
-        /// What it is about.
+        /// The case title.
         title: String,
     },
-    /// Close a case: nobody looks for it any more.
+    /// Close a case, which ends all auditor access for it.
     Close {
-        /// Its number.
+        /// The case number.
         number: String,
-        /// What it was about.
+        /// The case title.
         title: String,
     },
-    /// List cases: all, or those that you work on.
+    /// List cases. Auditors see only their own cases.
     List,
 }
 
 /// Which contents. Each part narrows it: with people and rooms it is what these people could see in these rooms.
 #[derive(Debug, Args)]
 pub(crate) struct ExtentArgs {
-    /// What somebody could see. May be given again.
+    /// Limit to the messages that this user could see. Can be repeated.
     #[arg(long, value_name = "PERSON")]
     pub(crate) person: Vec<String>,
-    /// In a room, by its id. May be given again.
+    /// Limit to the room with this id. Can be repeated.
     #[arg(long, value_name = "ROOM")]
     pub(crate) room: Vec<String>,
-    /// From this time on.
+    /// Limit to messages sent at or after this time, such as 2026-03-01 or "2026-03-01 12:30".
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub(crate) from: Option<Timestamp>,
-    /// Before this time.
+    /// Limit to messages sent before this time.
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub(crate) until: Option<Timestamp>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Scope {
-    /// Ask for an auditor to get a scope. A second person says yes by `hansard audit confirm`.
+    /// Request a scope (read access) for an auditor.
+    ///
+    /// Another records officer or operator must approve the request with `hansard audit confirm`. The auditor cannot
+    /// approve it.
     Give {
-        /// Who is to look.
+        /// The user who receives the scope.
         auditor: String,
-        /// The number of the case.
+        /// The case number.
         #[arg(long)]
         case: String,
         #[command(flatten)]
         extent: ExtentArgs,
-        /// What the members of a group could see, by its id. May be given again.
+        /// Limit to the messages that members of the group with this id could see. Can be repeated.
         #[arg(long, value_name = "GROUP")]
         group: Vec<String>,
-        /// For how long it holds, such as 30d.
-        #[arg(long, default_value = "30d", value_parser = duration::parse, value_name = "SPAN")]
+        /// How long the scope is valid, such as 30d.
+        #[arg(long, default_value = "30d", value_parser = duration::parse, value_name = "DURATION")]
         life: Duration,
-        /// Direct talks may be exported too.
+        /// Also allow the export of direct messages.
         #[arg(long)]
         exports_direct: bool,
-        /// It is good for the review queue alone: who has it reads nothing else.
+        /// Grant access to the review queue only.
         #[arg(long, conflicts_with = "exports_direct")]
         reviews_alone: bool,
-        /// By it `hansard worker figures` may count how much is said, for whoever gets the scope: without names, and never of fewer than ten people. It
-        /// lets nobody read.
+        /// Allow only anonymous statistics (`hansard worker figures`), for groups of at least ten users. Grants no
+        /// access to messages.
         #[arg(long, requires = "from", conflicts_with_all = ["exports_direct", "reviews_alone", "person", "room", "group"])]
         figures_alone: bool,
     },
-    /// End a scope at once.
+    /// Revoke a scope immediately.
     End {
-        /// Its id.
+        /// The id, as shown by the `list` subcommand.
         id: String,
     },
-    /// List scopes: all, or yours.
+    /// List scopes. Auditors see only their own scopes.
     List {
-        /// Only of this case.
+        /// Filter by case number.
         #[arg(long, default_value = "")]
         case: String,
     },
@@ -199,17 +214,18 @@ pub(crate) enum Scope {
 /// Which act.
 #[derive(Debug, Args)]
 pub(crate) struct ActArgs {
-    /// Its number, as `hansard operator acts` shows it.
+    /// The number of the approval request, as shown by `hansard operator acts`.
+    #[arg(value_name = "REQUEST")]
     pub(crate) act: String,
 }
 
 /// Why you look: both are recorded before anything is shown.
 #[derive(Debug, Args)]
 pub(crate) struct LookArgs {
-    /// The number of the case.
+    /// The case number.
     #[arg(long, default_value = "")]
     case: String,
-    /// What for.
+    /// The reason for this access, recorded in the audit log.
     #[arg(long, default_value = "")]
     reason: String,
 }
@@ -234,22 +250,22 @@ pub(crate) struct ReadArgs {
     pub(crate) look: LookArgs,
     /// The room's id.
     pub(crate) room: String,
-    /// As it was at this time.
+    /// Show the conversation as it was at this time, such as "2026-03-01 12:30".
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub(crate) at: Option<Timestamp>,
-    /// All that was written, redacted texts and first versions included.
+    /// Show messages as originally written, including those that were later edited or deleted.
     #[arg(long)]
     pub(crate) as_written: bool,
-    /// Who was in the room then, too.
+    /// Also list the room's members at that time.
     #[arg(long)]
     pub(crate) people: bool,
-    /// The oldest entries above this seq.
+    /// Show the entries that follow this sequence number.
     #[arg(long, conflicts_with = "before")]
     pub(crate) after: Option<u64>,
-    /// The newest entries below this seq.
+    /// Show the entries that precede this sequence number.
     #[arg(long)]
     pub(crate) before: Option<u64>,
-    /// How many entries.
+    /// Maximum number of entries.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(i32).range(1..=1_000))]
     pub(crate) limit: i32,
 }
@@ -261,7 +277,7 @@ pub(crate) struct MessageArgs {
     pub(crate) look: LookArgs,
     /// The room's id.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
 }
 
@@ -270,66 +286,66 @@ pub(crate) struct MessageArgs {
 pub(crate) struct SearchArgs {
     #[command(flatten)]
     pub(crate) look: LookArgs,
-    /// What to look for, as `hansard search` takes it: words, "words in quotes", from:ann, in:ROOM with a room's id.
+    /// The query, in the syntax of `hansard search`: words, "an exact phrase", from:ann, in:ROOM_ID.
     #[arg(required_unless_present_any = ["person", "room", "from", "until"])]
     pub(crate) words: Vec<String>,
-    /// Said by somebody. May be given again.
+    /// Limit to messages sent by this user. Can be repeated.
     #[arg(long, value_name = "PERSON")]
     pub(crate) person: Vec<String>,
-    /// In a room, by its id. May be given again.
+    /// Limit to the room with this id. Can be repeated.
     #[arg(long, value_name = "ROOM")]
     pub(crate) room: Vec<String>,
-    /// Said at this time or later.
+    /// Limit to messages sent at or after this time.
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub(crate) from: Option<Timestamp>,
-    /// Said before this time.
+    /// Limit to messages sent before this time.
     #[arg(long, value_name = "TIME", value_parser = time)]
     pub(crate) until: Option<Timestamp>,
-    /// What fits best first, instead of the newest.
+    /// Sort by relevance instead of newest first.
     #[arg(long)]
     pub(crate) best: bool,
-    /// How many texts.
+    /// Maximum number of results.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub(crate) limit: u32,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Collection {
-    /// Make a collection, or say anew what it is for.
+    /// Create a collection, or update its description.
     Make {
-        /// What it is called, in its case.
+        /// The collection's name, unique within the case.
         name: String,
-        /// The number of the case.
+        /// The case number.
         #[arg(long)]
         case: String,
-        /// What it is for.
+        /// A description of the collection.
         #[arg(long, default_value = "")]
         note: String,
     },
     /// List collections.
     List {
-        /// Only of this case.
+        /// Filter by case number.
         #[arg(long, default_value = "")]
         case: String,
     },
-    /// Put messages into a collection, or say something else of them.
+    /// Add messages to a collection, or update their note and tags.
     Add {
         #[command(flatten)]
         messages: MessagesArgs,
-        /// Why they are there.
+        /// A note to attach to the messages.
         #[arg(long, default_value = "")]
         note: String,
-        /// By what they are found again. May be given again.
+        /// A tag to attach to the messages. Can be repeated.
         #[arg(long, value_name = "TAG")]
         tag: Vec<String>,
     },
-    /// Take messages out of a collection.
+    /// Remove messages from a collection.
     Remove(MessagesArgs),
-    /// Show what is in a collection.
+    /// List the messages in a collection.
     Show {
         #[command(flatten)]
         look: LookArgs,
-        /// Its name.
+        /// The collection's name.
         name: String,
     },
 }
@@ -343,7 +359,7 @@ pub(crate) struct MessagesArgs {
     pub(crate) name: String,
     /// The room's id.
     pub(crate) room: String,
-    /// The messages' seqs, at most 100.
+    /// The messages' sequence numbers, at most 100.
     #[arg(required = true)]
     pub(crate) seqs: Vec<u64>,
 }
@@ -356,27 +372,27 @@ pub(crate) struct ExportArgs {
     /// The collection's name.
     #[arg(long, value_name = "NAME")]
     pub(crate) collection: String,
-    /// Where it is written; a folder for each export.
+    /// The output directory. Use a separate one for each export.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
-    /// Formats to write besides the lines, separated by commas, each into a folder of its own.
+    /// Comma-separated formats to write in addition to JSON Lines. Each gets its own subdirectory.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "jsonl")]
     pub(crate) format: Vec<FormatName>,
-    /// Write the files of messages, too. E-mails and RSMF hold them.
+    /// Also export attached files. The eml and rsmf formats then embed them.
     #[arg(long)]
     pub(crate) files: bool,
-    /// Number all that is there, as in ACME000001, for those who will speak of it.
+    /// Give each exported item a production (Bates) number with this prefix, such as ACME for ACME000001.
     #[arg(long, value_name = "PREFIX", value_parser = production::prefix)]
     pub(crate) numbers: Option<String>,
-    /// The first number, where an earlier production has ended.
+    /// The first production number. Use it to continue the numbering of an earlier export.
     #[arg(long, value_name = "NUMBER", default_value_t = 1, requires = "numbers")]
     pub(crate) first_number: u64,
-    /// Leave out what was noted of the messages, and their tags: for those who are not to know what you think of them.
+    /// Omit the auditors' notes and tags.
     #[arg(long)]
     pub(crate) without_notes: bool,
-    /// Keep passages back that this table names, as CSV: room, seq, passage or file, ground. The ground stands in their place. Notes and tags are left
-    /// out, too.
-    #[arg(long, value_name = "FILE")]
+    /// Mask the passages and files listed in this CSV file (columns: room, seq, passage, file, ground). The export
+    /// shows the legal ground in their place, and omits notes and tags.
+    #[arg(long = "mask", alias = "blacken", value_name = "FILE")]
     pub(crate) blacken: Option<PathBuf>,
 }
 
@@ -387,9 +403,9 @@ pub(crate) struct ProofArgs {
     pub(crate) look: LookArgs,
     /// The room's id.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
-    /// Where the proof is written [default: ROOM-SEQ.tlog-proof].
+    /// The output file [default: ROOM-SEQ.tlog-proof].
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
 }
@@ -397,44 +413,46 @@ pub(crate) struct ProofArgs {
 /// `audit log`
 #[derive(Debug, Args)]
 pub(crate) struct LogArgs {
-    /// Only for this case.
+    /// Filter by case number.
     #[arg(long, default_value = "")]
     pub(crate) case: String,
-    /// Only of this person.
+    /// Filter by user.
     #[arg(long, default_value = "")]
     pub(crate) person: String,
-    /// Only of this kind, such as auditor_read.
+    /// Filter by kind of event, such as auditor_read.
     #[arg(long, default_value = "")]
     pub(crate) kind: String,
-    /// How many, the newest ones.
+    /// Maximum number of results, counted from the newest.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub(crate) limit: u32,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Hold {
-    /// Place a hold. It is in force in all rooms once this returns.
+    /// Place a legal hold. It is in effect in all rooms when the command returns.
     Place {
-        /// The number of the case.
+        /// The case number.
         #[arg(long)]
         case: String,
-        /// Why.
+        /// The reason for the legal hold.
         #[arg(long)]
         reason: String,
         #[command(flatten)]
         extent: ExtentArgs,
-        /// Only messages that have this word in any version. May be given again.
+        /// Limit to messages that contain this word in any version. Can be repeated.
         #[arg(long, value_name = "WORD")]
         word: Vec<String>,
     },
-    /// Ask for a hold to be lifted.
+    /// Lift a legal hold. Requires approval by a second records officer or operator.
+    ///
+    /// WARNING: messages that are past their retention period and under no other hold are then erased permanently.
     Lift {
-        /// Its id.
+        /// The id, as shown by the `list` subcommand.
         id: String,
     },
-    /// List holds.
+    /// List legal holds.
     List {
-        /// Those that were lifted, too.
+        /// Include lifted holds.
         #[arg(long)]
         lifted: bool,
     },
@@ -445,30 +463,30 @@ pub(crate) enum Hold {
 pub(crate) struct EraseArgs {
     /// The room's id.
     pub(crate) room: String,
-    /// The messages' seqs, at most 100.
+    /// The messages' sequence numbers, at most 100.
     #[arg(required_unless_present = "person", conflicts_with = "person")]
     pub(crate) seqs: Vec<u64>,
-    /// All that somebody has said in the room.
+    /// Erase all of this user's messages in the room.
     #[arg(long, value_name = "PERSON")]
     pub(crate) person: Option<String>,
-    /// The legal ground, which the room's members see.
+    /// The legal ground for the erasure. The room's members can see it.
     #[arg(long)]
     pub(crate) ground: String,
-    /// The number of the case, if there is one.
+    /// The case number, if any.
     #[arg(long, default_value = "")]
     pub(crate) case: String,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Notice {
-    /// Publish a notice: from then on only those are let in who have accepted it.
+    /// Publish a recording notice. Users are refused access until they accept it.
     Publish {
-        /// What it says.
+        /// The text of the notice.
         text: String,
-        /// Where people accept it: where they reach a router with their browser.
+        /// The URL of the web client, where users accept the notice.
         #[arg(long, value_name = "URL")]
         address: String,
-        /// Until then tokens that programs have by now are good without it.
+        /// Exempt the existing tokens of bots and other programs until this time.
         #[arg(long, value_name = "TIME", value_parser = time)]
         programs_until: Option<Timestamp>,
     },
@@ -476,6 +494,6 @@ pub(crate) enum Notice {
     Show,
     /// Accept the notice, for yourself and your bots.
     Accept,
-    /// Show who has accepted which notice.
+    /// List which users have accepted which version of the notice.
     Accepted,
 }

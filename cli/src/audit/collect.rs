@@ -47,11 +47,11 @@ pub(super) async fn search(client: &Client, show: Show<'_>, args: SearchArgs) ->
         }
     };
     if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
-        eprintln!("note: what was said after {} can't be found yet", render::local_time(until.seconds));
+        eprintln!("note: messages sent after {} are not indexed yet", render::local_time(until.seconds));
     }
     show.hits(hits).await?;
     if !search.page_token.is_empty() {
-        eprintln!("(there may be more: --limit {})", most.saturating_mul(5).min(10_000));
+        eprintln!("(there may be more results; try --limit {})", most.saturating_mul(5).min(10_000));
     }
     Ok(())
 }

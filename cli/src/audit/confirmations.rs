@@ -27,7 +27,7 @@ pub(super) async fn list(options: &ConnectArgs, MessageArgs { look, room, seq }:
     };
     people.sort_by_key(|one| (one.time.is_none(), one.seq));
     if options.output == Output::Table && due.is_some() {
-        print::line(&format!("to be confirmed until {}", time(due.as_ref())))?;
+        print::line(&format!("confirmation due by {}", time(due.as_ref())))?;
     }
     let is_late = |at: Timestamp| due.is_some_and(|due| (at.seconds, at.nanos) > (due.seconds, due.nanos));
     let row = |one: &Acknowledgement, names: &NameCache| {

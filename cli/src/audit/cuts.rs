@@ -13,7 +13,7 @@ use crate::output::render;
 /// `audit cuts`
 #[derive(Debug, Args)]
 pub(crate) struct CutsArgs {
-    /// For auditors: a case in which they have a scope. Records officers need none.
+    /// The number of a case in which you have a scope. Required for auditors, but not for records officers.
     #[arg(long, value_name = "NUMBER")]
     pub(crate) case: Option<String>,
 }
@@ -37,5 +37,5 @@ pub(super) async fn list(options: &ConnectArgs, args: CutsArgs) -> Result<()> {
         let entries = format!("{}-{}", cut.alone_index, cut.back_index);
         vec![cut.shard_name.clone(), time(cut.since.as_ref()), back, entries, cut.reason.clone()]
     };
-    Show::new(&client, options).list(cuts, &["shard", "since", "back", "entries", "reason"], |_| Vec::new(), row).await
+    Show::new(&client, options).list(cuts, &["shard", "isolated", "reconnected", "entries", "reason"], |_| Vec::new(), row).await
 }

@@ -82,7 +82,7 @@ impl<W: Write + Unpin> AsyncWrite for Blocking<W> {
 /// Writes a collection into a folder that `hansard audit verify` checks.
 pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()> {
     let table = |path: &PathBuf| {
-        let reading = || format!("reading {}: save it as CSV in UTF-8", path.display());
+        let reading = || format!("cannot read {} (expected CSV in UTF-8)", path.display());
         anyhow::Ok((std::fs::read_to_string(path).with_context(reading)?, path.display().to_string()))
     };
     let options = Options {
@@ -98,12 +98,12 @@ pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()>
         collection::write(&ByClient(client), Folder::Disk(&args.folder), &options).await?;
     left_out.iter().for_each(|file| eprintln!("note: {file}"));
     let (count, rooms) = (manifest.shards.values().map(|part| part.lines).sum::<u64>(), manifest.last_seqs.len());
-    print::line(&format!("{count} entries of {rooms} rooms are in {}", args.folder.display()))?;
+    print::line(&format!("exported {count} entries from {rooms} rooms to {}", args.folder.display()))?;
     if !left_out.is_empty() {
-        print::line(&format!("{} files are left out", left_out.len()))?;
+        print::line(&format!("{} files were omitted", left_out.len()))?;
     }
     if let Some(places) = elsewhere {
-        eprintln!("note: passages that are kept back stand elsewhere, too, and are shown there:\n  {places}");
+        eprintln!("note: masked passages also appear in these places, where they are not masked:\n  {places}");
     }
     Ok(())
 }
@@ -115,20 +115,20 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let entries = messages(cluster, ExportMessagesRequest { look, messages: wanted, ..Default::default() }).await?;
     let mut ends = ends(cluster, &entries).await?;
     let all = entries.into_values().flat_map(BTreeMap::into_values);
-    let entry = all.into_iter().find(|entry| entry.header.seq == Some(seq)).context("the message did not come")?;
+    let entry = all.into_iter().find(|entry| entry.header.seq == Some(seq)).context("the server did not return the message")?;
     let (shard, index) = (entry.header.shard, entry.header.index);
-    let End { checkpoint, note } = ends.remove(&shard).context("there is no checkpoint of its record")?;
+    let End { checkpoint, note } = ends.remove(&shard).context("the message's shard has no checkpoint")?;
     let ranges = inclusion(index, checkpoint.size);
     let subtrees: Vec<Subtree> = ranges.iter().cloned().flat_map(cover).collect();
     let told = hashes(cluster, shard, &subtrees).await?;
     let known = |at: Subtree| {
         let place = subtrees.iter().position(|other| *other == at);
-        place.map(|place| told[place]).context("a hash is missing")
+        place.map(|place| told[place]).context("the server did not return a hash that the proof needs")
     };
     let proof = ranges.into_iter().map(|range| range_hash(range, known)).collect::<Result<Vec<Hash>>>()?;
     let leaf = leaf_hashes([(entry.header, &entry.body)].into_iter());
     if !leaf.iter().all(|leaf| includes(&checkpoint.root, checkpoint.size, index, leaf, &proof)) {
-        return Err(Failure::refused("the nodes have signed another record than the one that has this message").into());
+        return Err(Failure::refused("the message is not in the audit log that the nodes signed").into());
     }
     let file = args.file.unwrap_or_else(|| PathBuf::from(format!("{room}-{seq}.tlog-proof")));
     let (line, meta) =
@@ -136,7 +136,7 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let (_, ledger) = signers(cluster, meta).await?;
     let extra = Some(proof_extra(&line, &ledger.voters(shard)));
     let proof = TlogProof { extra, index, hashes: proof, note };
-    std::fs::write(&file, proof.to_string()).with_context(|| format!("writing {}", file.display()))?;
-    eprintln!("{} proves this entry, to `hansard audit verify`:", file.display());
+    std::fs::write(&file, proof.to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+    eprintln!("wrote {}, which proves this entry (check it with `hansard audit verify`):", file.display());
     print::line(line.trim_end())
 }

@@ -17,12 +17,12 @@ use crate::output::{Output, print};
 /// `audit forget PERSON`
 #[derive(Debug, Args)]
 pub(crate) struct ForgetArgs {
-    /// Whose messages: an id, a user name, or the subject of the person's tokens.
+    /// The user whose messages to erase: an id, a user name or a token subject.
     person: String,
-    /// The legal ground, which the members of the rooms see.
+    /// The legal ground for the erasure. The rooms' members can see it.
     #[arg(long)]
     ground: String,
-    /// The number of the case, if there is one.
+    /// The case number, if any.
     #[arg(long, default_value = "")]
     case: String,
 }
@@ -60,12 +60,12 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
         print::line(if options.output == Output::Json {
             r#"{"faceHeld":true}"#
         } else {
-            "a hold keeps their picture"
+            "the avatar is under a legal hold and was not erased"
         })?;
     }
     if options.output != Output::Json {
         let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
-        print::line(&format!("{} messages of {} rooms are erased", erased().sum::<u64>(), erased().count()))?;
+        print::line(&format!("erased {} messages in {} rooms", erased().sum::<u64>(), erased().count()))?;
     }
     let stays = |done: &EraseMessagesResponse| {
         [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
@@ -84,11 +84,11 @@ fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
 
 /// What stays in a room, and why.
 fn tell(room: &str, done: &EraseMessagesResponse) -> Result<()> {
-    let act = done.act.as_ref().map_or_else(String::new, |act| format!(": hansard audit confirm {}", act.id));
+    let act = done.act.as_ref().map_or_else(String::new, |act| format!("; repeat this command after another records officer or operator has run: hansard audit confirm {}", act.id));
     for (kept, why, act) in [
-        (&done.held_seqs, "holds keep", ""),
-        (&done.locked_seqs, "by law nobody may erase yet", ""),
-        (&done.early_seqs, "a second person has to say yes to", &act),
+        (&done.held_seqs, "not erased because of a legal hold:", ""),
+        (&done.locked_seqs, "not erased because of a strict minimum retention period:", ""),
+        (&done.early_seqs, "early erasure requires approval:", &act),
     ] {
         if !kept.is_empty() {
             print::line(&format!("room {room}: {why} {}{act}", seqs(kept)))?;

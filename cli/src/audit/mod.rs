@@ -26,17 +26,21 @@ use crate::verify::{keys, watch};
 /// What can be checked.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
-    /// Check an export, the proof of a message, a witness's folder, or the folder of a node that is stopped: that nothing was changed, left out or
-    /// put in. It says of what it speaks, until when, and by whose keys.
+    /// Verify an export, a message proof, a witness directory or a stopped node's data.
     ///
-    /// It needs no cluster and trusts none: all hashes are computed again, and compared with what the nodes have signed. With --known also a
-    /// history is found out that was written anew as a whole.
+    /// Checks that no entry was changed, removed or inserted, and reports the entries, period and signing keys that the
+    /// check covers. It works offline: it recomputes every hash and compares the result with the nodes' signed
+    /// checkpoints.
+    ///
+    /// To also detect a history that was entirely rewritten and signed again, pass trusted keys or checkpoints with
+    /// --known. Exits with status 3 if verification fails.
     Verify(VerifyArgs),
-    /// Watch a running cluster: compute its records' hashes again as they grow, and say at once when something does not fit.
+    /// Continuously verify the audit log of a running cluster.
     ///
-    /// It ends as well when a shard shows no checkpoint that can be verified for as long as --patience-seconds, and says which.
+    /// Recomputes the hashes as entries are added, and exits with an error at the first mismatch. It also exits, naming
+    /// the shard, if a shard provides no verifiable checkpoint for --patience-seconds.
     Watch(Box<watch::WatchArgs>),
-    /// Print what the nodes sign with, to be handed to those who will verify exports.
+    /// Print the nodes' public signing keys, for use with `hansard audit verify --known`.
     Keys(Box<WorkerArgs>),
     #[command(flatten)]
     Compliance(Box<ComplianceCommand>),

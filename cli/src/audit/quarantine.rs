@@ -18,12 +18,12 @@ pub(crate) struct QuarantineArgs {}
 pub(crate) struct ReleaseArgs {
     /// The room's id.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
-    /// The file's place in the message.
+    /// The file's position among the message's attachments, starting at 1.
     #[arg(default_value_t = 1)]
     pub(crate) file: u32,
-    /// Why, which those see who see the message.
+    /// The reason for the release. All users who can see the message can see it.
     #[arg(long)]
     pub(crate) reason: String,
 }

@@ -16,36 +16,36 @@ const PAGE: usize = 1_000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Queue {
-    /// Show what waits, the oldest first: held messages, finds of content rules, and what was drawn.
+    /// List the messages awaiting review, oldest first: held, flagged by a content rule, or randomly sampled.
     List {
         #[command(flatten)]
         look: LookArgs,
-        /// What was decided, the newest first.
+        /// List completed reviews instead, newest first.
         #[arg(long)]
         decided: bool,
-        /// How many.
+        /// Maximum number of results.
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
         limit: u32,
     },
-    /// Report what was reviewed, by whom, and how long each waited: what your scopes show, but for what you wrote yourself.
+    /// Report who reviewed each message and how long it waited. Covers your scopes, excluding your own messages.
     Report(ReportArgs),
-    /// Let a held message pass: it is said now, in its writer's name.
+    /// Release a held message. It is posted now, under its author's name.
     Release(DecideArgs),
-    /// Reject a held message: it stays unsaid.
+    /// Reject a held message. It is never delivered.
     Reject(DecideArgs),
-    /// Note that you have seen what had passed.
+    /// Mark an already delivered message as reviewed.
     Seen(DecideArgs),
 }
 
 /// About what is decided, and why.
 #[derive(Debug, Args)]
 pub(crate) struct DecideArgs {
-    /// Its id, as `hansard audit queue list` shows it.
+    /// The item's id, as shown by `hansard audit queue list`.
     id: String,
-    /// The number of the case.
+    /// The case number.
     #[arg(long, default_value = "")]
     case: String,
-    /// Why: it stands in the record.
+    /// The reason for the decision, recorded in the audit log.
     #[arg(long, default_value = "")]
     note: String,
 }

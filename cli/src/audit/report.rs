@@ -27,16 +27,16 @@ const COLUMNS: [&str; 12] =
 pub(crate) struct ReportArgs {
     #[command(flatten)]
     look: LookArgs,
-    /// Of what was written at this time or later.
+    /// Limit to messages written at or after this time.
     #[arg(long, value_name = "TIME", value_parser = time)]
     from: Option<Timestamp>,
-    /// Of what was written before this time.
+    /// Limit to messages written before this time.
     #[arg(long, value_name = "TIME", value_parser = time)]
     until: Option<Timestamp>,
-    /// Within what time something is to be reviewed, such as 3d: what took longer is counted.
-    #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
+    /// The review deadline, such as 3d. Reviews that took longer are counted as late.
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     within: Option<Duration>,
-    /// Write it for spreadsheets, with commas.
+    /// Print CSV.
     #[arg(long)]
     csv: bool,
 }

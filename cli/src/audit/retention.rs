@@ -16,41 +16,50 @@ use crate::parse::duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Retention {
-    /// Say how long contents are kept: `for-ever`, or a span such as 365d. Less time than now waits for a second person.
+    /// Set the retention period: the default, or that of a room or group.
+    ///
+    /// WARNING: messages older than the period are erased permanently, unless a legal hold or a minimum retention
+    /// period protects them. Shortening the period requires approval by a second records officer or operator.
     Set {
-        /// For how long.
+        /// The period, such as 365d, or `for-ever`.
         keep: String,
-        /// Of a room alone, by its id.
+        /// Apply to the room with this id.
         #[arg(long, value_name = "ROOM")]
         room: Option<String>,
-        /// Of what the members of a group write, by its id.
+        /// Apply to messages written by members of the group with this id.
         #[arg(long, value_name = "GROUP", conflicts_with = "room")]
         group: Option<String>,
     },
-    /// Say for how long contents must be kept, whatever else says less: a span such as 2192d, or `none`. To erase them before takes two people.
+    /// Set a minimum retention period, which overrides any shorter retention period.
+    ///
+    /// Erasing a message before the minimum has passed requires approval by a second records officer or operator.
     AtLeast {
-        /// For how long.
+        /// The minimum period, such as 2192d, or `none` to remove the rule.
         keep: String,
-        /// Of a room, by its id.
+        /// Apply to the room with this id.
         #[arg(long, value_name = "ROOM", required_unless_present = "group")]
         room: Option<String>,
-        /// Of what the members of a group write, by its id.
+        /// Apply to messages written by members of the group with this id.
         #[arg(long, value_name = "GROUP", conflicts_with = "room")]
         group: Option<String>,
-        /// Nobody may erase them before, and the rule can only be made longer: for good. It waits for a second person.
+        /// Forbid early erasure, even with approval. WARNING: a strict rule can never be shortened or removed. Requires
+        /// approval by a second records officer or operator.
         #[arg(long)]
         strict: bool,
     },
-    /// Take a rule away, so that another one counts.
+    /// Remove a retention rule, so that the next matching rule applies.
+    ///
+    /// A room's rule takes precedence over group rules, which take precedence over the default. WARNING: if the next
+    /// rule is shorter, older messages are erased permanently.
     Clear {
-        /// Of a room, by its id.
+        /// Apply to the room with this id.
         #[arg(long, value_name = "ROOM")]
         room: Option<String>,
-        /// Of a group, by its id.
+        /// Apply to the group with this id.
         #[arg(long, value_name = "GROUP", conflicts_with = "room")]
         group: Option<String>,
     },
-    /// List the rules.
+    /// List the retention rules.
     List,
 }
 

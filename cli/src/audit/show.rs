@@ -29,7 +29,7 @@ pub(super) fn time(at: Option<&Timestamp>) -> String {
 
 fn span(keep: Option<&Duration>) -> String {
     match keep.map_or(0, |keep| keep.seconds) {
-        0 => "for ever".to_owned(),
+        0 => "indefinitely".to_owned(),
         seconds if seconds % 86_400 == 0 => format!("{} days", seconds / 86_400),
         seconds => format!("{seconds} s"),
     }
@@ -42,13 +42,13 @@ pub(crate) fn keep_less(less: &KeepLess) -> String {
         (room, false) => format!("room {room}"),
         (group, true) => format!("group {group}"),
     };
-    format!("{of}, {}", less.keep.as_ref().map_or_else(|| "as another rule says".to_owned(), |keep| span(Some(keep))))
+    format!("{of}, {}", less.keep.as_ref().map_or_else(|| "the next matching rule applies".to_owned(), |keep| span(Some(keep))))
 }
 
 /// A least time that waits, in words.
 pub(crate) fn at_least(least: &KeepAtLeast) -> String {
     let of = if least.group { "group" } else { "room" };
-    let strict = if least.strict { ", strictly: for good" } else { "" };
+    let strict = if least.strict { ", strict (irreversible)" } else { "" };
     format!(
         "{of} {}, {}{strict}",
         least.of,
@@ -86,8 +86,9 @@ impl<'a> Show<'a> {
     pub(super) fn act(&self, act: Option<Act>) -> Result<()> {
         match act {
             Some(act) if self.json => render::message(&act),
-            Some(act) if act.ended.is_some() => print::line(&format!("act {} is done", act.id)),
-            Some(act) => print::line(&format!("act {0} waits for a second person: hansard audit confirm {0}", act.id)),
+            Some(act) if act.ended.is_some() => print::line(&format!("request {} has taken effect", act.id)),
+            Some(act) => print::line(&format!("request {0} is awaiting approval. Another records officer or operator must run: hansard audit \
+                 confirm {0}", act.id)),
             None if self.json => print::line("{}"),
             None => print::line("done"),
         }
@@ -106,17 +107,17 @@ impl<'a> Show<'a> {
     pub(super) async fn scopes(&self, scopes: Vec<AuditScope>) -> Result<()> {
         let row = |scope: &AuditScope, names: &NameCache| {
             let state = match scope.state() {
-                ScopeState::Asked => "waits",
-                ScopeState::Given => "given",
+                ScopeState::Asked => "pending",
+                ScopeState::Given => "granted",
                 ScopeState::Ended => "ended",
                 ScopeState::Unspecified => "",
             };
             let extent = scope.extent.as_ref().map(|extent| words(extent, names)).unwrap_or_default();
             let (auditor, ends) = (names.show(&scope.auditor).to_owned(), time(scope.ends.as_ref()));
             let good_for = match (scope.reviews_alone, scope.exports_direct) {
-                _ if scope.figures_alone => "figures without names",
-                (true, _) => "reviews alone",
-                (false, true) => "reading, exports of direct talks",
+                _ if scope.figures_alone => "anonymous statistics",
+                (true, _) => "review queue only",
+                (false, true) => "reading, export of direct messages",
                 (false, false) => "reading",
             };
             vec![scope.id.clone(), scope.case.clone(), auditor, extent, ends, state.to_owned(), good_for.to_owned()]
@@ -125,7 +126,7 @@ impl<'a> Show<'a> {
             let named = scope.extent.iter().flat_map(|extent| extent.people.clone());
             named.chain([scope.auditor.clone()]).collect()
         };
-        self.list(scopes, &["scope", "case", "auditor", "shows", "until", "state", "good for"], people, row).await
+        self.list(scopes, &["scope", "case", "auditor", "covers", "until", "state", "allows"], people, row).await
     }
 
     pub(super) async fn holds(&self, holds: Vec<Hold>) -> Result<()> {
@@ -135,7 +136,7 @@ impl<'a> Show<'a> {
             vec![hold.id.clone(), hold.case.clone(), hold.reason.clone(), extent, placed, lifted]
         };
         let people = |hold: &Hold| hold.extent.iter().flat_map(|extent| extent.people.clone()).collect();
-        self.list(holds, &["hold", "case", "reason", "keeps", "placed", "lifted"], people, row).await
+        self.list(holds, &["hold", "case", "reason", "covers", "placed", "lifted"], people, row).await
     }
 
     pub(super) async fn rooms(&self, rooms: Vec<ScopedRoom>) -> Result<()> {
@@ -188,7 +189,7 @@ impl<'a> Show<'a> {
                 "" => String::new(),
                 reviewer => format!(" (released by {})", render::printable(names.show(reviewer))),
             };
-            print::line(&format!("{line}{released}{}", if hidden { " (redacted)" } else { "" }))?;
+            print::line(&format!("{line}{released}{}", if hidden { " (deleted)" } else { "" }))?;
         }
         Ok(())
     }
@@ -198,7 +199,7 @@ impl<'a> Show<'a> {
             let (made_by, messages) = (names.show(&of.made_by).to_owned(), of.messages.to_string());
             vec![of.name.clone(), of.case.clone(), messages, made_by, time(of.made.as_ref()), of.note.clone()]
         };
-        let headers = ["collection", "case", "messages", "made by", "made", "for"];
+        let headers = ["collection", "case", "messages", "created by", "created", "description"];
         self.list(collections, &headers, |of| vec![of.made_by.clone()], row).await
     }
 
@@ -226,7 +227,7 @@ impl<'a> Show<'a> {
             let state = match hit.entry.as_ref().map(TalkEntry::state) {
                 _ if event.kind == "scheduled" => "scheduled",
                 Some(ContentState::Edited) => "edited",
-                Some(ContentState::Redacted) => "redacted",
+                Some(ContentState::Redacted) => "deleted",
                 _ => "",
             };
             let (at, sender) = (time(event.time.as_ref()), names.show(&event.sender).to_owned());
@@ -253,7 +254,7 @@ impl<'a> Show<'a> {
             let kind = kind.to_owned();
             vec![at, kind, who, deed.case.clone(), deed.reason.clone(), what]
         };
-        let headers = ["time", "what", "who", "case", "reason", "of"];
+        let headers = ["time", "event", "user", "case", "reason", "details"];
         let people = |deed: &RecordDeed| {
             let named = deed.what.split(' ').filter(|word| is_id(word)).map(str::to_owned);
             named.chain([deed.person.clone()]).collect()
@@ -281,11 +282,11 @@ impl<'a> Show<'a> {
                 Some(LeastOf::Group(group)) => ("group", group.clone()),
                 None => ("", String::new()),
             };
-            let strict = if rule.strict { ", strictly" } else { "" };
+            let strict = if rule.strict { ", strict" } else { "" };
             vec![of.to_owned(), format!("at least {}{strict}", span(rule.keep.as_ref())), id]
         });
         let rows = rows.chain(least);
-        render::table(&["of", "kept", "id"], rows)?;
+        render::table(&["applies to", "retention", "id"], rows)?;
         Ok(Exit::Ok)
     }
 
@@ -293,18 +294,19 @@ impl<'a> Show<'a> {
         if self.json {
             return render::message(done);
         }
-        print::line(&format!("{} messages are erased", done.erased))?;
+        print::line(&format!("erased {} messages", done.erased))?;
         if !done.held_seqs.is_empty() {
-            print::line(&format!("holds keep {}", seqs(&done.held_seqs)))?;
+            print::line(&format!("not erased because of a legal hold: {}", seqs(&done.held_seqs)))?;
         }
         if !done.locked_seqs.is_empty() {
-            print::line(&format!("by law nobody may erase {} yet", seqs(&done.locked_seqs)))?;
+            print::line(&format!("not erased because of a strict minimum retention period: {}", seqs(&done.locked_seqs)))?;
         }
         if !done.early_seqs.is_empty() {
             let act = done.act.as_ref().map_or_else(String::new, |act| format!(" (hansard audit confirm {})", act.id));
             let early = seqs(&done.early_seqs);
             print::line(&format!(
-                "{early} must be kept for longer: a second person has to say yes{act}; repeat this command then"
+                "not erased because of a minimum retention period: {early}. Another records officer or operator must \
+                 approve{act}; then repeat this command"
             ))?;
         }
         Ok(())
@@ -313,7 +315,7 @@ impl<'a> Show<'a> {
     pub(super) fn decided(&self, done: &DecideReviewResponse) -> Result<()> {
         match &done.commit {
             _ if self.json => render::message(done),
-            Some(commit) => print::line(&format!("it is message {} of room {}", commit.seq, commit.room)),
+            Some(commit) => print::line(&format!("posted as message {} in room {}", commit.seq, commit.room)),
             None => print::line("done"),
         }
     }
@@ -360,7 +362,7 @@ fn words(extent: &Extent, names: &NameCache) -> String {
             parts.push(format!("{what} {}", of.join(", ")));
         }
     };
-    say("people", extent.people.iter().map(|id| names.show(id).to_owned()).collect());
+    say("users", extent.people.iter().map(|id| names.show(id).to_owned()).collect());
     say("groups", extent.groups.clone());
     say("rooms", extent.rooms.clone());
     say("any of the words", extent.words.clone());
@@ -373,7 +375,7 @@ fn words(extent: &Extent, names: &NameCache) -> String {
 pub(super) fn notice(options: &ConnectArgs, notice: Option<Notice>, accepted: Option<bool>) -> Result<()> {
     let json = options.output == Output::Json;
     let Some(notice) = notice else {
-        return print::line(if json { "{}" } else { "no notice was published" });
+        return print::line(if json { "{}" } else { "no notice has been published" });
     };
     if json {
         return render::message(&notice);
@@ -383,6 +385,6 @@ pub(super) fn notice(options: &ConnectArgs, notice: Option<Notice>, accepted: Op
         Some(false) => ", which you have not accepted: hansard audit notice accept",
         None => "",
     };
-    print::line(&format!("notice {} of {}{state}", notice.version, time(notice.published.as_ref())))?;
+    print::line(&format!("notice {}, published {}{state}", notice.version, time(notice.published.as_ref())))?;
     notice.text.lines().try_for_each(|line| print::line(&render::printable(line)))
 }

@@ -64,7 +64,7 @@ struct ShardCopy {
     log: PackWriter,
 }
 
-const RESCUED: &str = "a shard was rescued while this backup was taken: take it again";
+const RESCUED: &str = "a shard was failed over during this backup; run the backup again";
 
 impl BackupJob<'_> {
     /// Takes an increment on the newest backup, or a full one if that is asked for, due, or the only way. `last` is the
@@ -77,7 +77,7 @@ impl BackupJob<'_> {
             None => match self.repository.newest().await {
                 // A damaged one is no reason to take none.
                 Err(error) if !error.is::<ObjectsError>() => {
-                    tracing::warn!(error = format!("{error:#}"), "the next backup is a full one");
+                    tracing::warn!(error = format!("{error:#}"), "falling back to a full backup");
                     return self.full(cluster, &ErasureBaseline::Unknown, None).await;
                 }
                 found => found?,
@@ -86,11 +86,11 @@ impl BackupJob<'_> {
         let Some(newest) = newest else { return self.full(cluster, &ErasureBaseline::Nothing, None).await };
         if newest.cluster != cluster {
             let what = format!(
-                "{} has backups of cluster {}, and this is {cluster}",
+                "{} contains backups of cluster {}, but this is cluster {cluster}",
                 self.repository.objects.location(),
                 newest.cluster
             );
-            let advice = "give each cluster a place of its own; one that was restored is another cluster";
+            let advice = "use a separate --store for each cluster; a restored cluster counts as a new one";
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
         if self.is_before_rescue(&newest).await? {
@@ -110,7 +110,7 @@ impl BackupJob<'_> {
                 tracing::warn!(
                     lost,
                     backup = newest.id,
-                    "the newest backup can't be restored any more: the next one is a full one"
+                    "the latest backup is no longer restorable; falling back to a full backup"
                 );
                 return self.full(cluster, &baseline, None).await;
             }
@@ -124,7 +124,7 @@ impl BackupJob<'_> {
         }
         match self.increment(&newest, &cut).await {
             Err(error) if is_purged(&error) => {
-                tracing::info!(%error, "the next backup is a full one");
+                tracing::info!(%error, "falling back to a full backup");
                 self.full(cluster, &baseline, None).await
             }
             taken => taken,
@@ -156,7 +156,7 @@ impl BackupJob<'_> {
             async move {
                 let (rows, index) = (Vec::new(), before.shard(shard)?.index);
                 let mut copying = ShardCopy { shard, rows, index, log: self.log(&place, shard) };
-                let stand = cut.shards.get(&shard).with_context(|| format!("shard {shard} is gone"))?;
+                let stand = cut.shards.get(&shard).with_context(|| format!("shard {shard} no longer exists"))?;
                 self.follow(&mut copying, stand.index).await?;
                 anyhow::Ok(copying)
             }
@@ -220,7 +220,7 @@ impl BackupJob<'_> {
         }
         let mut manifest = Manifest::new((&id, &id), None, cluster, &cut);
         for mut copying in copied {
-            let stand = cut.shards.get(&copying.shard).with_context(|| format!("shard {} is gone", copying.shard))?;
+            let stand = cut.shards.get(&copying.shard).with_context(|| format!("shard {} no longer exists", copying.shard))?;
             self.follow(&mut copying, stand.index).await?;
             let (shard, copied) = self.end(copying, &cut, baseline).await?;
             manifest.shards.insert(shard, copied);
@@ -229,7 +229,7 @@ impl BackupJob<'_> {
         if let Some(before) = before
             && let Err(error) = self.increment(before, &cut).await
         {
-            tracing::info!(%error, "moments between the last two backups can't be restored");
+            tracing::info!(%error, "point-in-time restore is not possible between the last two backups");
         }
         Ok(manifest)
     }
@@ -246,7 +246,8 @@ impl BackupJob<'_> {
             }
         }
         bail!(
-            "the log of shard {} is purged faster than it is copied: leave --pace out, or take this one at night",
+            "the log of shard {} is purged faster than it can be copied; omit --pace, or run the backup when traffic \
+             is low",
             copying.shard
         )
     }
@@ -257,7 +258,7 @@ impl BackupJob<'_> {
         loop {
             match self.rows_once(id, shard, (anew, tries)).await {
                 Err(error) if (is_transient(&error) || is_purged(&error)) && tries + 1 < TRIES => {
-                    tracing::info!(%shard, error = format!("{error:#}"), "a shard's rows are read elsewhere");
+                    tracing::info!(%shard, error = format!("{error:#}"), "retrying the shard copy from another replica");
                     tries += 1;
                 }
                 copied => return copied,
@@ -270,7 +271,7 @@ impl BackupJob<'_> {
             |what: &str| PackWriter::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
-        let mark = head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} came out of order"))?;
+        let mark = head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} arrived out of order"))?;
         let mut copying = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
         let (ended, mut is_ended) = watch::channel(false);
         let rows = async {
@@ -300,15 +301,15 @@ impl BackupJob<'_> {
         loop {
             let head = head(shard, &chunk)?;
             if head.number != number {
-                bail!("the rows of shard {shard} came out of order");
+                bail!("the rows of shard {shard} arrived out of order");
             }
             packing.add(&chunk, &self.pace).await?;
             let next = rows.next().await?;
             match next {
-                Some(_) if head.last => bail!("the rows of shard {shard} came out of order"),
+                Some(_) if head.last => bail!("the rows of shard {shard} arrived out of order"),
                 None if head.last => return packing.finish().await,
                 None => {
-                    let why = format!("the rows of shard {shard} ended early");
+                    let why = format!("the transfer of shard {shard} ended early");
                     bail!(RecordError::Unreachable { waited_s: 0, why });
                 }
                 Some(next) => (chunk, number) = (next, number + 1),
@@ -324,9 +325,9 @@ impl BackupJob<'_> {
         let mut log = self.record.log(copying.shard, copying.index, to);
         while let Some(entries) = log.next().await? {
             for frame in entries {
-                let entry = LogEntry::decode(frame.clone()).context("the log came damaged")?;
+                let entry = LogEntry::decode(frame.clone()).context("received a corrupt log entry")?;
                 if entry.index != copying.index + 1 {
-                    bail!("entry {} of shard {} came for {}", entry.index, copying.shard, copying.index + 1);
+                    bail!("received entry {} of shard {}, but expected entry {}", entry.index, copying.shard, copying.index + 1);
                 }
                 copying.log.add(&frame, &self.pace).await?;
                 copying.index = entry.index;
@@ -340,7 +341,7 @@ impl BackupJob<'_> {
         let ShardCopy { shard, rows, index, log } = copying;
         let stand = &cut.shards[&shard];
         if index < stand.index {
-            bail!("the log of shard {shard} ended at {index}, before the moment of the backup");
+            bail!("the log of shard {shard} ended at entry {index}, before the backup point");
         }
         let (term, size) = (stand.term, stand.size);
         let from = self.baseline_size(baseline, shard, size).await?;
@@ -366,7 +367,7 @@ impl BackupJob<'_> {
 }
 
 fn head(shard: ShardId, chunk: &[u8]) -> Result<ChunkHead> {
-    ChunkHead::read(chunk).with_context(|| format!("the rows of shard {shard} came damaged"))
+    ChunkHead::read(chunk).with_context(|| format!("received corrupt rows for shard {shard}"))
 }
 
 fn is_purged(error: &anyhow::Error) -> bool {

@@ -142,7 +142,8 @@ pub(super) async fn since(
             Ok(None) => continue,
             Err(error) => {
                 eprintln!(
-                    "note: what was erased before backup {id} may come back, as its manifest can't be read: {error:#}"
+                    "note: content erased before backup {id} may reappear, because that backup's manifest cannot be \
+                     read: {error:#}"
                 );
                 continue;
             }
@@ -154,7 +155,7 @@ pub(super) async fn since(
         for (shard, told) in manifest.shards {
             let gone = gone_of(&shard, told).with_context(|| {
                 format!(
-                    "backup {id}, of {}, says what was erased in words that make no sense",
+                    "backup {id}, taken at {}, has an invalid list of erasures",
                     format_time(manifest.until_us)
                 )
             })?;

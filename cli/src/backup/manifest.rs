@@ -92,14 +92,14 @@ impl Manifest {
         struct Versioned {
             version: u32,
         }
-        let damaged = || format!("{name} is damaged: use another backup, and look after the disk or bucket");
+        let damaged = || format!("{name} is damaged; use another backup, and check the disk or bucket");
         let Versioned { version } = serde_json::from_slice(bytes).with_context(damaged)?;
         if version > VERSION {
-            bail!("{name} was written by a newer release: use that one");
+            bail!("{name} was written by a newer release; use that release");
         }
         let manifest: Self = serde_json::from_slice(bytes).with_context(damaged)?;
         if Self::path(&manifest.chain, &manifest.id) != name {
-            bail!("{name} is the manifest of {}: it was moved or copied; put it back", manifest.id);
+            bail!("{name} is the manifest of backup {}, so it was moved or copied; move it back to its original location", manifest.id);
         }
         if format_time(manifest.until_us) != manifest.until {
             bail!(damaged());
@@ -109,7 +109,7 @@ impl Manifest {
 
     /// A shard of it.
     pub(super) fn shard(&self, shard: ShardId) -> Result<&Shard> {
-        self.shards.get(&shard.to_string()).with_context(|| format!("backup {} lacks shard {shard}", self.id))
+        self.shards.get(&shard.to_string()).with_context(|| format!("backup {} does not contain shard {shard}", self.id))
     }
 
     /// Its objects.
@@ -129,7 +129,7 @@ impl Manifest {
 
     /// Its shards' ids.
     pub(super) fn ids(&self) -> Result<Vec<ShardId>> {
-        self.shards.keys().map(|id| id.parse().with_context(|| format!("{id:?} is no shard's id"))).collect()
+        self.shards.keys().map(|id| id.parse().with_context(|| format!("invalid shard id {id:?}"))).collect()
     }
 }
 
@@ -144,7 +144,7 @@ pub(super) fn moment(text: &str) -> Result<i64, String> {
     let zoned = DateTime::parse_from_rfc3339(text).map(|time| time.timestamp_micros());
     let plain = |form| NaiveDateTime::parse_from_str(text, form).map(|time| time.and_utc().timestamp_micros());
     let plain = || plain("%Y-%m-%dT%H:%M:%S").or_else(|_| plain("%Y-%m-%d %H:%M:%S"));
-    zoned.or_else(|_| plain()).map_err(|_| format!("{text:?} is no moment; write it like 2026-12-20T14:02:00Z"))
+    zoned.or_else(|_| plain()).map_err(|_| format!("invalid time {text:?}; use a format such as 2026-12-20T14:02:00Z"))
 }
 
 #[cfg(test)]

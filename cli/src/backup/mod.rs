@@ -39,32 +39,38 @@ use crate::settings::worker::WorkerArgs;
 /// What can be done with backups.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Take a backup of the whole cluster while it works.
+    /// Back up a running cluster.
     ///
-    /// The first one has everything, the next ones what was done since. It needs a worker's certificate, as `hansard worker` does.
+    /// The first backup is full, and later ones are incremental. Requires a worker certificate.
+    ///
+    /// WARNING: backups are not encrypted, even if the cluster is. Restrict access to the backup store.
     Create(Box<CreateArgs>),
-    /// List the backups that are there.
+    /// List the backups in a store.
     List {
         #[command(flatten)]
         place: StoreArgs,
-        /// How results are written.
+        /// The output format.
         #[arg(long, value_enum, default_value_t)]
         output: Output,
     },
-    /// Restore a backup into a scratch directory, compare every record with what it was, and leave nothing behind.
+    /// Test a backup: restore it to a temporary directory, verify every shard, and delete the copy.
     Verify(Box<VerifyArgs>),
-    /// Make the first node of a new cluster from a backup.
+    /// Restore a backup as the first node of a new cluster.
     ///
-    /// Run it where that node is to run, with the node's own settings and an empty data directory. Then start the nodes: the others, with
-    /// empty directories and the first among their seeds, take their share by themselves.
+    /// WARNING: the new cluster does not contain messages or other changes made after the restore point. Existing
+    /// tokens are revoked unless you pass --keep-tokens.
+    ///
+    /// Run this on the first node's machine, with that node's settings and an empty data directory. Start that node.
+    /// Then start the other nodes with empty data directories and with the first node in their `seeds`; they receive
+    /// their replicas automatically. Finally, restart all routers.
     Restore(Box<RestoreArgs>),
 }
 
 /// Where backups are.
 #[derive(Debug, Args)]
 pub(crate) struct StoreArgs {
-    /// Where the backups are: a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. Keys of a bucket come from AWS_ACCESS_KEY_ID
-    /// and AWS_SECRET_ACCESS_KEY, or from AWS_SHARED_CREDENTIALS_FILE.
+    /// The backup store: a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. S3 credentials are read from
+    /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from AWS_SHARED_CREDENTIALS_FILE.
     #[arg(long, value_name = "PLACE")]
     store: String,
 }
@@ -73,14 +79,15 @@ pub(crate) struct StoreArgs {
 pub(crate) struct CreateArgs {
     #[command(flatten)]
     place: StoreArgs,
-    /// Copy everything, whatever was copied before.
+    /// Take a full backup instead of an incremental one.
     #[arg(long)]
     full: bool,
-    /// Read no more than so many MiB a second [default: as fast as the disks allow].
+    /// Limit the read rate, in MiB per second [default: unlimited].
     #[arg(long, value_name = "MIB")]
     pace: Option<u64>,
-    /// Delete backups that are older, such as 30d; never the newest full one [default: none].
-    #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+    /// Permanently delete backups older than this, such as 30d. The latest full backup is always kept [default: keep
+    /// all].
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     keep: Option<Duration>,
     #[command(flatten)]
     common: WorkerArgs,
@@ -90,10 +97,10 @@ pub(crate) struct CreateArgs {
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
     place: StoreArgs,
-    /// Which backup [default: the newest].
+    /// The backup's id [default: the latest backup].
     #[arg(value_name = "ID")]
     id: Option<String>,
-    /// A directory with room for the whole state; what is put there goes again [default: the one for temporary files].
+    /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
 }
@@ -102,14 +109,14 @@ pub(crate) struct VerifyArgs {
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
     place: StoreArgs,
-    /// Which backup [default: the newest].
+    /// The backup's id [default: the latest backup].
     #[arg(long, value_name = "ID", conflicts_with = "moment")]
     id: Option<String>,
-    /// The moment to go back to, such as 2026-12-20T14:02:00Z, by the clocks of the nodes.
+    /// Restore to this point in time, according to the nodes' clocks, such as 2026-12-20T14:02:00Z.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     moment: Option<i64>,
-    /// Another place with later backups of the same rooms, such as those that were taken after an earlier restore: what was erased by then
-    /// stays erased. May be given again.
+    /// Also apply the erasures recorded in this other backup store, so that erased messages do not reappear. Use it if
+    /// later backups went to another store, for example after an earlier restore. Can be repeated.
     #[arg(long, value_name = "PLACE")]
     erased_in: Vec<String>,
     #[command(flatten)]
@@ -121,10 +128,11 @@ pub(crate) struct RestoreArgs {
 /// Who has it done. A cluster that is down can't ask them, so they say it themselves.
 #[derive(Debug, Args)]
 pub(crate) struct Operators {
-    /// The two operators who decided on it, each by an option of its own; the record names them for ever.
+    /// The name of an operator who authorised this. Pass it twice, with different names. Both are recorded permanently
+    /// in the audit log.
     #[arg(long, value_name = "NAME", required = true)]
     by: Vec<String>,
-    /// Let people's tokens count on. They end otherwise, as some may have been revoked since.
+    /// Keep existing tokens valid. By default all are revoked, because recent revocations may be missing from the data.
     #[arg(long)]
     keep_tokens: bool,
 }
@@ -136,7 +144,7 @@ impl Operators {
                 Ok([one.trim().to_owned(), other.trim().to_owned()])
             }
             _ => Err(Failure::usage(
-                "two operators decide on it: name both, such as --by \"Ann Smith\" --by \"Bob Jones\"",
+                "two different operators must authorise this; name both, as in --by \"Ann Smith\" --by \"Bob Jones\"",
             )
             .into()),
         }
@@ -172,9 +180,9 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     let job =
         BackupJob { record: &record, repository: &repository, pace: Throttle::new(args.pace), full_every: FULL_EVERY };
     let taken = job.take(args.full, None).await?;
-    print::line(&format!("{} has all that was acknowledged until {}", taken.id, taken.until))?;
+    print::line(&format!("{} contains all changes acknowledged up to {}", taken.id, taken.until))?;
     if let Some(keep) = args.keep {
-        job.prune(keep, &taken).await.context("the backup is there, and none that is too old was deleted")?;
+        job.prune(keep, &taken).await.context("the backup succeeded, but expired backups could not be deleted")?;
     }
     Ok(Exit::Ok)
 }
@@ -209,7 +217,7 @@ async fn verify(args: VerifyArgs) -> Result<Exit> {
     // It is empty, unless another drill is at work there.
     let _ = std::fs::remove_dir(&folder);
     let entries = restored?.entries;
-    print::line(&format!("{id} is good: {entries} entries of the record, until {until}, are what they were"))?;
+    print::line(&format!("{id} is valid: verified {entries} audit log entries, up to {until}"))?;
     Ok(Exit::Ok)
 }
 
@@ -231,7 +239,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let lacks_decisions = true;
     let told = RestoreOptions { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
     let restored = restore::restore(repository, target, moment, &config, Some(told)).await?;
-    print::line(&format!("{} entries of the record are there, until {}", restored.entries, format_time(until_us)))?;
+    print::line(&format!("restored {} audit log entries, up to {}", restored.entries, format_time(until_us)))?;
     print_next_steps(&restored.cluster.unwrap_or_default(), &config)?;
     Ok(Exit::Ok)
 }
@@ -242,8 +250,8 @@ fn warn_if_in_future(until_us: i64) {
     let now_us = Utc::now().timestamp_micros();
     if until_us > now_us + CLOCK_TOLERANCE.as_micros() as i64 {
         eprintln!(
-            "note: what is restored is dated until {}, and this machine's clock says {}. If it is this clock that is wrong, set it right and \
-             begin anew: tokens of before would count on",
+            "note: the restored data runs up to {}, but this machine's clock shows {}. If this clock is wrong, \
+             correct it and start again; otherwise old tokens would remain valid",
             format_time(until_us),
             format_time(now_us)
         );
@@ -252,7 +260,8 @@ fn warn_if_in_future(until_us: i64) {
 
 fn print_next_steps(cluster: &str, config: &NodeConfig) -> Result<()> {
     print::line(&format!(
-        "{} is the first node of cluster {cluster}. Start it, then the others with empty data directories; restart all routers.",
+        "{} is the first node of cluster {cluster}. Start it, start the other nodes with empty data directories, and \
+         restart all routers.",
         config.name
     ))
 }

@@ -35,15 +35,15 @@ pub(super) struct Part {
 /// The frames of an object, if it is the one that the manifest names.
 pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
     let damaged =
-        |what: &str| format!("{} is {what}: use another backup, and look after the disk or bucket", part.name);
+        |what: &str| format!("{} is {what}; use another backup, and check the disk or bucket", part.name);
     if bytes.len() as u64 != part.bytes || crc32c::crc32c(bytes) != part.crc32c {
-        bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "cut" }));
+        bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "truncated" }));
     }
     if bytes.len() < HEAD || &bytes[..MAGIC.len()] != MAGIC {
-        bail!(damaged("no part of a backup"));
+        bail!(damaged("not a backup file"));
     }
     if bytes[MAGIC.len()] > VERSION {
-        bail!("{} was written by a newer release: restore with that one", part.name);
+        bail!("{} was written by a newer release; restore with that release", part.name);
     }
     let (mut frames, mut at) = (Vec::new(), HEAD);
     while at < bytes.len() {
@@ -168,7 +168,7 @@ mod tests {
         assert!(parts.len() == 3 && found == frames);
         let whole = objects.read(&parts[0].name).await.unwrap();
         let why = |bytes: &[u8]| open(&parts[0], &Bytes::copy_from_slice(bytes)).unwrap_err().to_string();
-        assert!(why(&whole[1..]).contains("b/rows-000001 is cut"));
+        assert!(why(&whole[1..]).contains("b/rows-000001 is truncated"));
         let mut damaged = whole.to_vec();
         damaged[4_000_000] ^= 1;
         assert!(why(&damaged).contains("b/rows-000001 is damaged"));

@@ -24,11 +24,12 @@ use crate::settings::node::OfflineNodeArgs;
 /// See the module.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArgs {
-    /// The data directories that are left, each of another node; none of these nodes may run. They stay as they are.
+    /// The surviving data directories, one per node. These nodes must be stopped. Their data is not modified.
     #[arg(required = true, value_name = "DIR")]
     left: Vec<PathBuf>,
-    /// The word that this command says when it is run without: by it you accept what is missing.
-    #[arg(long, value_name = "WORD")]
+    /// Accept the reported data loss and proceed. To get the confirmation code, first run the command without this
+    /// flag.
+    #[arg(long, value_name = "CODE")]
     accept: Option<String>,
     #[command(flatten)]
     by: Operators,
@@ -44,7 +45,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     let left: BTreeSet<PathBuf> =
         args.left.iter().map(|dir| dir.canonicalize().unwrap_or_else(|_| dir.clone())).collect();
     if left.len() < args.left.len() {
-        return Err(Failure::usage("a data directory is named twice: name each once").into());
+        return Err(Failure::usage("a data directory is listed twice; list each only once").into());
     }
     // Each folder that is open may take half of what many systems allow at first.
     descriptors::raise();
@@ -53,7 +54,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     print_remains(&remains, &args.left)?;
     if !lost.is_empty() {
         let what = format!(
-            "nothing is left of {}: add the data directory of another node, or restore a backup",
+            "no replica of {} was found; add the data directory of another node, or restore a backup",
             lost.join(", ")
         );
         return Err(Failure::refused(what).into());
@@ -63,15 +64,15 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     let word = word(&remains);
     if args.accept.as_deref() != Some(&word) {
         if let Err(obstacle) = Rebuild::check(&config, bytes) {
-            print::line(&format!("\nIt can't begin yet: {obstacle}"))?;
+            print::line(&format!("\nRecovery cannot start yet: {obstacle}"))?;
         }
         let how = match args.accept {
-            Some(_) => "That is not the word for what is left now.",
-            None => "Nothing was done.",
+            Some(_) => "The confirmation code does not match the current data.",
+            None => "Nothing was changed.",
         };
         print::line(&format!(
-            "\n{how} If a majority of the old nodes can still be started, start them instead: nothing is missing then.\n\
-             Otherwise switch them off for good, and run this again with --accept {word}"
+            "\n{how} If you can still start a majority of the old nodes, do that instead, and no data is lost.\n\
+             Otherwise, shut them down permanently, and run this command again with --accept {word}"
         ))?;
         return Ok(Exit::Refused);
     }
@@ -115,7 +116,7 @@ fn name(remains: &Remains, at: usize) -> String {
 fn shard_name(view: &MetaView, shard: ShardId) -> String {
     match view.shards.iter().position(|place| place.shard == shard) {
         Some(ordinal) => format!("shard {ordinal}"),
-        None => "the cluster's own shard".to_owned(),
+        None => "the meta shard".to_owned(),
     }
 }
 
@@ -129,20 +130,20 @@ fn print_remains(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
     let missing = |left: &Left| match left.whole {
         true => "nothing".to_owned(),
         false => match left.newest_us {
-            Some(newest_us) => format!("what was acknowledged after {}, if anything was", format_time(newest_us)),
-            None => "perhaps the newest entries".to_owned(),
+            Some(newest_us) => format!("any changes acknowledged after {}", format_time(newest_us)),
+            None => "possibly the latest entries".to_owned(),
         },
     };
     let rows = remains.shards.iter().map(|(shard, left)| {
         let here = format!("{} of {}", left.here.len(), left.voters.len());
         vec![shard_name(&remains.view, *shard), here, folders[left.at].display().to_string(), missing(left)]
     });
-    render::table(&["what", "replicas here", "newest in", "missing"], rows)?;
+    render::table(&["what", "replicas found", "latest copy", "missing"], rows)?;
     let gone = remains.view.nodes.values().filter(|row| row.state == NodeState::Active);
     let gone = gone.filter(|row| !(0..folders.len()).any(|at| remains.node(at) == row.info.id));
     let gone: Vec<&str> = gone.map(|row| row.info.name.as_str()).collect();
     if !gone.is_empty() {
-        print::line(&format!("not here: {}", gone.join(", ")))?;
+        print::line(&format!("missing nodes: {}", gone.join(", ")))?;
     }
     Ok(())
 }

@@ -43,8 +43,8 @@ pub(crate) async fn run(args: RecoverOfficeArgs) -> Result<Exit> {
     let shards = OfficeRecovery::new(args.node.transport()?, tls, nodes).run(&remains, &mut report).await;
     let advice = "the recovery stopped; check that --config names a running node's settings, and run it again";
     if shards.context(advice)? == 0 {
-        let why = "these nodes were not lost in a failover at feature level 4 or later; name the data directories of \
-                   the office that `hansard cluster rescue` gave up";
+        let why = "these nodes were not lost in a failover at feature level 4 or later; pass the data directories of the \
+             office that `hansard cluster failover` removed";
         return Err(Failure::refused(why).into());
     }
     print::line(&format!("changes: {replayed} recovered, {present} already present, {skipped} not recovered"))?;

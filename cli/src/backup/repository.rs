@@ -189,10 +189,10 @@ impl Repository {
         let mut line = vec![target];
         while let Some(after) = &line[0].after {
             if line.iter().any(|manifest| manifest.id == *after) {
-                bail!("backup {} needs itself: its manifest is damaged; use another backup", line[0].id);
+                bail!("backup {} depends on itself, so its manifest is damaged; use another backup", line[0].id);
             }
             let before = self.read(&line[0].chain, after).await;
-            let before = before.with_context(|| format!("backup {} needs {after}, which is not there", line[0].id))?;
+            let before = before.with_context(|| format!("backup {} depends on {after}, which is missing", line[0].id))?;
             line.insert(0, before);
         }
         Ok(line)
@@ -208,10 +208,10 @@ impl Repository {
                     return Ok(found);
                 }
             }
-            let none = format!("there is no backup {id}; `hansard backup list` shows them");
+            let none = format!("backup {id} not found; see `hansard backup list`");
             return Err(Failure::not_found(none).into());
         }
-        let none = || Failure::not_found(format!("there is no backup in {}", self.objects.location()));
+        let none = || Failure::not_found(format!("no backups found in {}", self.objects.location()));
         let Some(moment_us) = moment_us else { return Ok(self.newest().await?.ok_or_else(none)?) };
         let mut next: Option<Manifest> = None;
         for chain in self.newest_chains().await? {
@@ -231,12 +231,12 @@ impl Repository {
             }
             let end = all.last().unwrap_or(&full);
             let later =
-                next.map(|next| format!(", the next one at {}", format_time(next.until_us))).unwrap_or_default();
-            let what = format!("nothing leads to that moment: a backup ends at {}{later}", format_time(end.until_us));
-            return Err(Failure::not_found(format!("{what}; choose one of these, or an earlier moment")).into());
+                next.map(|next| format!(", and the next one is from {}", format_time(next.until_us))).unwrap_or_default();
+            let what = format!("no backup covers that time: the preceding backup ends at {}{later}", format_time(end.until_us));
+            return Err(Failure::not_found(format!("{what}; choose a time shown here, or an earlier one")).into());
         }
         let next = next.ok_or_else(none)?;
-        Err(Failure::not_found(format!("the oldest backup is of {}: choose that or a later moment", next.until)).into())
+        Err(Failure::not_found(format!("the oldest backup is from {}; choose that time or a later one", next.until)).into())
     }
 
     /// Deletes chains whose newest backup is older than that, but never the newest chain, and what was given up. How many backups went.
@@ -257,7 +257,7 @@ impl Repository {
         for objects in [manifests, others] {
             let deleted = stream::iter(objects).map(|object| self.objects.delete(&object.name));
             if let Err(error) = deleted.buffer_unordered(DELETED_AT_ONCE).try_collect::<()>().await {
-                tracing::warn!(%error, "a backup that is too old is still kept; a lock may hold it");
+                tracing::warn!(%error, "cannot delete an expired backup; an object lock may protect it");
                 break;
             }
         }

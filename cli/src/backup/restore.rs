@@ -49,8 +49,8 @@ pub(super) async fn restore(
     let rebuild = Arc::new(block_in_place(|| Rebuild::begin(config, bytes, &OsEntropy))?);
     let (done, count) = (AtomicUsize::new(0), shards.len());
     let made = restore_shards(&repository, &line, &rebuild, shards, moment_us, &done);
-    let made = with_progress(made, || format!("{} of {count} shards are made", done.load(Ordering::Relaxed))).await;
-    let rebuild = Arc::into_inner(rebuild).context("a shard is still being made")?;
+    let made = with_progress(made, || format!("restored {} of {count} shards", done.load(Ordering::Relaxed))).await;
+    let rebuild = Arc::into_inner(rebuild).context("a shard is still being restored")?;
     let entries = match made {
         Ok(entries) => entries,
         Err(error) => {
@@ -71,7 +71,7 @@ pub(super) async fn restore(
 /// Gives up what could not be made whole: it takes room, and may be in the clear.
 pub(super) fn give_up(rebuild: Rebuild) {
     if let Err(left) = block_in_place(|| rebuild.give_up()) {
-        eprintln!("note: some of it is left, and goes with the next try: {left}");
+        eprintln!("note: some partial data remains, and the next attempt will remove it: {left}");
     }
 }
 
@@ -116,7 +116,7 @@ async fn restore_shard(
 ) -> Result<u64> {
     let first = line[0].shard(shard)?;
     if first.rows.is_empty() {
-        bail!("backup {} has no rows of shard {shard}: it is damaged", line[0].id);
+        bail!("backup {} is damaged: it has no rows for shard {shard}", line[0].id);
     }
     let mut rows = block_in_place(|| rebuild.rows(shard))?;
     let mut parts = read(&repository, first.rows.clone());
@@ -142,7 +142,7 @@ async fn restore_shard(
     let same = (record.size, HEXLOWER.encode(&record.root)) == (wanted.size, wanted.root.clone());
     if !same && moment_us.is_none() {
         let what =
-            format!("the record of shard {shard} is not what it was when backup {} was taken", line[line.len() - 1].id);
+            format!("the audit log of shard {shard} does not match the state recorded in backup {}", line[line.len() - 1].id);
         return Err(
             Failure::refused(format!("{what}: nothing was restored; use another backup, and report this")).into()
         );

@@ -22,20 +22,20 @@ use crate::settings::worker::WorkerArgs;
 pub(crate) struct ScheduleArgs {
     #[command(flatten)]
     place: StoreArgs,
-    /// What this schedule is called among others of the same cluster; metrics and alerts name it `backup-NAME` [default: a bucket's name; of a
-    /// directory none].
+    /// A name that distinguishes this schedule from others on the same cluster. Metrics and alerts show it as
+    /// `backup-NAME` [default: the bucket name, or none for a directory].
     #[arg(long, value_name = "NAME", value_parser = schedule_name)]
     name: Option<String>,
-    /// How often; what was said since the last backup is what a disaster can take.
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = duration::parse)]
+    /// The interval between backups. A disaster can lose all changes since the last backup.
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::parse)]
     every: Duration,
-    /// How often everything is copied anew.
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = duration::parse)]
+    /// The interval between full backups.
+    #[arg(long, value_name = "DURATION", default_value = "1d", value_parser = duration::parse)]
     full_every: Duration,
-    /// How long backups are kept; the newest full one is in any case.
-    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = duration::parse)]
+    /// Permanently delete backups older than this. The latest full backup is always kept.
+    #[arg(long, value_name = "DURATION", default_value = "30d", value_parser = duration::parse)]
     keep: Duration,
-    /// Read no more than so many MiB a second [default: as fast as the disks allow].
+    /// Limit the read rate, in MiB per second [default: unlimited].
     #[arg(long, value_name = "MIB")]
     pace: Option<u64>,
     #[command(flatten)]
@@ -47,7 +47,7 @@ fn schedule_name(text: &str) -> Result<String, String> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     match (1..=64).contains(&text.len()) && text.bytes().all(fits) {
         true => Ok(text.to_owned()),
-        false => Err("1 to 64 letters, digits, dots, dashes and underscores".to_owned()),
+        false => Err("expected 1 to 64 letters, digits, dots, dashes or underscores".to_owned()),
     }
 }
 
@@ -90,7 +90,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
     let introduce = async || {
         let begun = begin(&record, &worker).await;
-        begun.inspect_err(|error| tracing::warn!(%error, "the cluster does not know of this schedule yet")).is_ok()
+        begun.inspect_err(|error| tracing::warn!(%error, "cannot register the backup schedule with the cluster yet")).is_ok()
     };
     let mut is_introduced = introduce().await;
     let repository = Repository::open(&args.place.store)?;
@@ -117,7 +117,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
                 // Another try gives the same answer.
                 Err(error) if error.is::<Failure>() || is_restored(&error) => return Err(error),
                 Err(error) => {
-                    tracing::error!(error = format!("{error:#}"), "no backup was taken; it is tried again");
+                    tracing::error!(error = format!("{error:#}"), "backup failed; will retry");
                     None
                 }
             };
@@ -135,18 +135,18 @@ fn is_restored(error: &anyhow::Error) -> bool {
 
 async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
     let taken = job.take(false, last).await?;
-    tracing::info!(id = taken.id, until = taken.until, "a backup is there");
+    tracing::info!(id = taken.id, until = taken.until, "backup completed");
     // The backup exists, whatever becomes of the remaining steps.
     if let Err(error) = move_cursors(job.record, worker, &taken).await {
-        tracing::warn!(error = format!("{error:#}"), "the cluster was not told of it; the next one tells");
+        tracing::warn!(error = format!("{error:#}"), "cannot report backup progress; will retry after the next backup");
     }
     // Backups are deleted by whole chains, so it is enough to prune when a chain begins.
     if taken.after.is_none() {
         match job.prune(keep, &taken).await {
-            Ok(gone) => tracing::info!(gone, "backups that were kept long enough are deleted"),
+            Ok(gone) => tracing::info!(gone, "deleted expired backups"),
             Err(error) => tracing::error!(
                 error = format!("{error:#}"),
-                "no backup was deleted, however old; it is tried again after the next full one"
+                "cannot delete expired backups; will retry after the next full backup"
             ),
         }
     }

@@ -15,7 +15,7 @@ const NAME: &str = "hansard-verify";
 /// The folder, in a directory where others may have theirs as well.
 pub(super) fn folder(dir: &Path) -> Result<PathBuf> {
     let folder = dir.join(NAME);
-    let unusable = || format!("{} can't be made: name another directory by --scratch", folder.display());
+    let unusable = || format!("cannot create {}; choose another directory with --scratch", folder.display());
     let mut private = DirBuilder::new();
     private.mode(0o700).recursive(true).create(dir).with_context(unusable)?;
     match private.recursive(false).create(&folder) {
@@ -28,7 +28,7 @@ pub(super) fn folder(dir: &Path) -> Result<PathBuf> {
     // Another user who owned the folder could read what is put into it, or redirect it.
     let is_ours = |found: fs::Metadata| found.is_dir() && found.uid() == rustix::process::geteuid().as_raw();
     if !fs::symlink_metadata(&folder).is_ok_and(is_ours) {
-        let what = format!("{} is somebody else's: name another directory by --scratch", folder.display());
+        let what = format!("{} is not a directory that you own; choose another with --scratch", folder.display());
         return Err(Failure::refused(what).into());
     }
     Ok(folder)

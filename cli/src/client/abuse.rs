@@ -19,58 +19,65 @@ const SINCE: &str = "1d";
 /// What to do with an account that does harm.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AbuseCommand {
-    /// Cut a person or bot off everywhere, and list what they have sent. Within a second all sessions and tokens end, and nothing new comes
-    /// in.
+    /// Suspend a user or bot, and list their recent messages.
+    ///
+    /// All their sessions and tokens are revoked within a second, and they cannot sign in. An isolated office applies
+    /// the suspension only when it reconnects. Use `hansard operator readmit` to lift it.
     Cut {
         #[command(flatten)]
         who: WhoArgs,
-        /// Why, for the record.
+        /// The reason, recorded in the audit log.
         #[arg(long)]
         reason: String,
         #[command(flatten)]
         since: SinceArgs,
-        /// Redact all of it, too.
+        /// Also delete the listed messages. This cannot be undone.
         #[arg(long)]
         redact: bool,
     },
-    /// Let somebody in again who was cut off. Tokens and sessions of before stay ended.
+    /// Lift a suspension. Earlier tokens and sessions remain revoked.
     Readmit(WhoArgs),
-    /// List what somebody has sent: where, which messages, and to how many people; not what it says.
+    /// List the rooms, sequence numbers and audience sizes of a user's recent messages, without their content.
     Sent {
         #[command(flatten)]
         who: WhoArgs,
-        /// Why, for the record.
+        /// The reason, recorded in the audit log.
         #[arg(long, default_value = "", hide_default_value = true)]
         reason: String,
         #[command(flatten)]
         since: SinceArgs,
     },
-    /// Show who has written most within the last hour: how much, and no word of it.
+    /// List the users who sent the most messages recently, without message content.
     Busiest(BusiestArgs),
-    /// Redact all that somebody has sent, each message by an entry that its room sees.
+    /// Delete all of a user's recent messages.
+    ///
+    /// WARNING: this cannot be undone. Each room sees the deletions and the reason. Auditors can still read the text.
     Redact {
         #[command(flatten)]
         who: WhoArgs,
-        /// Why, for the rooms and the record.
+        /// The reason, shown in the rooms and recorded in the audit log.
         #[arg(long)]
         reason: String,
         #[command(flatten)]
         since: SinceArgs,
     },
-    /// Show whose messages were stopped, since the same went to many talks within minutes, and whether the company's directory would lock out many
-    /// people at once.
+    /// List the accounts blocked by the spam throttle, and paused mass deactivations from LDAP or SCIM.
     Stopped {
         #[command(flatten)]
         options: ConnectArgs,
     },
-    /// Let go on what was stopped of somebody, or of the company's directory.
+    /// Lift an account's spam throttle block, or allow a paused mass deactivation from LDAP or SCIM.
     Release(WhoArgs),
-    /// Say to how many talks somebody may send the same within minutes, such as a bot that announces things.
+    /// Set an account's spam throttle limit, for example for an announcement bot.
+    ///
+    /// For the LDAP or SCIM account shown by `hansard operator stopped`, this sets the number of users that it may
+    /// deactivate per hour.
     Reach {
         #[command(flatten)]
         who: WhoArgs,
-        /// At most so many talks; 0: as many as everybody.
-        #[arg(value_parser = clap::value_parser!(u32).range(0..=100_000))]
+        /// The number of conversations to which the account may send identical content within minutes; 0 restores the
+        /// default.
+        #[arg(value_parser = clap::value_parser!(u32).range(0..=100_000), value_name = "LIMIT")]
         talks: u32,
     },
 }
@@ -82,15 +89,15 @@ pub(crate) struct WhoArgs {
     options: ConnectArgs,
     #[command(flatten)]
     repeat: RepeatArgs,
-    /// Whom: an id, a user name, or the subject of the person's tokens.
+    /// The user: an id, a user name or a token subject.
     person: String,
 }
 
 /// From when on.
 #[derive(Debug, Args)]
 pub(crate) struct SinceArgs {
-    /// What they have sent within this time, such as 90m or 2d.
-    #[arg(long, default_value = SINCE, value_parser = duration::parse, value_name = "SPAN")]
+    /// Include messages from this far back, such as 90m or 2d.
+    #[arg(long, default_value = SINCE, value_parser = duration::parse, value_name = "DURATION")]
     since: Duration,
 }
 
@@ -114,7 +121,7 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
         AbuseCommand::Cut { who, reason, since, redact } => {
             let (client, person) = who.find().await?;
             client.cut_person(&person, &reason).await?;
-            eprintln!("{} is cut off. `hansard operator readmit` lets them in again.", who.person);
+            eprintln!("{} is suspended. To lift the suspension, run `hansard operator readmit`.", who.person);
             warn_of_unreached(&client).await;
             warn_of_bots(&client, &person).await?;
             let action = if redact { SentAction::Redact(&reason) } else { SentAction::List(&reason) };
@@ -122,8 +129,8 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
                 // The cut holds; the look at what was sent needs an entry of the cluster's own record.
                 Err(error) if !redact && is_office_alone(&error) => {
                     eprintln!(
-                        "This office is alone: the cut holds here now, and everywhere when the line is back. `hansard \
-                         operator sent` shows then what they have sent."
+                        "This office is isolated. The suspension applies here now, and in other offices when the WAN \
+                         link is restored. Run `hansard operator sent` then to list the user's messages."
                     );
                     Ok(())
                 }
@@ -133,12 +140,12 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
         AbuseCommand::Readmit(who) => {
             let (client, person) = who.find().await?;
             client.readmit_person(&person).await?;
-            print::line(&format!("{} may come in again, with a new token or session.", who.person))
+            print::line(&format!("{} is no longer suspended, and needs a new token or session.", who.person))
         }
         AbuseCommand::Sent { who, reason, since } => {
             let (client, person) = who.find().await?;
             if reason.is_empty() {
-                eprintln!("note: the record keeps that you look; say why with --reason");
+                eprintln!("note: this access is recorded in the audit log; give a reason with --reason");
             }
             show(&client, &who.options, &person, since.time(), SentAction::List(&reason)).await
         }
@@ -174,8 +181,8 @@ async fn warn_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
             let name = render::printable(&bot.name);
             let id = &bot.id;
             eprintln!(
-                "They own the bot {name}, which goes on posting and reads nothing more. To give it another owner: hansard people \
-                 owner {id} PERSON; to cut it off, too: hansard operator cut {id}"
+                "This user owns the bot {name}, which can still post but can no longer read. To transfer it: hansard \
+                 people owner {id} USER. To suspend it too: hansard operator cut {id}"
             );
         }
         token = page.next_page_token;
@@ -232,9 +239,9 @@ async fn show(
         let peer = if it.peer.is_empty() { String::new() } else { names.show(&it.peer).to_owned() };
         vec![it.room.clone(), it.people.to_string(), peer, seqs(&it.seqs)]
     });
-    render::table(&["room", "people", "talk with", "seqs"], rows)?;
-    let what = if matches!(action, SentAction::Redact(_)) { "redacted" } else { "sent" };
-    print::line(&format!("{messages} messages {what} in {} rooms, in sight of at most {people} people.", all.len()))
+    render::table(&["room", "people", "DM with", "seqs"], rows)?;
+    let what = if matches!(action, SentAction::Redact(_)) { "deleted" } else { "sent" };
+    print::line(&format!("{messages} messages {what} in {} rooms, visible to at most {people} users.", all.len()))
 }
 
 /// Numbers as people write them, such as 3, 7-12.
@@ -268,8 +275,8 @@ async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
     names.learn(&client, all.iter().map(|stopped| stopped.person.as_str())).await;
     let rows = all.iter().map(|stopped| {
         let what = match stopped.host.as_str() {
-            _ if stopped.leavers => "people whom the directory would lock out".to_owned(),
-            "" => "a text or a file".to_owned(),
+            _ if stopped.leavers => "mass deactivation from LDAP or SCIM".to_owned(),
+            "" => "a message or a file".to_owned(),
             host => format!("a link to {host}"),
         };
         let time = |at: &Option<prost_types::Timestamp>| {
@@ -278,7 +285,7 @@ async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
         let name = names.show(&stopped.person).to_owned();
         vec![stopped.person.clone(), name, what, stopped.talks.to_string(), time(&stopped.since), time(&stopped.until)]
     });
-    render::table(&["id", "person", "what", "how many", "stopped", "until"], rows)
+    render::table(&["id", "person", "what", "count", "stopped", "until"], rows)
 }
 
 #[cfg(test)]

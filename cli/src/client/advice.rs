@@ -8,15 +8,15 @@ use hansard_proto::reason;
 pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
     let error = error.downcast_ref::<ClientError>()?;
     Some(match error {
-        ClientError::Unreachable(_) => "check --router (or HANSARD_ROUTER), and that the router runs",
+        ClientError::Unreachable(_) => "check --router (or HANSARD_ROUTER), and that the router is running",
         ClientError::Unknown { request_id: Some(_), detail } if detail.reason == reason::OFFICE_ALONE => {
-            "your office is cut off: repeat the command with --request-id and this id once the line is back, or talk on \
-             here by `hansard room branch ROOM`"
+            "your office is isolated: retry with --request-id and this id when the WAN link is restored, or continue \
+             in a local room with `hansard room branch ROOM`"
         }
         ClientError::Unknown { request_id: Some(_), .. } => {
-            "repeat the command with --request-id and this id: it has one effect, however often it is repeated"
+            "retry the command with --request-id and this id; it takes effect at most once"
         }
-        ClientError::Unknown { .. } => "try it again: it changes nothing",
+        ClientError::Unknown { .. } => "it is safe to retry the command",
         _ => of_reason(error.reason()?)?,
     })
 }
@@ -27,12 +27,12 @@ fn of_reason(name: &str) -> Option<&'static str> {
     }
     Some(match name {
         reason::TOKEN_EXPIRED | reason::TOKEN_REVOKED | reason::TOKEN_INVALID | reason::TOKEN_MISSING => {
-            "give a good one with --token, HANSARD_TOKEN or HANSARD_TOKEN_FILE"
+            "provide a valid token with --token, HANSARD_TOKEN or HANSARD_TOKEN_FILE"
         }
-        reason::STORAGE_FULL => "the cluster's disks are nearly full: tell its operators",
-        reason::LEASE_OVER | reason::META_UNHEARD => "an office is cut off: see `hansard cluster status`",
+        reason::STORAGE_FULL => "the cluster's disks are nearly full: contact an operator",
+        reason::LEASE_OVER | reason::META_UNHEARD => "an office is isolated: see `hansard cluster status`",
         reason::NO_OFF_SITE_COPY => "the office is isolated and in strict mode: see `hansard cluster status`",
-        reason::RESCUE_UNDER_WAY => "a lost office is being rescued: see `hansard cluster status`",
+        reason::RESCUE_UNDER_WAY => "a forced failover is in progress: see `hansard cluster status`",
         _ => return None,
     })
 }
@@ -40,22 +40,22 @@ fn of_reason(name: &str) -> Option<&'static str> {
 fn of_refusal(refusal: Refusal) -> Option<&'static str> {
     Some(match refusal {
         Refusal::RoomUnknown => {
-            "see `hansard room list`; private rooms show to their members only: ask for an invitation"
+            "see `hansard room list`; private rooms are visible only to members, so you may need an invitation"
         }
-        Refusal::NotMember => "enter it with `hansard room join`, or ask an owner for an invitation",
+        Refusal::NotMember => "join the room with `hansard room join`, or ask an owner for an invitation",
         Refusal::Removed => "an owner has to invite you again",
-        Refusal::LastOwner => "make somebody else an owner first: `hansard room role ROOM PERSON owner`",
-        Refusal::NotAllowed => "your role does not allow it; an owner can do it, or change your role",
+        Refusal::LastOwner => "make another member an owner first: `hansard room role ROOM USER owner`",
+        Refusal::NotAllowed => "your role does not allow this; ask a room owner to do it or to change your role",
         Refusal::NoticeNotAccepted => {
-            "read it by `hansard audit notice show`, and accept it by `hansard audit notice accept`"
+            "read the notice with `hansard audit notice show`, and accept it with `hansard audit notice accept`"
         }
         Refusal::KeptApart | Refusal::ContactNeeded => {
-            "`hansard policy explain` with your name and theirs says why, and whom to ask"
+            "`hansard policy explain USER` shows which rule applies and who can approve the contact"
         }
-        Refusal::RoomArchived => "an owner brings it back by `hansard room unarchive ROOM`",
-        Refusal::GroupTalkFull => "make it a room first: `hansard room rename ROOM NAME`",
-        Refusal::NotScheduled | Refusal::TooManyScheduled => "`hansard scheduled` shows what waits to be sent",
-        Refusal::NotAsked => "`hansard confirmations` shows what you are asked to confirm",
+        Refusal::RoomArchived => "an owner can reopen the room with `hansard room unarchive ROOM`",
+        Refusal::GroupTalkFull => "convert the group DM to a room first: `hansard room rename ROOM NAME`",
+        Refusal::NotScheduled | Refusal::TooManyScheduled => "`hansard scheduled` lists your scheduled messages",
+        Refusal::NotAsked => "`hansard confirmations` lists the messages awaiting your confirmation",
         Refusal::NotOperator => "use a token with the role \"operator\"",
         _ => return None,
     })
@@ -75,7 +75,7 @@ mod tests {
         };
         assert!(advice(&refused("NOT_MEMBER")).unwrap().contains("room join"));
         assert!(advice(&refused("NOT_OPERATOR")).unwrap().contains("role \"operator\""));
-        assert!(advice(&refused("STORAGE_FULL")).unwrap().contains("operators"));
+        assert!(advice(&refused("STORAGE_FULL")).unwrap().contains("contact an operator"));
         assert!(advice(&refused("SOMETHING_NEW")).is_none());
         let unknown = |request_id| ClientError::Unknown { detail: Box::default(), request_id };
         assert!(advice(&unknown(Some("ab".into())).into()).unwrap().contains("--request-id"));

@@ -18,104 +18,113 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 /// The commands that talk to a router.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClientCommand {
-    /// Create rooms, and govern who is in them.
+    /// Create and manage rooms and their members.
     Room(RoomArgs),
-    /// Open the direct room of you and somebody else, or a group talk with two to six others.
+    /// Open a direct message with one user, or a group DM with two to six.
     ///
-    /// Other commands take the people for the room: bob for a direct room, bob,carol for a group talk.
+    /// In other commands, use the user names as the room: bob for a direct message, or bob,carol for a group DM.
     Dm(DmArgs),
-    /// Say something in a room; prints the room, seq and time once it is committed.
+    /// Send a message to a room.
+    ///
+    /// Prints the room, sequence number (seq) and time once the message is committed.
     Send(SendArgs),
-    /// Show your messages that are to be sent later or were refused then, or take one back.
+    /// List, confirm or cancel your scheduled messages.
     Scheduled(super::schedule::ScheduledArgs),
-    /// Send a copy of a message to another room, with its author and a link to it.
+    /// Forward a message to another room, with its author and a link to the original.
     Forward(super::quote::ForwardArgs),
-    /// Say something below a quote of a message, in the same room.
+    /// Quote a message and add a comment, in the same room.
     Quote(super::quote::QuoteArgs),
-    /// Confirm that you have read a message that asks for it. It can't be taken back.
+    /// Confirm that you have read a message. This cannot be undone.
     Confirm(super::confirmations::ConfirmArgs),
-    /// Show the messages that you have yet to confirm; ask others to confirm one, and see who has.
+    /// List the messages awaiting your read confirmation, or request confirmations.
     Confirmations(super::confirmations::ConfirmationsArgs),
-    /// List and store files that came with messages.
+    /// List and download attached files.
     File(FileArgs),
-    /// Show what happens in a room, from its first entry on.
+    /// Print a room's messages and follow new ones.
     Tail(TailArgs),
-    /// Show a room's newest history, or a part of it.
+    /// Show a room's message history.
     ///
-    /// Messages are shown as they read now, in local time. With --output json: from the first entry on, each as it was written.
+    /// By default, shows the latest messages with edits applied, in local time. With --output json, starts at the first
+    /// entry and shows each message as originally written.
     History(HistoryArgs),
-    /// Put a new text in the place of one of your messages.
+    /// Edit one of your messages.
     Edit(EditArgs),
-    /// Hide a message.
-    Redact(RedactArgs),
-    /// React to a message with an emoji or a word, or take that reaction away.
-    React(ReactArgs),
-    /// Show who reacts to a message, and with what.
-    Reactions(ReactionsArgs),
-    /// Mark a room as read up to a seq.
-    Read(ReadArgs),
-    /// Mark a room as unread from a message on, for yourself alone, or clear that mark.
-    MarkUnread(MarkUnreadArgs),
-    /// Show how many messages you have not read.
-    Unread(UnreadArgs),
-    /// Say something in reply to a message: it stands in the room, and in the message's thread.
-    Reply(ReplyArgs),
-    /// Show a thread: the message that began it, and the replies.
-    Thread(ThreadArgs),
-    /// Pin a message to its room, or take the pin away.
-    Pin(PinArgs),
-    /// Show a room's pinned messages.
-    Pins(PinsArgs),
-    /// Show what was said to you over all rooms, newest first.
-    Mentions(MentionsArgs),
-    /// Show mentions, and replies in threads that you follow, newest first.
-    Inbox(MentionsArgs),
-    /// List the threads that you follow, the one with the newest reply first; follow one, or stop that.
-    Threads(super::followed::ThreadsArgs),
-    /// Start or join a meeting at the company's provider. What is said there is not on the record.
-    Call(super::calls::CallArgs),
-    /// Keep a message for later, for yourself alone, or take it off that list.
-    Save(super::saved::SaveArgs),
-    /// Show your saved messages, the last one first.
-    Saved(ConnectArgs),
-    /// Find what was said in your rooms, newest first.
+    /// Delete a message.
     ///
-    /// Every word must be there, whatever its case and accents. Also: '"in quotes"' for words one after the other, deploy* for words that
-    /// begin so, from:ann, in:ops, after:2026-03-01 (from that day on), before:2026-04, on:2026-03-17, has:mentions (of you).
+    /// This cannot be undone. The text is hidden from the room, but remains in the audit log for auditors.
+    Redact(RedactArgs),
+    /// Add or remove a reaction.
+    React(ReactArgs),
+    /// List the reactions to a message.
+    Reactions(ReactionsArgs),
+    /// Mark a room as read up to a message.
+    Read(ReadArgs),
+    /// Mark a room as unread from a message onwards, or clear the mark.
+    MarkUnread(MarkUnreadArgs),
+    /// Show your unread message counts.
+    Unread(UnreadArgs),
+    /// Reply in a message's thread. The reply also appears in the room.
+    Reply(ReplyArgs),
+    /// Show a thread's first message and its replies.
+    Thread(ThreadArgs),
+    /// Pin or unpin a message.
+    Pin(PinArgs),
+    /// List a room's pinned messages.
+    Pins(PinsArgs),
+    /// List the messages that mention you, newest first.
+    Mentions(MentionsArgs),
+    /// List your mentions and the replies in threads you follow, newest first.
+    Inbox(MentionsArgs),
+    /// List the threads you follow, or follow or unfollow a thread.
+    Threads(super::followed::ThreadsArgs),
+    /// Start or join a call at your company's meeting provider. Hansard does not record calls.
+    Call(super::calls::CallArgs),
+    /// Add a message to your private saved list, or remove it.
+    Save(super::saved::SaveArgs),
+    /// List your saved messages, most recently saved first.
+    Saved(ConnectArgs),
+    /// Search the messages in your rooms.
+    ///
+    /// Results contain every word of the query, ignoring case and accents. Use '"two words"' for an exact phrase and
+    /// deploy* for a prefix.
+    ///
+    /// Filters: from:ann, in:ops, after:2026-03-01 (including that day), before:2026-04, on:2026-03-17, has:mentions
+    /// (messages that mention you).
     Search(SearchArgs),
-    /// List, find, invite and lock out people.
+    /// List, find, invite and deactivate users, and manage bots.
     People(PeopleArgs),
-    /// Show your colleagues, with what they do, their office and their local time.
+    /// List colleagues with their job title, office and local time.
     Directory(super::directory::DirectoryArgs),
-    /// Set or remove your picture.
+    /// Set, download or remove an avatar.
+    #[command(name = "avatar", alias = "face")]
     Face(super::pictures::FaceArgs),
-    /// Make and change groups of people, to mention them.
+    /// Manage user groups for mentions.
     Group(super::groups::GroupArgs),
-    /// Add and remove emoji of your own.
+    /// Manage custom emoji.
     Emoji(super::pictures::EmojiArgs),
-    /// See, check and change the rule book: who may talk to whom.
+    /// Show, test and change the policy that controls who can communicate with whom.
     Policy(PolicyArgs),
-    /// Ask for contacts, and approve them, where the rule book wants that.
+    /// Request and approve contacts between users, where the policy requires it.
     Contact(ContactArgs),
-    /// Say who operates the cluster, by two people; stop accounts that do harm.
+    /// Manage operators, approve requests and suspend abusive accounts.
     Operator(OperatorArgs),
-    /// See and change the cluster.
+    /// Show the cluster's status, and manage nodes, shards and offices.
     Cluster(ClusterArgs),
 }
 
 /// Whom a message mentions, and whether it is meant so.
 #[derive(Debug, Args)]
 pub(crate) struct MentionArgs {
-    /// Mention somebody: an id, or the subject of the person's tokens. May be given again.
+    /// Mention a user, by id or token subject. Can be repeated.
     #[arg(long, value_name = "PERSON")]
     pub(crate) mention: Vec<String>,
-    /// Mention everybody in the room.
+    /// Mention all members of the room.
     #[arg(long)]
     pub(crate) mention_all: bool,
-    /// Mention those in the room who are members of a group: its id, or a name of `hansard group list`. May be given again.
+    /// Mention the room members who are in this group (an id, or a name from `hansard group list`). Can be repeated.
     #[arg(long, value_name = "GROUP")]
     pub(crate) mention_group: Vec<String>,
-    /// It is meant so, though a content rule of the company has asked.
+    /// Proceed despite a content rule's warning.
     #[arg(long)]
     pub(crate) confirmed: bool,
 }
@@ -131,11 +140,11 @@ pub(crate) struct ReplyArgs {
     pub(crate) repeat: RepeatArgs,
     #[command(flatten)]
     pub(crate) mentions: MentionArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
-    /// What to say.
+    /// The message text.
     #[arg(allow_hyphen_values = true)]
     pub(crate) text: String,
 }
@@ -145,11 +154,11 @@ pub(crate) struct ReplyArgs {
 pub(crate) struct ThreadArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The seq of the message that began the thread.
+    /// The sequence number of the thread's first message.
     pub(crate) seq: u64,
-    /// How many messages, the newest ones.
+    /// Maximum number of messages, counted from the newest.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub(crate) limit: u32,
 }
@@ -161,11 +170,11 @@ pub(crate) struct PinArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
-    /// Take the pin away.
+    /// Unpin the message.
     #[arg(long)]
     pub(crate) remove: bool,
 }
@@ -175,7 +184,7 @@ pub(crate) struct PinArgs {
 pub(crate) struct PinsArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
 }
 
@@ -184,7 +193,7 @@ pub(crate) struct PinsArgs {
 pub(crate) struct MentionsArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// How many, the newest ones.
+    /// Maximum number of results, counted from the newest.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub(crate) limit: u32,
 }
@@ -194,13 +203,13 @@ pub(crate) struct MentionsArgs {
 pub(crate) struct SearchArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// What to look for.
+    /// The search query.
     #[arg(required = true, value_name = "WORDS")]
     pub(crate) words: Vec<String>,
-    /// What fits best first, instead of the newest.
+    /// Sort by relevance instead of newest first.
     #[arg(long)]
     pub(crate) best: bool,
-    /// At most how many messages.
+    /// Maximum number of results.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub(crate) limit: u32,
 }
@@ -212,7 +221,7 @@ pub(crate) struct DmArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The others: each an id, or the subject of the person's tokens.
+    /// The other users, each by id or token subject.
     #[arg(required = true, value_name = "PERSON")]
     pub(crate) people: Vec<String>,
 }
@@ -228,12 +237,12 @@ pub(crate) struct SendArgs {
     pub(crate) repeat: RepeatArgs,
     #[command(flatten)]
     pub(crate) mentions: MentionArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// Send a file with it. May be given again, up to ten times.
+    /// Attach a file. Can be repeated, for up to ten files.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["at", "morning_of"])]
     pub(crate) file: Vec<PathBuf>,
-    /// What to say; `-` sends each line of standard input. Nothing is needed where a file is sent.
+    /// The message text, or `-` to send each line of standard input as a message. Optional with --file.
     #[arg(allow_hyphen_values = true, required_unless_present = "file")]
     pub(crate) text: Option<String>,
 }
@@ -243,12 +252,12 @@ pub(crate) struct SendArgs {
 pub(crate) struct TailArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// Where to start: `now`, or a seq; the first entry if not said.
+    /// The sequence number to start from, or `now` for new events only.
     #[arg(long, value_parser = parse_from, default_value = "1", value_name = "now|SEQ")]
     pub(crate) from: TailFrom,
-    /// Stop after so many events.
+    /// Exit after this many events.
     #[arg(long)]
     pub(crate) count: Option<u64>,
 }
@@ -265,7 +274,7 @@ pub(crate) enum TailFrom {
 fn parse_from(text: &str) -> Result<TailFrom, String> {
     match text {
         "now" => Ok(TailFrom::Now),
-        number => number.parse().map(TailFrom::Seq).map_err(|_| "write `now` or a seq such as 17".to_owned()),
+        number => number.parse().map(TailFrom::Seq).map_err(|_| "expected `now` or a sequence number such as 17".to_owned()),
     }
 }
 
@@ -274,30 +283,30 @@ fn parse_from(text: &str) -> Result<TailFrom, String> {
 pub(crate) struct HistoryArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The oldest events above this seq.
+    /// Show the events that follow this sequence number.
     #[arg(long, conflicts_with = "before")]
     pub(crate) after: Option<u64>,
-    /// The newest events below this seq.
+    /// Show the events that precede this sequence number.
     #[arg(long)]
     pub(crate) before: Option<u64>,
-    /// How many events.
+    /// Maximum number of events.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub(crate) limit: u32,
-    /// Seconds, such as 0.5, at most 60: a view of this age will do, which a node at the router's site may have. How old it is, is
-    /// told on stderr.
+    /// Accept data up to this many seconds old (0.001 to 60), so that a node at the router's site can answer. The
+    /// data's age is printed to stderr.
     #[arg(long, value_name = "SECONDS", value_parser = parse_age)]
     pub(crate) max_staleness: Option<Duration>,
-    /// If the room's home can't be reached, take it as it stood when it last could; as of when is told on stderr. Tables
-    /// do so by themselves.
+    /// If the room's home office is unreachable, show the last known state and print its time to stderr. Table output
+    /// does this by default.
     #[arg(long, conflicts_with = "max_staleness")]
     pub(crate) as_of: bool,
 }
 
 fn parse_age(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().filter(|seconds| (0.001..=60.0).contains(seconds));
-    seconds.map(Duration::from_secs_f64).ok_or_else(|| "write seconds from 0.001 to 60".to_owned())
+    seconds.map(Duration::from_secs_f64).ok_or_else(|| "expected a number of seconds from 0.001 to 60".to_owned())
 }
 
 /// `edit ROOM SEQ TEXT`
@@ -309,9 +318,9 @@ pub(crate) struct EditArgs {
     pub(crate) repeat: RepeatArgs,
     #[command(flatten)]
     pub(crate) mentions: MentionArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
     /// The new text.
     #[arg(allow_hyphen_values = true)]
@@ -325,11 +334,11 @@ pub(crate) struct RedactArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
-    /// Why, for the record.
+    /// The reason, recorded in the audit log.
     #[arg(long, default_value = "")]
     pub(crate) reason: String,
 }
@@ -341,13 +350,13 @@ pub(crate) struct ReactArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
     /// An emoji or a word, 1 to 40 bytes.
     pub(crate) reaction: String,
-    /// Take the reaction away.
+    /// Remove the reaction.
     #[arg(long)]
     pub(crate) remove: bool,
 }
@@ -357,9 +366,9 @@ pub(crate) struct ReactArgs {
 pub(crate) struct ReactionsArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     pub(crate) seq: u64,
 }
 
@@ -370,9 +379,9 @@ pub(crate) struct MarkUnreadArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// The first message that is to count as unread.
+    /// The sequence number of the first message to mark as unread.
     #[arg(required_unless_present = "clear", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) seq: Option<u64>,
     /// Clear the mark.
@@ -387,9 +396,9 @@ pub(crate) struct ReadArgs {
     pub(crate) options: ConnectArgs,
     #[command(flatten)]
     pub(crate) repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     pub(crate) room: String,
-    /// All up to here is read.
+    /// The sequence number of the last message to mark as read.
     pub(crate) seq: u64,
 }
 
@@ -398,7 +407,7 @@ pub(crate) struct ReadArgs {
 pub(crate) struct UnreadArgs {
     #[command(flatten)]
     pub(crate) options: ConnectArgs,
-    /// Which rooms; all of yours if not said.
+    /// The rooms to show [default: all your rooms].
     pub(crate) rooms: Vec<String>,
 }
 
@@ -427,50 +436,59 @@ pub(crate) struct ClusterArgs {
 /// What to do with the cluster. A NODE is an id or a name; a SHARD is an id, an ordinal, or `meta`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Show nodes, shards, and who leads what.
+    /// Show the nodes, the shards and their leaders.
     Status,
-    /// Tell what a year takes on the disks, by person, room and shard, from what was measured; and what all that is stored takes and costs over some years.
+    /// Forecast storage use and cost from the measured growth.
     Forecast(ForecastArgs),
-    /// Give a standby node its share of the shards.
+    /// Activate a standby node, so that it receives its share of the replicas.
     Join {
         /// The node's id or name.
         node: String,
     },
-    /// Move every replica off a node, then remove it for good.
+    /// Move all replicas off a node, then permanently remove it from the cluster.
+    ///
+    /// WARNING: this cannot be undone. The node can never start again with its current data directory.
     Decommission {
         /// The node's id or name.
         node: String,
     },
-    /// Hand a shard's leadership to another voter, which keeps it until `cluster rebalance`.
+    /// Transfer a shard's leadership to another voter, and pin it there until `cluster rebalance`.
     Transfer {
         /// The shard's id or name.
         shard: String,
-        /// Who should lead: a node's id or name.
+        /// The new leader's node id or name.
         to: String,
     },
-    /// Move a shard's replica from one node to another, where it stays until `cluster rebalance`.
+    /// Move a shard's replica to another node, and pin it there until `cluster rebalance`.
     Move {
         /// The shard's id or name.
         shard: String,
-        /// The node to retire, by id or name.
+        /// The source node's id or name.
         from: String,
-        /// The node to take its place, by id or name.
+        /// The destination node's id or name.
         to: String,
     },
-    /// Let the cluster place a shard by itself again, after `cluster transfer` and `cluster move`.
+    /// Resume automatic placement of shards pinned by `cluster transfer` or `cluster move`.
     Rebalance {
-        /// The shard's id or name; all that an operator has placed, if none is named.
+        /// The shard's id or name [default: all pinned shards].
         shard: Option<String>,
     },
-    /// Show the offices: their shards, their leases, and whether their shards have come home.
+    /// List the offices, their settings, and how many of their shards have finished moving there.
     Offices,
-    /// Set an office.
+    /// Configure an office.
     #[command(subcommand)]
     Office(OfficeCommand),
-    /// Ask for the shards of an office that is lost to go on from their copies outside; another operator says yes. Its
-    /// nodes never come back, and what only they had is given up.
+    /// Fail over a destroyed office's shards to their off-site replicas. Can lose data.
+    ///
+    /// WARNING: the office's nodes can never rejoin. Messages, deletions, member removals and revocations that were
+    /// stored only there are lost. If a disk survives, `hansard recover-office` can recover them.
+    ///
+    /// Requires approval by a second operator. The failover then waits for the office's lease to expire, unless you
+    /// pass --gone. Do not use this for a network partition: an isolated office recovers by itself when it reconnects.
+    #[command(name = "failover", alias = "rescue")]
     Rescue(super::rescue::RescueArgs),
-    /// Raise the feature level to the newest that all nodes can serve: earlier releases cannot be started on this data
-    /// again.
+    /// Raise the feature level to the highest that all nodes support.
+    ///
+    /// WARNING: you lose the ability to roll back. Earlier releases can no longer start on this data.
     Upgrade,
 }

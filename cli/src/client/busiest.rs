@@ -15,10 +15,10 @@ use crate::parse::duration;
 pub(crate) struct BusiestArgs {
     #[command(flatten)]
     options: ConnectArgs,
-    /// What they have written within this time, at most a day.
-    #[arg(long, default_value = "1h", value_parser = duration::parse, value_name = "SPAN")]
+    /// Count messages from this far back, at most 1d.
+    #[arg(long, default_value = "1h", value_parser = duration::parse, value_name = "DURATION")]
     since: Duration,
-    /// How many people at most.
+    /// Maximum number of users.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=1_000), value_name = "N")]
     most: u32,
 }
@@ -52,6 +52,6 @@ pub(super) async fn run(args: &BusiestArgs) -> anyhow::Result<()> {
     });
     render::table(&["person", "id", "messages", "other entries", "bytes"], rows)?;
     let since = found.since.map_or_else(String::new, |since| render::local_time(since.seconds));
-    let how = if found.estimated { ", estimated by some of the entries, as there are very many" } else { "" };
-    print::line(&format!("By the record since {since}{how}."))
+    let how = if found.estimated { "(estimated from a sample because of the volume)" } else { "" };
+    print::line(&format!("Counted from the audit log since {since}{how}."))
 }

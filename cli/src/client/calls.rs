@@ -21,22 +21,22 @@ pub(crate) struct CallArgs {
 
 #[derive(Debug, Subcommand)]
 enum CallCommand {
-    /// Invite a room to a meeting.
+    /// Start a call and post the invitation in a room.
     Start {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// A meeting of your own, such as at Zoom or Teams [default: a new one].
+        /// The link to an existing meeting, such as in Zoom or Teams [default: create a new meeting].
         #[arg(long, value_name = "URL")]
         link: Option<String>,
-        /// A content rule has asked whether it is meant so: say yes.
+        /// Proceed despite a content rule's warning.
         #[arg(long)]
         confirmed: bool,
     },
-    /// Print the link by which you get into a call. That you asked for it is on the record.
+    /// Print the link for joining a call. Your request is recorded in the audit log.
     Join {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The seq of the message that started it.
+        /// The sequence number of the message that started the call.
         seq: u64,
     },
 }

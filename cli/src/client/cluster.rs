@@ -36,26 +36,27 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         ClusterCommand::Join { node } => {
             let node = node_id(&client, &node).await?;
             let response = client.join_node(node).await?;
-            (format!("node {node} gets its share; see `hansard cluster status`"), render::object(&response)?)
+            (format!("node {node} is joining and will receive replicas; see `hansard cluster status`"), render::object(&response)?)
         }
         ClusterCommand::Decommission { node } => {
             let node = node_id(&client, &node).await?;
             let response = client.decommission_node(node).await?;
-            (format!("node {node} is being emptied; see `hansard cluster status`"), render::object(&response)?)
+            (format!("node {node} is being decommissioned; see `hansard cluster status`"), render::object(&response)?)
         }
         ClusterCommand::Transfer { shard, to } => {
             let to = node_id(&client, &to).await?;
             let response = client.transfer_leader(&shard, to).await?;
             let text =
-                format!("shard {shard}: node {to} was asked to lead, and keeps it until `hansard cluster rebalance`");
+                format!("shard {shard}: transferring leadership to node {to}, pinned until `hansard cluster rebalance`");
             (text, render::object(&response)?)
         }
         ClusterCommand::Move { shard, from, to } => {
             let (from, to) = (node_id(&client, &from).await?, node_id(&client, &to).await?);
             let response = client.move_replica(&shard, from, to).await?;
-            let mut text = format!("shard {shard} moves from node {from} to node {to}");
+            let mut text = format!("moving shard {shard} from node {from} to node {to}");
             if client.cluster_status().await.is_ok_and(|status| u64::from(status.level) < PLACEMENT_ORDERS) {
-                text += "; below feature level 3 the cluster moves it back if a site or a node has too many by that";
+                text += "; below feature level 3, the cluster reverses a move that leaves a site or node with too many \
+                     replicas";
             }
             (text, render::object(&response)?)
         }
@@ -68,8 +69,8 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
                 client.rebalance_shard(shard).await?;
             }
             let text = match shards.is_empty() {
-                true => "the cluster places all shards by itself already".to_owned(),
-                false => format!("the cluster places by itself again: shard {}", shards.join(", ")),
+                true => "all shards are already placed automatically".to_owned(),
+                false => format!("resumed automatic placement of shard {}", shards.join(", ")),
             };
             (text, [("shards".to_owned(), shards.into())].into_iter().collect())
         }
@@ -103,11 +104,11 @@ fn named(status: &GetClusterStatusResponse, name: &str) -> anyhow::Result<u64> {
         [node] => Ok(node.id),
         [] => {
             let names: Vec<_> = living.iter().map(|known| known.name.as_str()).collect();
-            Err(Failure::not_found(format!("no node is named {name:?}; there are {}", names.join(", "))).into())
+            Err(Failure::not_found(format!("no node is named {name:?}; the nodes are {}", names.join(", "))).into())
         }
         _ => {
             let ids: Vec<_> = found.iter().map(|node| format!("{} in {}", node.id, node.site)).collect();
-            anyhow::bail!("several nodes are named {name:?}; say which by its id: {}", ids.join(", "))
+            anyhow::bail!("several nodes are named {name:?}; use one of these ids: {}", ids.join(", "))
         }
     }
 }
@@ -137,21 +138,22 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     let names = |ids: &[u64]| ids.iter().map(|id| name(*id)).collect::<Vec<_>>().join(" ");
     print::line(&format!("cluster {}", status.cluster))?;
     if status.for_load_tests {
-        print::line("FOUNDED FOR LOAD TESTS: it takes simulated people, and is no place for a company's record")?;
+        print::line("LOAD-TEST CLUSTER: accepts simulated users; do not use it for production data")?;
     }
     super::cut_off::lines(status).iter().try_for_each(|line| print::line(line))?;
     let since = status.level_since.as_ref().map_or_else(String::new, |since| format!(" since {since}"));
     print::line(&format!("feature level {}{since}", status.level))?;
     if !status.upgrade_waits_for.is_empty() {
-        print::line(&format!("the next level waits: {}", render::printable(&status.upgrade_waits_for)))?;
+        print::line(&format!("next feature level pending: {}", render::printable(&status.upgrade_waits_for)))?;
     }
     status.rescues.iter().try_for_each(|rescue| print::line(&super::rescue::line(rescue)))?;
     if let Some(doubted) = &status.doubted_time {
         let time = |at: Option<&Timestamp>| at.map_or_else(String::new, ToString::to_string);
         let hours = doubted.left.as_ref().map_or(0, |left| left.seconds / 3_600);
         print::line(&format!(
-            "CLOCKS NOT BELIEVED: they say {}, and the cluster goes by {}. Until it believes them, in {hours} hours or by `hansard \
-             operator believe-clocks`, nothing is erased by its age and no act takes effect by itself that was not due before",
+            "CLOCKS NOT TRUSTED: the node clocks show {}, but the trusted cluster time is {}. The new time is \
+             accepted in {hours} hours, or after `hansard operator trust-clocks`. Until then, message expiry and \
+             automatic approvals follow the trusted time",
             time(doubted.clocks.as_ref()),
             time(doubted.believed.as_ref()),
         ))?;
@@ -185,7 +187,8 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     let living = status.nodes.iter().filter(|node| node.state() != NodeState::Decommissioned).count();
     if living >= CROWDED_NODES {
         print::line(&format!(
-            "{living} of at most {MAX_NODES} nodes: beyond that none can join or be replaced. Decommission those that are gone"
+            "{living} of at most {MAX_NODES} nodes are registered. At the limit, no node can join or be replaced. \
+             Decommission nodes that no longer exist"
         ))?;
     }
     let shards = status.shards.iter().map(|shard| {
@@ -246,7 +249,7 @@ mod tests {
         ];
         let status = GetClusterStatusResponse { nodes, ..GetClusterStatusResponse::default() };
         assert_eq!(named(&status, "a").unwrap(), 2);
-        assert!(named(&status, "b").unwrap_err().to_string().contains("by its id: 3"));
+        assert!(named(&status, "b").unwrap_err().to_string().contains("these ids: 3"));
         assert!(named(&status, "c").unwrap_err().to_string().contains("no node is named"));
     }
 }

@@ -23,9 +23,9 @@ pub(crate) struct ConfirmArgs {
     options: ConnectArgs,
     #[command(flatten)]
     repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     seq: u64,
 }
 
@@ -42,36 +42,38 @@ pub(crate) struct ConfirmationsArgs {
 
 #[derive(Debug, Subcommand)]
 enum ConfirmationsCommand {
-    /// Ask those who see a message of yours to confirm it. It can't be edited from then on; asking again moves the time.
+    /// Request read confirmations for one of your messages.
+    ///
+    /// You can no longer edit the message afterwards. Run the command again to change the deadline.
     Ask {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The message's seq.
+        /// The message's sequence number (seq) in the room.
         seq: u64,
-        /// Until when: a while, such as 3d, or a time, such as "2027-03-01 17:00".
+        /// The deadline: a duration such as 3d, or a time such as "2027-03-01 17:00".
         #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
         until: Timestamp,
     },
-    /// For a message's author and the room's owners: show who has confirmed it when, and who has not.
+    /// Show which members have confirmed a message, and when (author and room owners only).
     Who {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The message's seq.
+        /// The message's sequence number (seq) in the room.
         seq: u64,
-        /// Only those who have not.
+        /// List only members who have not confirmed.
         #[arg(long)]
         missing: bool,
     },
-    /// Remind those at once who have not confirmed a message of yours; at most once an hour.
+    /// Remind the members who have not confirmed your message, at most once an hour.
     Remind {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The message's seq.
+        /// The message's sequence number (seq) in the room.
         seq: u64,
     },
-    /// List a room's messages that ask to be confirmed, newest first.
+    /// List a room's messages that request confirmation, newest first.
     List {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
     },
 }

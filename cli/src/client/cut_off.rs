@@ -6,7 +6,7 @@ use crate::output::render;
 
 /// The lines that say whether a status may be old, and which offices are cut off.
 pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
-    let old = "UNCONFIRMED: no leader of meta answers; this is what one node has heard, and may be of an earlier time";
+    let old = "UNCONFIRMED: the meta shard has no reachable leader; this status comes from one node and may be out of date";
     status.unconfirmed.then(|| old.to_owned()).into_iter().chain(status.cut_off.iter().map(line)).collect()
 }
 
@@ -14,7 +14,7 @@ pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
 pub(super) fn warning(status: &GetClusterStatusResponse, site: &str) -> Option<String> {
     status.cut_off.iter().any(|office| office.site == site).then(|| {
         let site = render::printable(site);
-        format!("{site} does not answer: until it is back, it goes by the settings and the lease of before")
+        format!("{site} is unreachable, and keeps its previous settings and lease until it reconnects")
     })
 }
 
@@ -25,19 +25,22 @@ fn line(office: &CutOffice) -> String {
     let left = office.lease_left.map(|left| left.seconds);
     match (office.alone, left) {
         (true, Some(left @ 1..)) => {
-            format!("ALONE: {site} hears no meta{since}. Its rooms go on for another {}", span(left))
+            format!("ISOLATED: {site} has had no contact with the meta shard{since}. Its rooms accept messages for \
+                 another {}", span(left))
         }
-        (true, _) => format!("LEASE OVER: {site} hears no meta{since}. Its rooms take nothing until it does"),
+        (true, _) => format!("LEASE EXPIRED: {site} has had no contact with the meta shard{since}. Its rooms accept no messages until \
+             it reconnects"),
         (false, left) => {
             let lease = match left {
                 Some(left @ 1..) => format!(
-                    ". If it is alone, it goes by the lease of before the cut; by today's its rooms go on for about {}",
+                    ". An isolated office keeps the lease it had before the partition; by the current setting, it \
+                     expires in about {}",
                     span(left)
                 ),
-                Some(_) => ". Its lease is over by now".to_owned(),
+                Some(_) => ". Its lease has expired".to_owned(),
                 None => String::new(),
             };
-            format!("UNHEARD: no node of {site} answers{since}: it is cut off, or down{lease}")
+            format!("UNREACHABLE: no node in {site} has responded{since}; the office is isolated or down{lease}")
         }
     }
 }
@@ -60,9 +63,9 @@ mod tests {
             let lease_left = Some(prost_types::Duration { seconds, nanos: 0 });
             line(&CutOffice { site: "bangalore".into(), alone, since: None, lease_left })
         };
-        assert_eq!(said(true, 28_500), "ALONE: bangalore hears no meta. Its rooms go on for another 7 h 55 min");
-        assert!(said(true, 0).starts_with("LEASE OVER: bangalore"));
-        assert!(said(false, 90).starts_with("UNHEARD") && said(false, 90).ends_with("about 90 s"));
+        assert_eq!(said(true, 28_500), "ISOLATED: bangalore has had no contact with the meta shard. Its rooms accept messages for another 7 h 55 min");
+        assert!(said(true, 0).starts_with("LEASE EXPIRED: bangalore"));
+        assert!(said(false, 90).starts_with("UNREACHABLE") && said(false, 90).ends_with("about 90 s"));
     }
 
     #[test]
@@ -70,7 +73,7 @@ mod tests {
         let unheard = CutOffice { site: "bangalore".into(), ..Default::default() };
         let status = GetClusterStatusResponse { unconfirmed: true, cut_off: vec![unheard], ..Default::default() };
         let said = lines(&status);
-        assert!(said[0].starts_with("UNCONFIRMED") && said[1].starts_with("UNHEARD"), "{said:?}");
+        assert!(said[0].starts_with("UNCONFIRMED") && said[1].starts_with("UNREACHABLE"), "{said:?}");
         assert!(warning(&status, "bangalore").is_some() && warning(&status, "boston").is_none());
         assert!(lines(&GetClusterStatusResponse::default()).is_empty());
     }

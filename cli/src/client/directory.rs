@@ -15,7 +15,7 @@ use crate::output::{Output, render};
 pub(crate) struct DirectoryArgs {
     #[command(flatten)]
     options: ConnectArgs,
-    /// Beginnings of words of name, title, office or department, such as: denver eng
+    /// Filter by word prefixes in the name, job title, office or department, such as: denver eng
     words: Vec<String>,
 }
 
@@ -25,7 +25,7 @@ pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
     let people = pages::all(async |size, token| {
         let page = client.directory(&query, size, token).await?;
         if page.incomplete && token.is_empty() {
-            eprintln!("note: there are too many people to list; some are found only by their names");
+            eprintln!("note: there are too many users to list them all; some can only be found by name");
         }
         Ok((page.people, page.next_page_token))
     })

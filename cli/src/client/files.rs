@@ -27,22 +27,22 @@ pub(crate) struct FileArgs {
 pub(crate) enum FileCommand {
     /// List a room's files, newest first.
     List {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Of how many messages.
+        /// Maximum number of messages whose files are listed.
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
         limit: u32,
     },
-    /// Store a file of a message here; prints where.
+    /// Download an attached file and print its path.
     Get {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The message's seq.
+        /// The message's sequence number (seq) in the room.
         seq: u64,
-        /// Which of the message's files, if it has several.
+        /// The file's position among the message's attachments, starting at 1.
         #[arg(long, default_value_t = 1, value_name = "N")]
         number: usize,
-        /// Where to store it; a file that is there is left alone [default: its own name, in this directory].
+        /// The output file, which must not exist yet [default: the attachment's name, in the current directory].
         #[arg(long, value_name = "FILE")]
         to: Option<PathBuf>,
     },
@@ -84,15 +84,15 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
     let message = page.events.into_iter().find(|event| event.seq == seq);
     let files = message.map(|event| event.files).unwrap_or_default();
     let Some(file) = number.checked_sub(1).and_then(|at| files.get(at)) else {
-        return Err(Failure::not_found(format!("message {seq} has {} files that you can see", files.len())).into());
+        return Err(Failure::not_found(format!("file not found: message {seq} has {} files that you can see", files.len())).into());
     };
     let to = to.map_or_else(|| own_name(file), Path::to_owned);
     let shown = to.display();
-    let mut out = tokio::fs::File::create_new(&to).await.with_context(|| format!("can't write {shown} (--to)"))?;
+    let mut out = tokio::fs::File::create_new(&to).await.with_context(|| format!("cannot write {shown} (--to)"))?;
     let place = FilePlace { room: &room, seq, file: number };
     if let Err(error) = client.download(place, &mut out).await {
         // Half a file looks like a whole one.
-        tokio::fs::remove_file(&to).await.with_context(|| format!("{shown} is not complete: remove it"))?;
+        tokio::fs::remove_file(&to).await.with_context(|| format!("cannot remove the incomplete download {shown}; delete it manually"))?;
         return Err(error.into());
     }
     print::line(&shown.to_string())
@@ -108,7 +108,7 @@ fn own_name(file: &File) -> PathBuf {
 pub(super) async fn attach(client: &Client, mut draft: Draft, files: &[PathBuf]) -> Result<Draft> {
     for path in files {
         let shown = path.display();
-        let mut file = tokio::fs::File::open(path).await.with_context(|| format!("can't read {shown} (--file)"))?;
+        let mut file = tokio::fs::File::open(path).await.with_context(|| format!("cannot read {shown} (--file)"))?;
         let name = path.file_name().unwrap_or(Path::new("file").as_os_str()).to_string_lossy();
         draft = draft.attaching(client.upload(&name, &mut file).await?);
     }

@@ -17,7 +17,7 @@ pub(crate) struct ThreadsArgs {
     options: ConnectArgs,
     #[command(flatten)]
     repeat: RepeatArgs,
-    /// At most so many.
+    /// Maximum number of threads, counted from the one with the latest reply.
     #[arg(long, default_value_t = 50, value_name = "N")]
     limit: usize,
     #[command(subcommand)]
@@ -26,17 +26,17 @@ pub(crate) struct ThreadsArgs {
 
 #[derive(Debug, Subcommand)]
 enum ThreadsCommand {
-    /// Have a thread's replies come into your inbox.
+    /// Follow a thread, so that its replies appear in your inbox.
     Follow(ThreadName),
-    /// Stop that, until you write there again.
+    /// Unfollow a thread. Replying to it follows it again.
     Unfollow(ThreadName),
 }
 
 #[derive(Debug, Args)]
 struct ThreadName {
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     room: String,
-    /// The seq of a message of the thread.
+    /// The sequence number of any message in the thread.
     seq: u64,
 }
 

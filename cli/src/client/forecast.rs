@@ -24,26 +24,27 @@ const GB: f64 = 1e9;
 /// `cluster forecast`
 #[derive(Debug, Args)]
 pub(crate) struct ForecastArgs {
-    /// Over how many years.
+    /// The number of years to forecast.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     years: u32,
-    /// What you pay for a GB (10^9 bytes) in a month, such as 0.08: also tells what all of it costs, in the same currency.
+    /// Your storage price per GB (10^9 bytes) per month, such as 0.08. Adds a cost estimate in the same currency.
     #[arg(long, value_name = "MONEY", value_parser = parse_price)]
     price: Option<f64>,
-    /// The store of files that routers have, which is measured: a directory, or s3://BUCKET/PREFIX?region=REGION. Of many files it takes minutes.
+    /// Also measure the routers' file store: a directory, or s3://BUCKET/PREFIX?region=REGION. A large store takes
+    /// minutes.
     #[arg(long, value_name = "PLACE")]
     files: Option<String>,
-    /// How many search indexes there are: one at each site is enough.
+    /// The number of search indexes. One per site is enough.
     #[arg(long, default_value_t = 1, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(0..=1_000))]
     indexes: u32,
-    /// How many full backups are kept: 31 is one a day for 30 days.
+    /// The number of full backups that you keep. Daily backups kept for 30 days make 31.
     #[arg(long, default_value_t = 31, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(0..=10_000))]
     backups: u32,
 }
 
 fn parse_price(text: &str) -> Result<f64, String> {
     let price = text.parse().ok().filter(|price| (0.0..1e9).contains(price));
-    price.ok_or_else(|| "write what a GB costs in a month, such as 0.08".to_owned())
+    price.ok_or_else(|| "expected a price per GB per month, such as 0.08".to_owned())
 }
 
 /// Bytes that an entry takes on each replica's disk, its indexes included.
@@ -183,15 +184,16 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
         let [taken, entry, year] = [shard.bytes as f64, entry_bytes(shard), year_bytes(shard)].map(size);
         vec![shard.name.clone(), shard.rooms.to_string(), shard.entries.to_string(), taken, entry, year]
     });
-    render::table(&["shard", "rooms", "entries", "size", "an entry", "a year adds"], rows)?;
+    render::table(&["shard", "rooms", "entries", "size", "per entry", "yearly growth"], rows)?;
     print::line(&format!(
-        "\nAs in the last {:.1} days, a year adds {} to each replica of everything, {} on all disks together.",
+        "\nAt the rate of the last {:.1} days, one copy of all shards grows by {} a year, and all replicas together \
+         by {}.",
         sum.measured_seconds as f64 / 86_400.0,
         size(sum.year_bytes),
         size(sum.year_bytes_on_disks)
     ))?;
     print::line(&format!(
-        "That is {} for each of {} people, and {} for each of {} rooms.",
+        "That is {} for each of {} users, and {} for each of {} rooms.",
         size(each(sum.people)),
         sum.people,
         size(each(sum.rooms)),
@@ -205,23 +207,23 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
         [(*name).to_owned()].into_iter().chain(sizes).chain(cost).collect()
     });
     let span = if years == 1 { "1 year".to_owned() } else { format!("{years} years") };
-    let (after, costs) = (format!("after {span}"), format!("costs in {span}"));
-    let headers = ["stored", "now", "a year adds", &after, &costs];
+    let (after, costs) = (format!("after {span}"), format!("cost over {span}"));
+    let headers = ["stored", "now", "yearly growth", &after, &costs];
     render::table(&headers[..headers.len() - usize::from(args.price.is_none())], rows)?;
     print::line(&format!(
-        "\nThat is the record on all disks, {} search indexes, and {} full backups{}.",
+        "\nThis includes all replicas of the audit log, {} search indexes, and {} full backups{}.",
         args.indexes,
         args.backups,
         if files.is_some() { " with a copy of the files" } else { "" }
     ))?;
     if files.is_none() {
-        print::line("Files that people send are not in it, and often the largest part: name their store by --files.")?;
+        print::line("Attached files, often the largest part, are not included. To measure them, pass --files.")?;
     }
     print::line(
-        "Nobody knows how many people there will be, what retention will erase, or which exports you will keep.",
+        "The forecast does not account for user growth, retention or stored exports.",
     )?;
     if sum.measured_seconds < LITTLE {
-        print::line("A week or more would say it better.")?;
+        print::line("The forecast is more reliable with at least a week of data.")?;
     }
     Ok(())
 }

@@ -24,51 +24,51 @@ pub(crate) struct GroupArgs {
 
 #[derive(Debug, Subcommand)]
 enum GroupCommand {
-    /// List the groups that people have made.
+    /// List user-created groups.
     List {
-        /// Only those that this person is in.
+        /// List only the groups that this user belongs to.
         #[arg(long, value_name = "PERSON")]
         member: Option<String>,
     },
-    /// Make a group; prints its id. You are a member only if you name yourself.
+    /// Create a group and print its id. To be a member, include yourself in the list.
     Create {
-        /// Its name: 2 to 32 of a-z, 0-9, - and _.
+        /// The name: 2 to 32 characters from a-z, 0-9, - and _.
         name: String,
-        /// Whom: each an id, a user name, or the subject of the person's tokens.
+        /// The users, each by id, user name or token subject.
         #[arg(required = true, value_name = "PERSON")]
         people: Vec<String>,
     },
     /// List a group's members.
     Members {
-        /// The group: its name or its id.
+        /// The group's name or id.
         group: String,
     },
-    /// Add members to a group that you have made or are in.
+    /// Add members to a group that you created or belong to.
     Add {
-        /// The group: its name or its id.
+        /// The group's name or id.
         group: String,
-        /// Whom: each an id, a user name, or the subject of the person's tokens.
+        /// The users, each by id, user name or token subject.
         #[arg(required = true, value_name = "PERSON")]
         people: Vec<String>,
     },
-    /// Remove members, or yourself.
+    /// Remove members from a group, or leave it.
     Remove {
-        /// The group: its name or its id.
+        /// The group's name or id.
         group: String,
-        /// Whom: each an id, a user name, or the subject of the person's tokens.
+        /// The users, each by id, user name or token subject.
         #[arg(required = true, value_name = "PERSON")]
         people: Vec<String>,
     },
-    /// Give a group that you have made another name.
+    /// Rename a group that you created.
     Rename {
-        /// The group: its name or its id.
+        /// The group's name or id.
         group: String,
         /// The new name.
         name: String,
     },
-    /// End a group that you have made.
+    /// Delete a group that you created.
     End {
-        /// The group: its name or its id.
+        /// The group's name or id.
         group: String,
     },
 }
@@ -127,9 +127,9 @@ pub(super) async fn group_id(client: &Client, group: &str) -> Result<String> {
     let failure = match groups(client, "").await?.into_iter().find(|known| known.name == group) {
         Some(CustomGroup { id, shadowed: false, .. }) => return Ok(id),
         Some(CustomGroup { id, .. }) => {
-            Failure::usage(format!("a person or a group of the company is called {group:?} too: give the id, {id}"))
+            Failure::usage(format!("a user or company group is also named {group:?}; use the group's id, {id}"))
         }
-        None => Failure::not_found(format!("nobody has made a group {group:?}; see `hansard group list`")),
+        None => Failure::not_found(format!("group {group:?} not found; see `hansard group list`")),
     };
     Err(failure.into())
 }
@@ -144,11 +144,11 @@ async fn list(client: &Client, output: Output, member: &str) -> Result<()> {
     names.learn(client, groups.iter().map(|group| group.creator.as_str())).await;
     let rows = groups.into_iter().map(|group| {
         let state = match group {
-            CustomGroup { shadowed: true, .. } => "needs another name",
-            CustomGroup { joined: true, .. } => "you are in it",
+            CustomGroup { shadowed: true, .. } => "name conflict",
+            CustomGroup { joined: true, .. } => "member",
             _ => "",
         };
         vec![group.id, group.name, group.members.to_string(), names.show(&group.creator).to_owned(), state.to_owned()]
     });
-    render::table(&["id", "name", "members", "made by", "state"], rows)
+    render::table(&["id", "name", "members", "created by", "state"], rows)
 }

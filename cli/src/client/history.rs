@@ -55,17 +55,17 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
         tell_more(args, "newer", "--after", after);
     }
     if let Some(seconds) = reader.as_of_s {
-        eprintln!("({}; to talk on here: hansard room branch {})", render::as_of(seconds), shell_word(&args.room));
+        eprintln!("({}; to continue in a local room: hansard room branch {})", render::as_of(seconds), shell_word(&args.room));
     }
     if args.max_staleness.is_some() {
         // Not among the events, which a program may read.
-        eprintln!("(a view of at most {:.3} s ago)", reader.age.as_secs_f64());
+        eprintln!("(the data is at most {:.3} s old)", reader.age.as_secs_f64());
     }
     Ok(())
 }
 
 fn tell_more(args: &HistoryArgs, which: &str, flag: &str, seq: u64) {
-    eprintln!("({which} ones: hansard history {} {flag} {seq} --limit {})", shell_word(&args.room), args.limit);
+    eprintln!("({which} messages: hansard history {} {flag} {seq} --limit {})", shell_word(&args.room), args.limit);
 }
 
 /// What was read, oldest first.
@@ -110,14 +110,14 @@ impl Reader<'_> {
                 None => self.client.history(&self.room, after, before, size).await,
             }
         };
-        let mut page = waiting_for("the room's shard to give a page of its history", reading).await?;
+        let mut page = waiting_for("the room's shard to return its history", reading).await?;
         self.reactions.extend(page.reactions.drain(..).map(|of| (of.seq, of.counts)));
         self.replies.extend(page.threads.drain(..).map(|thread| (thread.seq, thread.replies)));
         let age = page
             .staleness
             .map(Duration::try_from)
             .transpose()
-            .context("the server told a negative age; please report this")?;
+            .context("the server returned a negative data age; please report this")?;
         self.age = self.age.max(age.unwrap_or_default());
         Ok(page)
     }

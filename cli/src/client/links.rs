@@ -14,7 +14,7 @@ pub(super) fn show(status: &GetClusterStatusResponse) -> anyhow::Result<()> {
     if !rows.iter().flatten().any(|cell| cell == "DOWN" || cell.starts_with("via ")) {
         return Ok(());
     }
-    print::line("LINKS: some sites do not reach each other directly")?;
+    print::line("LINKS: some sites cannot reach each other directly")?;
     let headers: Vec<&str> = ["from \\ to"].into_iter().chain(sites.iter().copied()).collect();
     render::table(&headers, sites.iter().zip(rows).map(|(from, row)| [vec![(*from).to_owned()], row].concat()))
 }

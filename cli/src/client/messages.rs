@@ -24,10 +24,10 @@ use crate::output::{Output, render};
 pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     let text = args.text.as_deref().unwrap_or_default();
     if text == "-" && args.repeat.request_id.is_some() {
-        return Err(Failure::usage("a request id is for one message: give its text, not `-`").into());
+        return Err(Failure::usage("--request-id applies to a single message; pass the text instead of `-`").into());
     }
     if text == "-" && !args.file.is_empty() {
-        return Err(Failure::usage("a file goes with one message: give its text, not `-`").into());
+        return Err(Failure::usage("--file applies to a single message; pass the text instead of `-`").into());
     }
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
@@ -38,7 +38,7 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
         return say(&client, &args.options, &room, &draft, send_at).await;
     }
     let mut lines = BufReader::new(tokio::io::stdin()).lines();
-    while let Some(line) = lines.next_line().await.context("can't read standard input")? {
+    while let Some(line) = lines.next_line().await.context("cannot read standard input")? {
         if line.is_empty() {
             continue;
         }
@@ -65,9 +65,9 @@ pub(super) async fn say(
             return render::message(&commit);
         }
         let row = vec![commit.room, commit.seq.to_string(), render::zoned_time(send_at.seconds)];
-        return render::table(&["room", "seq", "to be sent"], [row]);
+        return render::table(&["room", "seq", "send at"], [row]);
     }
-    let what = "the room's shard to commit the message; it is repeated meanwhile, and will be said at most once";
+    let what = "the room's shard to commit the message; retries cannot create a duplicate";
     let receipt = waiting_for(what, client.send_draft(room, draft)).await?;
     let provisional = client.is_provisional(&receipt);
     show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time, provisional })?;

@@ -18,35 +18,43 @@ const LEASE: Duration = Duration::from_secs(8 * 3_600);
 /// What to do with an office.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OfficeCommand {
-    /// Ask for a site to have shards of its own, and to go on while it is cut off; another operator says yes. What is
-    /// not given stays as it is.
+    /// Assign shards to an office, so that its rooms keep working during a network partition.
+    ///
+    /// Requires approval by a second operator. Options that you omit keep their current values; the defaults apply to a
+    /// new office.
+    ///
+    /// WARNING: unless --strict is true, messages acknowledged while the office is isolated have no off-site copy. They
+    /// can be lost if the office is destroyed before it reconnects.
     Set(SetArgs),
 }
 
 /// What shall hold for an office.
 #[derive(Debug, Args)]
 pub(crate) struct SetArgs {
-    /// The site, as its nodes and routers name it.
+    /// The office's name: the `site` setting of its nodes and routers.
     site: String,
-    /// How many shards are at home there; 0 spreads them again. Their rooms move with them.
+    /// The number of shards that have this office as their home; 0 spreads them across all sites again. Rooms move with
+    /// their shards.
     #[arg(long, value_name = "COUNT")]
     shards: Option<u32>,
-    /// Where their voters are [default: near].
+    /// The placement of each shard's voting replicas [default: near].
     #[arg(long)]
     form: Option<FormName>,
-    /// The lease: for how long it goes on while it is cut off, 4s to 30d [default: 8h].
-    #[arg(long, value_name = "SPAN", value_parser = crate::parse::duration::parse)]
+    /// How long the office keeps accepting messages while isolated, from 4s to 30d [default: 8h].
+    #[arg(long = "lease", alias = "alone", value_name = "DURATION", value_parser = crate::parse::duration::parse)]
     alone: Option<Duration>,
-    /// For how much of that time known people can still sign in there [default: all of it].
-    #[arg(long, value_name = "SPAN", value_parser = crate::parse::duration::parse)]
+    /// How long existing users can still sign in while the office is isolated [default: the entire lease].
+    #[arg(long, value_name = "DURATION", value_parser = crate::parse::duration::parse)]
     sign_in: Option<Duration>,
-    /// Whether a writer's ack waits for a copy outside the office [default: true].
-    #[arg(long, value_name = "BOOL")]
+    /// Wait for an off-site replica before acknowledging a message. If false, destruction of the office can lose the
+    /// latest acknowledged messages [default: true].
+    #[arg(long = "offsite-ack", alias = "beyond", value_name = "BOOL")]
     beyond: Option<bool>,
-    /// Never ack without an off-site copy. The office's rooms are then read-only while it is isolated [default: false].
+    /// Never acknowledge a message without an off-site copy. The office's rooms are then read-only while it is isolated
+    /// [default: false].
     #[arg(long, value_name = "BOOL")]
     strict: Option<bool>,
-    /// Whether the office has a replica of every shard [default: true].
+    /// Keep a replica of every shard in this office [default: true].
     #[arg(long, value_name = "BOOL")]
     copies: Option<bool>,
 }
@@ -54,9 +62,9 @@ pub(crate) struct SetArgs {
 /// The form of a home.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum FormName {
-    /// Two voters at home and one outside.
+    /// Two voters in the office and one off-site.
     Near,
-    /// Three voters at home, and an observer outside.
+    /// Three voters in the office and a non-voting replica off-site.
     Inside,
 }
 
@@ -70,7 +78,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeC
     let (strict, was_strict) = (args.strict, status.strict_offices.contains(&args.site));
     let office = changed(known.unwrap_or_default(), args);
     if office.ack_at_home && strict == Some(true) {
-        return Err(Failure::usage("strict mode needs acks that wait for an off-site copy: use --beyond true").into());
+        return Err(Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into());
     }
     let risks = (office.shards > 0).then(|| risks(&office, strict.unwrap_or(was_strict)));
     let act = client.set_office_with(office, strict).await?.act;
@@ -85,10 +93,10 @@ fn risks(office: &Office, strict: bool) -> String {
         .map(|is_chosen| if is_chosen { '*' } else { ' ' });
     let lease = span(office.alone);
     format!(
-        "What the loss of this office puts at risk (* is your choice):\n\
-         {strict} --strict true   No acknowledged message. Its rooms are read-only while it is isolated.\n\
-         {standard} --strict false  Messages acknowledged while it is isolated, for up to {lease}.\n\
-         {local} --beyond false  Those, and the last moments' messages even while its link is up.\n\
+        "Data at risk if this office is destroyed (* is your choice):\n\
+         {strict} --strict true        No acknowledged message. Its rooms are read-only while it is isolated.\n\
+         {standard} --strict false       Messages acknowledged while it is isolated, for up to {lease}.\n\
+         {local} --offsite-ack false  The same, plus the latest messages even while its link is up.\n\
          A message at risk gets a provisional ack. It survives if the office's disks or the sender's device do."
     )
 }
@@ -141,7 +149,7 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             said(status.strict_offices.contains(&office.site)),
         ]
     });
-    render::table(&["office", "shards", "form", "at home", "alone", "sign-in", "beyond", "copies", "strict"], rows)
+    render::table(&["office", "shards", "form", "at home", "lease", "sign-in", "off-site ack", "copies", "strict"], rows)
 }
 
 /// Whether a shard has the voters of its form at home, its leader too, and a copy outside.
@@ -169,7 +177,7 @@ pub(super) fn words(office: &Office, strict: Option<bool>) -> String {
     };
     let copies = if office.no_copies { "no copies of other shards" } else { "copies of all shards" };
     format!(
-        "office {site}: {shards} shards at home ({form}), alone for {alone}, sign-in for {sign_in}, {acks}, {copies}"
+        "office {site}: {shards} home shards ({form}), lease {alone}, sign-in for {sign_in}, {acks}, {copies}"
     )
 }
 

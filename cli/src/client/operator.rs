@@ -27,26 +27,38 @@ pub(crate) struct OperatorArgs {
 /// operator's yes; where there is none, for a day.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OperatorCommand {
-    /// On a node's machine: print the link by which the first operator comes in, or one who has lost every other way.
+    /// Print an invitation link for an operator account. Run this on a node's machine.
+    ///
+    /// Use it to create the first operator, or when no operator can sign in. It needs write access to the node's data
+    /// directory instead of a token, and is recorded in the audit log.
     Invite {
         /// The node's data directory [default: ./data/node, or that of a development cluster in ./data].
         #[arg(long, value_name = "DIR")]
         data: Option<PathBuf>,
-        /// Where people reach a router with their browser.
+        /// The URL of the web client.
         #[arg(long, default_value = "http://localhost:7501", value_name = "URL")]
         url: String,
     },
-    /// Show what was asked for, and how it stands.
+    /// List approval requests and their status.
     Acts(ActsArgs),
-    /// Ask for somebody to become an operator.
+    /// Make a user an operator. Requires approval by a second operator.
+    ///
+    /// If there is no second operator, the request takes effect after one day unless it is refused.
     Add(PersonArgs),
-    /// Ask for somebody to be an operator no more.
+    /// Remove a user's operator role. Requires approval by a second operator.
+    ///
+    /// If there is no second operator, the request takes effect after one day unless it is refused.
     Remove(PersonArgs),
-    /// Ask for the clocks to be believed at once, whose time has leapt. Look at a clock of your own before.
+    /// Accept the node clocks' time after a large jump. Requires approval by a second operator.
+    ///
+    /// WARNING: first compare the time with an independent clock. If the node clocks are ahead, retention permanently
+    /// erases messages too early.
+    #[command(name = "trust-clocks", alias = "believe-clocks")]
     BelieveClocks(ClocksArgs),
-    /// Say yes to what another operator asked for.
+    /// Approve another operator's request. Review it first with `hansard operator acts`.
+    #[command(name = "approve", alias = "confirm")]
     Confirm(ActArgs),
-    /// Say no to it, or take back what you asked for.
+    /// Reject an approval request, or withdraw your own.
     Refuse(ActArgs),
     #[command(flatten)]
     Abuse(AbuseCommand),
@@ -57,7 +69,7 @@ pub(crate) enum OperatorCommand {
 pub(crate) struct ActsArgs {
     #[command(flatten)]
     options: ConnectArgs,
-    /// Only those that wait.
+    /// List only pending requests.
     #[arg(long)]
     open: bool,
 }
@@ -69,7 +81,7 @@ pub(crate) struct PersonArgs {
     options: ConnectArgs,
     #[command(flatten)]
     repeat: RepeatArgs,
-    /// Whom: an id, a user name, or the subject of the person's tokens.
+    /// The user: an id, a user name or a token subject.
     person: String,
 }
 
@@ -89,7 +101,8 @@ pub(crate) struct ActArgs {
     options: ConnectArgs,
     #[command(flatten)]
     repeat: RepeatArgs,
-    /// The act's number, as `hansard operator acts` shows it.
+    /// The number of the approval request, as shown by `hansard operator acts`.
+    #[arg(value_name = "REQUEST")]
     act: String,
 }
 
@@ -100,7 +113,7 @@ pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
         command => command,
     };
     let (options, client, act) = match &command {
-        OperatorCommand::Abuse(_) => unreachable!("it was run"),
+        OperatorCommand::Abuse(_) => unreachable!("handled above"),
         OperatorCommand::Invite { data, url } => return invite(data.as_deref(), url).await,
         OperatorCommand::Acts(args) => return acts(args).await,
         OperatorCommand::Add(args) | OperatorCommand::Remove(args) => {
@@ -113,7 +126,7 @@ pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
             let client = args.repeat.with(args.options.connect().await?);
             let doubted = client.cluster_status().await?.doubted_time;
             let Some(time) = doubted.and_then(|doubted| doubted.clocks) else {
-                return Err(Failure::refused("the cluster believes its clocks: there is nothing to ask for").into());
+                return Err(Failure::refused("the cluster already trusts its clocks; no request is needed").into());
             };
             let act = client.ask_to_believe_clocks(time).await?;
             (&args.options, client, act)
@@ -156,7 +169,7 @@ async fn acts(args: &ActsArgs) -> anyhow::Result<()> {
         all.extend(page.acts);
         token = page.next_page_token;
         if token.is_empty() {
-            return show(&client, &args.options, &all).await;
+            return list(&client, &args.options, &all).await;
         }
     }
 }
@@ -169,7 +182,22 @@ fn went_by_mail(act: &Act) -> bool {
     is_reset && act.ended_by.is_empty() && took_s.is_some_and(|took_s| took_s < DAY_S)
 }
 
+/// Prints the result of a command, and the next step if a second operator has to approve it.
 pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs, acts: &[Act]) -> anyhow::Result<()> {
+    list(client, options, acts).await?;
+    // Standard output stays as scripts expect it.
+    acts.iter().filter_map(next_step).for_each(|step| eprintln!("{step}"));
+    Ok(())
+}
+
+fn next_step(act: &Act) -> Option<String> {
+    let when = if act.alone_at.is_some() { " sooner" } else { "" };
+    (act.state() == ActState::Open).then(|| {
+        format!("Not in effect yet. To apply it{when}, a second operator must run: hansard operator approve {}", act.id)
+    })
+}
+
+async fn list(client: &hansard_client::Client, options: &ConnectArgs, acts: &[Act]) -> anyhow::Result<()> {
     super::rescue::warn_of_loss(client, acts).await;
     if options.output == Output::Json {
         return acts.iter().try_for_each(render::message);
@@ -193,18 +221,18 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
             Some(Deed::SetOfficer(set)) => {
                 format!("{} records officer {}", verb(set.officer), names.show(&set.person))
             }
-            Some(Deed::GiveScope(id)) => format!("give scope {id}"),
-            Some(Deed::LiftHold(id)) => format!("lift hold {id}"),
-            Some(Deed::KeepLess(less)) => format!("keep less: {}", audit::keep_less(&less)),
-            Some(Deed::KeepAtLeast(least)) => format!("keep at least: {}", audit::at_least(&least)),
-            Some(Deed::EraseEarly(id)) => format!("erase before its time {id}"),
-            Some(Deed::ResetPassword(person)) => format!("another password for {}", names.show(&person)),
-            Some(Deed::EndTokens(person)) => format!("end the tokens of operator {}", names.show(&person)),
-            Some(Deed::LockOut(person)) => format!("lock out {}, whom the directory switched off", names.show(&person)),
-            Some(Deed::ChangeSignIns(_)) => "let the directory change for a day how people sign in".to_owned(),
-            Some(Deed::PutUpBook(book)) => format!("put up rule book {}", book.version),
+            Some(Deed::GiveScope(id)) => format!("grant scope {id}"),
+            Some(Deed::LiftHold(id)) => format!("lift legal hold {id}"),
+            Some(Deed::KeepLess(less)) => format!("shorten retention: {}", audit::keep_less(&less)),
+            Some(Deed::KeepAtLeast(least)) => format!("set minimum retention: {}", audit::at_least(&least)),
+            Some(Deed::EraseEarly(id)) => format!("allow early erasure {id}"),
+            Some(Deed::ResetPassword(person)) => format!("reset the password of {}", names.show(&person)),
+            Some(Deed::EndTokens(person)) => format!("revoke the tokens of operator {}", names.show(&person)),
+            Some(Deed::LockOut(person)) => format!("deactivate {}, as requested by the directory", names.show(&person)),
+            Some(Deed::ChangeSignIns(_)) => "allow the directory to change sign-in identities for one day".to_owned(),
+            Some(Deed::PutUpBook(book)) => format!("activate policy version {}", book.version),
             Some(Deed::BelieveTime(clocks)) => {
-                format!("believe the clocks, which said {}", time(clocks.time.as_ref().map(|at| at.seconds)))
+                format!("trust the clocks, which showed {}", time(clocks.time.as_ref().map(|at| at.seconds)))
             }
             None => match &act.rescue {
                 Some(rescue) => super::rescue::words(rescue),
@@ -216,15 +244,27 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
         let (asked, alone_at) = (act.asked.as_ref(), act.alone_at.as_ref().map(|at| at.seconds));
         let state = match act.state() {
             ActState::Open if alone_at.is_some() => format!("takes effect {}", time(alone_at)),
-            ActState::Open => "waits for another operator".to_owned(),
-            ActState::Done if went_by_mail(act) => "the link went to their own address".to_owned(),
-            ActState::Done if act.ended_by.is_empty() => "done after its day".to_owned(),
-            ActState::Done => format!("confirmed by {}", names.show(&act.ended_by)),
+            ActState::Open => "awaiting approval".to_owned(),
+            ActState::Done if went_by_mail(act) => "link e-mailed to the user".to_owned(),
+            ActState::Done if act.ended_by.is_empty() => "took effect after one day".to_owned(),
+            ActState::Done => format!("approved by {}", names.show(&act.ended_by)),
             ActState::Refused if act.ended_by.is_empty() => "refused by the cluster".to_owned(),
             ActState::Refused => format!("refused by {}", names.show(&act.ended_by)),
             ActState::Unspecified => String::new(),
         };
         vec![act.id.clone(), what, names.show(&act.asked_by).to_owned(), time(asked.map(|at| at.seconds)), state]
     });
-    render::table(&["act", "what", "asked by", "asked", "state"], rows)
+    render::table(&["request", "action", "requested by", "requested", "state"], rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_pending_request_has_a_next_step() {
+        let step = |state: ActState| next_step(&Act { id: "7".into(), state: state.into(), ..Act::default() });
+        assert!(step(ActState::Open).unwrap().ends_with("hansard operator approve 7"));
+        assert_eq!((step(ActState::Done), step(ActState::Refused)), (None, None));
+    }
 }

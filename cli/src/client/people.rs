@@ -22,97 +22,102 @@ const DAY: Duration = Duration::from_secs(24 * 3_600);
 /// What to do with people; without it all are listed.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PeopleCommand {
-    /// Find people by the beginnings of words of their names, user names and e-mail addresses.
+    /// Find users by name, user name or e-mail address.
     Find {
-        /// Such as: jo sm
+        /// Word prefixes to match, such as: jo sm
         #[arg(required = true)]
         words: Vec<String>,
     },
-    /// For operators: invite somebody who has no account; prints the link.
+    /// Invite a new user and print the invitation link (operators).
     Invite {
-        /// Their name; they may change it.
+        /// The user's display name, which they can change.
         name: String,
-        /// Their e-mail address.
+        /// The user's e-mail address.
         #[arg(long, default_value = "")]
         email: String,
-        /// They are to be an operator, for which a second operator's yes is wanted.
+        /// Also make the user an operator. Requires approval by a second operator.
         #[arg(long)]
         operator: bool,
-        /// Where they belong: people from outside see whoever was opened to them, and sign in at routers of the DMZ alone.
+        /// The user's zone. External users see only the users they are allowed to contact, and can sign in only at DMZ
+        /// routers.
         #[arg(long, value_enum, default_value_t = ZoneName::Inside)]
         zone: ZoneName,
-        /// When their account ends, such as 2026-07-01: they are locked out then.
+        /// Deactivate the account at this time, such as 2026-07-01.
         #[arg(long, value_name = "TIME", value_parser = time, conflicts_with = "operator")]
         until: Option<Timestamp>,
-        /// For how many days the link is good.
+        /// The number of days for which the link is valid.
         #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..=30))]
         days: u32,
-        /// Where people reach a router with their browser.
+        /// The URL of the web client.
         #[arg(long, default_value = "http://localhost:7501", value_name = "URL")]
         url: String,
     },
-    /// For operators: let somebody who has lost their password choose another one; prints the link, good for a day.
+    /// Create a password reset link, valid for one day (operators).
+    ///
+    /// The link is either e-mailed to the user or requires approval by a second operator. After approval, run the
+    /// command again to print the link.
     Reset {
-        /// Whom: an id, a user name, or the subject of the person's tokens.
+        /// The user: an id, a user name or a token subject.
         person: String,
-        /// Where people reach a router with their browser.
+        /// The URL of the web client.
         #[arg(long, default_value = "http://localhost:7501", value_name = "URL")]
         url: String,
     },
-    /// For operators: lock somebody out, at once and everywhere. What they said stays.
+    /// Deactivate an account immediately and revoke its tokens. Its messages remain (operators).
     Lock {
-        /// Whom: an id, a user name, or the subject of the person's tokens.
+        /// The user: an id, a user name or a token subject.
         person: String,
     },
-    /// For operators: let somebody in again.
+    /// Reactivate an account (operators).
     Unlock {
-        /// Whom: an id, a user name, or the subject of the person's tokens.
+        /// The user: an id, a user name or a token subject.
         person: String,
     },
-    /// For operators: say when somebody's account ends, as that of a guest does. They are locked out then.
+    /// Set the time at which an account, such as a guest's, is deactivated (operators).
     Until {
-        /// Whom: an id, a user name, or the subject of the person's tokens.
+        /// The user: an id, a user name or a token subject.
         person: String,
-        /// When, such as 2026-07-01.
+        /// The expiry time, such as 2026-07-01.
         #[arg(value_parser = time, required_unless_present = "never")]
         time: Option<Timestamp>,
-        /// It has no end any more.
+        /// Remove the expiry time.
         #[arg(long, conflicts_with = "time")]
         never: bool,
     },
-    /// For operators: say where somebody belongs; it asks for a rule book.
+    /// Move a user to another zone. Requires an active policy (operators).
     Zone {
-        /// Whom: an id, a user name, or the subject of the person's tokens.
+        /// The user: an id, a user name or a token subject.
         person: String,
-        /// Where.
+        /// The new zone.
         #[arg(value_enum)]
         zone: ZoneName,
     },
-    /// Say whether and when you are told by e-mail that something waits for you, if the company sends such e-mails; by nothing, as the
-    /// company has it.
+    /// Configure your e-mail digest of unread messages, if your company sends digests.
+    ///
+    /// Without options, restores the company's defaults.
     Digest {
-        /// Never.
+        /// Never send digests.
         #[arg(long, conflicts_with_all = ["after", "quiet"])]
         off: bool,
-        /// After so many hours without having read or said anything, 1 to 744.
+        /// Send a digest after this many hours of inactivity, from 1 to 744.
         #[arg(long, value_name = "HOURS", value_parser = clap::value_parser!(i32).range(1..=744))]
         after: Option<i32>,
-        /// When not, such as 22:00-07:00, in your time zone.
+        /// Send no digests during these hours in your time zone, such as 22:00-07:00.
         #[arg(long, value_name = "FROM-UNTIL", value_parser = parse_quiet)]
         quiet: Option<(i32, i32)>,
     },
-    /// Make a bot, which you own; `hansard token create --for` makes its tokens.
+    /// Create a bot that you own. Create its tokens with `hansard token create --for`.
     Bot {
-        /// Its name.
+        /// The bot's name.
         name: String,
     },
-    /// List bots whose owner has left, or is locked out: they go on posting, and read nothing until they have another owner.
+    /// List bots whose owner is deactivated. They can post, but cannot read until they have a new owner.
     Ownerless,
-    /// For operators: give such a bot another owner, who is not you.
+    /// Assign an ownerless bot to a user other than yourself (operators).
     Owner {
-        /// The bot, by its id.
+        /// The bot's id.
         bot: String,
-        /// Whose it is from now on: an id, a user name, or the subject of the person's tokens.
+        /// The new owner: an id, a user name or a token subject.
         owner: String,
     },
 }
@@ -120,11 +125,11 @@ pub(crate) enum PeopleCommand {
 /// Where somebody belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ZoneName {
-    /// The company's own people.
+    /// Employees.
     Inside,
-    /// Those of them who deal with people from outside, such as sales and support.
+    /// Employees who work with external users, such as sales and support.
     Dmz,
-    /// Partners and customers.
+    /// External users, such as partners and customers.
     Outside,
 }
 
@@ -146,7 +151,7 @@ fn parse_quiet(text: &str) -> Result<(i32, i32), String> {
         ((0..24).contains(&hours) && (0..60).contains(&minutes)).then_some(60 * hours + minutes)
     };
     let parts = text.split_once('-').and_then(|(from, until)| Some((minutes(from)?, minutes(until)?)));
-    parts.ok_or_else(|| "write two times of the day, such as 22:00-07:00".to_owned())
+    parts.ok_or_else(|| "expected a range of times such as 22:00-07:00".to_owned())
 }
 
 /// Lists people, or does something with them.
@@ -181,7 +186,14 @@ pub(crate) async fn run(
         Some(PeopleCommand::Invite { name, email, operator, zone, until, days, url }) => {
             let zone = Zone::from(zone).into();
             let guest = CreateInvitationRequest { name, email, operator, zone, ..CreateInvitationRequest::default() };
-            return invite(&client, options, (guest, until), DAY * days, &url).await;
+            invite(&client, options, (guest, until), DAY * days, &url).await?;
+            if operator {
+                eprintln!(
+                    "The operator role needs approval. After the user has joined, a second operator must find the \
+                     request with `hansard operator acts --open`, and run `hansard operator approve REQUEST`."
+                );
+            }
+            return Ok(());
         }
         Some(PeopleCommand::Reset { person, url }) => {
             let person = person_id(&client, &person).await?;
@@ -199,10 +211,10 @@ pub(crate) async fn run(
         }
         Some(PeopleCommand::Zone { person, zone }) => {
             let moved = client.move_person(&person_id(&client, &person).await?, zone.into()).await?;
-            for (rules, what) in [(&moved.ended_rules, "no more"), (&moved.new_rules, "from now on")] {
+            for (rules, what) in [(&moved.ended_rules, "no longer"), (&moved.new_rules, "now")] {
                 if !rules.is_empty() {
                     let rules = rules.iter().map(|rule| format!("{rule:?}")).collect::<Vec<_>>().join(", ");
-                    eprintln!("{}", render::printable(&format!("These rules speak of {person} {what}: {rules}")));
+                    eprintln!("{}", render::printable(&format!("These rules {what} apply to {person}: {rules}")));
                 }
             }
             moved.person.unwrap_or_default()
@@ -288,8 +300,8 @@ fn show(options: &ConnectArgs, people: Vec<Person>) -> anyhow::Result<()> {
         let outside = person.zone() == Zone::Outside;
         let until = person.ends.map(|ends| format!("until {}", render::utc_time(ends.seconds * 1_000_000)));
         let state = [
-            (person.inactive, "locked out"),
-            (outside, "from outside"),
+            (person.inactive, "deactivated"),
+            (outside, "external"),
             (until.is_some(), until.as_deref().unwrap_or_default()),
             (person.bot, "bot"),
             (person.operator, "operator"),

@@ -34,21 +34,21 @@ pub(crate) struct FaceArgs {
 
 #[derive(Debug, Subcommand)]
 enum FaceCommand {
-    /// Set your picture. Its middle square is kept.
+    /// Set your avatar. The image is cropped to a centred square.
     Set {
         /// A PNG, JPEG, GIF or WebP file.
         file: PathBuf,
     },
-    /// Store somebody's picture here.
+    /// Download a user's avatar.
     Get {
-        /// Whose: an id, a user name, or the subject of the person's tokens.
+        /// The user: an id, a user name or a token subject.
         person: String,
-        /// Where to store it, as JPEG or PNG; a file that is there is left alone.
+        /// The output file, which must not exist yet. The image is a JPEG or PNG.
         to: PathBuf,
     },
-    /// Remove your picture.
+    /// Remove your avatar.
     Remove {
-        /// For operators: that of somebody else.
+        /// Remove this user's avatar instead (operators).
         person: Option<String>,
     },
 }
@@ -66,25 +66,25 @@ pub(crate) struct EmojiArgs {
 
 #[derive(Debug, Subcommand)]
 enum EmojiCommand {
-    /// List the emoji that people have added.
+    /// List custom emoji.
     List,
-    /// Add an emoji, which texts and reactions name as :NAME:.
+    /// Add a custom emoji, for use as :NAME: in messages and reactions.
     Add {
-        /// Its name: 2 to 32 of a-z, 0-9, - and _.
+        /// The name: 2 to 32 characters from a-z, 0-9, - and _.
         name: String,
         /// A PNG, JPEG, GIF or WebP file.
         file: PathBuf,
     },
-    /// Store an emoji's picture here.
+    /// Download an emoji's image.
     Get {
-        /// Its name, without colons.
+        /// The emoji's name, without colons.
         name: String,
-        /// Where to store it, as JPEG or PNG; a file that is there is left alone.
+        /// The output file, which must not exist yet. The image is a JPEG or PNG.
         to: PathBuf,
     },
-    /// Remove an emoji that you have added; operators remove any.
+    /// Remove an emoji that you added. Operators can remove any emoji.
     Remove {
-        /// Its name, without colons.
+        /// The emoji's name, without colons.
         name: String,
     },
 }
@@ -134,17 +134,17 @@ async fn list_emoji(client: &Client, output: Output) -> Result<()> {
 async fn shrunk(path: &Path, icon: Icon) -> Result<Vec<u8>> {
     let (shown, mut bytes) = (path.display(), Vec::new());
     let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES as u64 + 1).read_to_end(&mut bytes));
-    if read.with_context(|| format!("can't read {shown}"))? <= MAX_FILE_BYTES
+    if read.with_context(|| format!("cannot read {shown}"))? <= MAX_FILE_BYTES
         && let Some(picture) = hansard_files::icon(bytes.into(), icon, MAX_SENT_BYTES).await
     {
         return Ok(picture.into());
     }
-    Err(Failure::usage(format!("{shown} is no picture or too large: give a PNG, JPEG, GIF or WebP file")).into())
+    Err(Failure::usage(format!("{shown} is too large or not an image; use a PNG, JPEG, GIF or WebP file")).into())
 }
 
 fn store(found: &[Picture], of: &str, to: &Path) -> Result<()> {
-    let picture = found.first().ok_or_else(|| Failure::not_found(format!("there is no picture of {of:?}")))?;
+    let picture = found.first().ok_or_else(|| Failure::not_found(format!("no image found for {of:?}")))?;
     let written = File::create_new(to).and_then(|mut file| file.write_all(&picture.data));
-    written.with_context(|| format!("can't write {}", to.display()))?;
+    written.with_context(|| format!("cannot write {}", to.display()))?;
     print::line(&to.display().to_string())
 }

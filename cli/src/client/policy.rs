@@ -31,48 +31,56 @@ pub(crate) struct PolicyArgs {
 }
 
 /// Where two people who are no approved contact are together all the same.
-const SHARED_ROOMS: &str = "Until then they share only rooms for which one of them is approved, and rooms that were mixed \
-                            before feature level 3, until the next rule book is confirmed.";
+const SHARED_ROOMS: &str = "Until then, they can share only rooms for which one of them is approved. Rooms that they shared before feature \
+     level 3 also remain, until the next policy is approved.";
 
 /// The rule book: who may talk to whom. docs/policy.md says how one is written.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
-    /// Print the rule book in force, as a file that can be changed and proposed.
+    /// Print the active policy as TOML, which you can edit and propose.
     Show {
-        /// An earlier one, or one that waits for a second operator.
+        /// Print this version instead: an earlier one, or one awaiting approval.
         #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "VERSION")]
         version: u64,
     },
-    /// Check a rule book, and list the rooms and direct talks that it would split.
+    /// Validate a policy, and list the users it would remove from rooms and direct messages.
     Check {
-        /// The rule book, a TOML file; `-` for standard input. Without one: the book in force, and whose rules have ended
-        /// within 30 days as their groups or zones have changed.
+        /// The policy's TOML file, or `-` for standard input. If omitted, checks the active policy and reports rules
+        /// that stopped applying to users in the last 30 days because their groups or zones changed.
+        #[arg(value_name = "FILE")]
         book: Option<PathBuf>,
     },
-    /// Propose a rule book. It comes into force when a second operator confirms the act.
+    /// Propose a policy. It takes effect when a second operator approves it.
+    ///
+    /// WARNING: users whom the policy separates lose access to rooms that they share. Preview the effect with `hansard
+    /// policy check`.
     Propose {
-        /// The rule book, a TOML file; `-` for standard input.
+        /// The policy's TOML file, or `-` for standard input.
+        #[arg(value_name = "FILE")]
         book: PathBuf,
     },
-    /// Try a rule book on what was said: whom and what would it have stopped?
+    /// Test a policy against past messages, and report what it would have blocked.
     ///
-    /// Reads the whole record with a worker's certificate, as `hansard worker export` does; people are taken as they are now.
+    /// Reads the entire audit log, so it requires a worker certificate. Users are evaluated with their current groups
+    /// and zones.
+    #[command(name = "dry-run", alias = "rehearse")]
     Rehearse {
-        /// The rule book, a TOML file; `-` for standard input.
+        /// The policy's TOML file, or `-` for standard input.
+        #[arg(value_name = "FILE")]
         book: PathBuf,
-        /// How many days back.
+        /// The number of past days to test.
         #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_650))]
         days: u32,
         #[command(flatten)]
         record: Box<WorkerArgs>,
     },
-    /// Say whether two people may talk, and which rule says so.
+    /// Show whether two users can communicate, and which rule applies.
     Explain {
-        /// Somebody: an id, a user name, or the subject of the person's tokens.
+        /// The first user: an id, a user name or a token subject.
         person: String,
-        /// Somebody else; you, if not said.
+        /// The second user [default: you].
         other: Option<String>,
-        /// For operators: as it was at this time, such as 2026-03-01T12:00:00Z.
+        /// Evaluate the policy as of this time, such as 2026-03-01T12:00:00Z (operators).
         #[arg(long, value_name = "TIME", value_parser = parse_time)]
         at: Option<u64>,
     },
@@ -92,49 +100,49 @@ pub(crate) struct ContactArgs {
 /// Contacts, by which people talk where the rule book asks for somebody's yes.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContactCommand {
-    /// Ask for a contact. You are not told whether there is such a person.
+    /// Request permission to contact a user. The response does not reveal whether the user exists.
     Ask {
-        /// Whom you want to talk to: a user name, or the subject of the person's tokens.
+        /// The user to contact: a user name or a token subject.
         name: String,
-        /// Why, for whoever decides.
+        /// The reason, shown to the approver.
         #[arg(default_value = "")]
         reason: String,
     },
-    /// List your contacts, and what you have asked for.
+    /// List your contacts and contact requests.
     List {
-        /// For whoever approves contacts: those of all, and all questions that wait.
+        /// List all users' contacts and all pending requests (approvers).
         #[arg(long)]
         all: bool,
     },
-    /// For whoever approves contacts: let two people talk.
+    /// Allow two users to communicate (approvers).
     Allow {
-        /// Somebody: an id, a user name, or the subject of the person's tokens.
+        /// The first user: an id, a user name or a token subject.
         person: String,
-        /// Somebody else.
+        /// The second user.
         #[arg(required_unless_present = "room")]
         other: Option<String>,
-        /// Instead: a room by its id, where the person may then be with whoever is there.
+        /// Approve the user for the room with this id and all its members, instead of for one other user.
         #[arg(long, conflicts_with_all = ["other", "ask"])]
         room: Option<String>,
-        /// For how many days [default: as the rule book says].
+        /// The number of days for which the approval is valid [default: set by the policy].
         #[arg(long, value_parser = clap::value_parser!(u32).range(1..=3_650))]
         days: Option<u32>,
-        /// The question that this answers, by its number.
+        /// The number of the contact request that this approves.
         #[arg(long, default_value = "", hide_default_value = true)]
         ask: String,
     },
-    /// For whoever approves contacts: say no to a question.
+    /// Reject a contact request (approvers).
     Refuse {
-        /// The question's number.
+        /// The number of the contact request.
         ask: String,
     },
-    /// End a contact: one of yours, or, for whoever approves them, any.
+    /// Remove one of your contacts. Approvers can remove any contact.
     End {
-        /// Somebody: an id, a user name, or the subject of the person's tokens.
+        /// The first user: an id, a user name or a token subject.
         person: String,
-        /// Somebody else; you, if not said.
+        /// The second user [default: you].
         other: Option<String>,
-        /// Instead: the room for which the person was approved.
+        /// Revoke the user's approval for this room instead.
         #[arg(long, conflicts_with = "other")]
         room: Option<String>,
     },
@@ -143,13 +151,13 @@ pub(crate) enum ContactCommand {
 /// Seconds since 1970.
 fn parse_time(text: &str) -> Result<u64, String> {
     let time = chrono::DateTime::parse_from_rfc3339(text).ok().and_then(|time| u64::try_from(time.timestamp()).ok());
-    time.ok_or_else(|| "write a time such as 2026-03-01T12:00:00Z".to_owned())
+    time.ok_or_else(|| "expected a time such as 2026-03-01T12:00:00Z".to_owned())
 }
 
 /// A file's text, or standard input's.
 pub(crate) fn read(path: &Path) -> anyhow::Result<String> {
     let book = if path == Path::new("-") { text::read_from(std::io::stdin()) } else { text::read(path) };
-    book.with_context(|| format!("cannot read the rule book in {}", path.display()))
+    book.with_context(|| format!("cannot read the policy from {}", path.display()))
 }
 
 /// Runs a command about the rule book.
@@ -160,16 +168,16 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
     }
     let client = repeat.with(options.connect().await?);
     match command {
-        PolicyCommand::Rehearse { .. } => unreachable!("it needs no router"),
+        PolicyCommand::Rehearse { .. } => unreachable!("handled above"),
         PolicyCommand::Show { version } => {
             let policy = client.policy(version).await?;
             match options.output {
                 Output::Json => render::message(&policy),
                 Output::Table if policy.version == 0 && version > 0 => {
-                    Err(Failure::not_found(format!("there is no rule book with version {version}")).into())
+                    Err(Failure::not_found(format!("policy version {version} not found")).into())
                 }
                 Output::Table if policy.version == 0 => {
-                    print::line("# There is no rule book: everybody may talk to everybody.")
+                    print::line("# No policy is active: all users can communicate with each other.")
                 }
                 Output::Table => print::line(&format!("# Version {}\n{}", policy.version, policy.text.trim_end())),
             }
@@ -201,10 +209,10 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
             names.learn(&client, said.approvers.iter().map(String::as_str)).await;
             let rule = if said.rule.is_empty() { String::new() } else { format!(" (rule {:?})", said.rule) };
             let what = match said.meeting() {
-                Meeting::Free | Meeting::Unspecified => "They may talk.",
-                Meeting::Contact => "They may talk, as an approved contact.",
-                Meeting::Ask => "They may talk once somebody has approved it: hansard contact ask.",
-                Meeting::Never => "They may not talk.",
+                Meeting::Free | Meeting::Unspecified => "These users can communicate.",
+                Meeting::Contact => "These users can communicate as approved contacts.",
+                Meeting::Ask => "These users need approval to communicate. Request it with `hansard contact ask`.",
+                Meeting::Never => "These users cannot communicate.",
             };
             print::line(&format!("{what}{}", render::printable(&rule)))?;
             if !said.note.is_empty() {
@@ -219,7 +227,7 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
             }
             for ContentRuleNote { name, answer, note } in &said.content {
                 let note = if note.is_empty() { String::new() } else { format!(": {note}") };
-                let rule = format!("What they write is looked at by {name:?}, whose answer is {answer}{note}");
+                let rule = format!("Their messages are checked by content rule {name:?}, with the action {answer}{note}");
                 print::line(&render::printable(&rule))?;
             }
             Ok(())
@@ -240,8 +248,8 @@ async fn warn_of_unreviewed(client: &Client, rules: &[EndingRule]) {
 pub(super) fn unreviewed<'a>(rule: &str, people: u64, some: impl Iterator<Item = &'a str>) -> String {
     let some = some.collect::<Vec<_>>().join(", ");
     render::printable(&format!(
-        "{rule:?} holds messages, and nobody could release those of {people} people: {some}. `hansard audit scope give --reviews-alone` makes \
-         somebody their reviewer"
+        "Rule {rule:?} holds messages for review, but {people} users have no reviewer: {some}. Assign one with \
+         `hansard audit scope give --reviews-alone`"
     ))
 }
 
@@ -264,7 +272,7 @@ async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Re
     names.learn(client, ending.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
     for EndingRule { rule, people, some } in &ending {
         let some = some.iter().map(|person| names.show(person)).collect::<Vec<_>>().join(", ");
-        let text = format!("{rule:?} speaks of {people} people no more: {some}");
+        let text = format!("Rule {rule:?} no longer applies to {people} users: {some}");
         eprintln!("{}", render::printable(&text));
     }
     warn_of_unreviewed(client, &unreviewed).await;
@@ -272,15 +280,15 @@ async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Re
         return Ok(());
     }
     if all.is_empty() {
-        return print::line("The book makes sense, and splits no room.");
+        return print::line("The policy is valid, and removes no user from any room.");
     }
     names.learn(client, all.iter().flat_map(|room| room.leaving.iter().map(String::as_str))).await;
     let rows = all.iter().map(|room| {
         let leaving: Vec<&str> = room.leaving.iter().map(|person| names.show(person)).collect();
-        let name = if room.name.is_empty() { "(direct talk)" } else { room.name.as_str() };
+        let name = if room.name.is_empty() { "(direct message)" } else { room.name.as_str() };
         vec![room.room.clone(), name.to_owned(), room.members.to_string(), leaving.join(", ")]
     });
-    render::table(&["room", "name", "members", "would leave"], rows)
+    render::table(&["room", "name", "members", "would be removed"], rows)
 }
 
 /// Runs a command about contacts.
@@ -290,7 +298,7 @@ pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
     match command {
         ContactCommand::Ask { name, reason } => {
             client.ask_contact(&name, &reason).await?;
-            print::line("It was asked for. `hansard contact list` shows how it stands.")
+            print::line("Contact requested. Check its status with `hansard contact list`.")
         }
         ContactCommand::List { all } => list(&client, &options, all).await,
         ContactCommand::Allow { person, other, room, days, ask } => {
@@ -352,8 +360,8 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
     });
     let asked = asks.iter().map(|ask| {
         let state = match ask.state() {
-            AskState::Open if all && ask.person.is_empty() => "waits; nobody has this name",
-            AskState::Open | AskState::Unspecified => "waits",
+            AskState::Open if all && ask.person.is_empty() => "pending; no such user",
+            AskState::Open | AskState::Unspecified => "pending",
             AskState::Allowed => "approved",
             AskState::Refused => "refused",
         };
@@ -361,5 +369,5 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
         let (asker, asked) = (names.show(&ask.asker).to_owned(), time(ask.asked.as_ref().map(|at| at.seconds)));
         vec![ask.id.clone(), asker, ask.name.clone(), asked, format!("{state}{why}")]
     });
-    render::table(&["question", "person", "other", "since", "state"], held.chain(asked))
+    render::table(&["request", "person", "other", "since", "state"], held.chain(asked))
 }

@@ -22,11 +22,11 @@ struct OriginalArgs {
     repeat: RepeatArgs,
     #[command(flatten)]
     mentions: MentionArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     seq: u64,
-    /// Where people reach a router with their browser; without it the link to the message names no host.
+    /// The URL of the web client, for the link to the original message [default: a relative link].
     #[arg(long, value_name = "URL")]
     url: Option<String>,
 }
@@ -36,9 +36,9 @@ struct OriginalArgs {
 pub(crate) struct ForwardArgs {
     #[command(flatten)]
     original: OriginalArgs,
-    /// The room to send it to. Files are named there, and not copied.
+    /// The destination room. Attachments are listed by name, not copied.
     to: String,
-    /// What to say below it.
+    /// A comment to add below the quoted message.
     comment: Option<String>,
 }
 
@@ -47,7 +47,7 @@ pub(crate) struct ForwardArgs {
 pub(crate) struct QuoteArgs {
     #[command(flatten)]
     original: OriginalArgs,
-    /// What to say below it.
+    /// A comment to add below the quoted message.
     #[arg(allow_hyphen_values = true)]
     text: String,
 }
@@ -67,7 +67,7 @@ async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     let room = room_id(&client, &args.room).await?;
     let Some(message) = current(&client, &room, args.seq).await? else {
         return Err(
-            Failure::not_found(format!("{} is no message that you can read; see `hansard history`", args.seq)).into()
+            Failure::not_found(format!("message {} does not exist, or you cannot read it; see `hansard history`", args.seq)).into()
         );
     };
     let author = client.get_people(std::slice::from_ref(&message.sender)).await?.pop().unwrap_or_default();

@@ -190,7 +190,7 @@ fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &
             if room.parted.is_none() {
                 room.parted = Some(rules.parted(id, room));
             }
-            let parted = room.parted.as_ref().expect("it was looked at");
+            let parted = room.parted.as_ref().expect("computed above");
             if parted.contains(&header.actor) {
                 room.stopped += 1;
             } else if !parted.is_empty() {
@@ -262,22 +262,22 @@ fn show(
     if !finds.is_empty() {
         let lines =
             finds.iter().map(|(rule, (answer, count))| vec![rule.clone(), answer.name().into(), count.to_string()]);
-        render::table(&["content rule", "answer", "messages"], lines)?;
+        render::table(&["content rule", "action", "messages"], lines)?;
     }
     if touched.is_empty() {
         let kept =
-            if finds.is_empty() { "The book would have stopped nothing." } else { "It would have parted nobody." };
+            if finds.is_empty() { "The policy would have blocked nothing." } else { "The policy would not have separated any users." };
         return print::line(kept);
     }
     let people: BTreeSet<&PersonId> = touched.iter().flat_map(|(_, room)| &room.ever).collect();
     let stopped: u64 = touched.iter().map(|(_, room)| room.stopped).sum();
     let (people, rooms) = (people.len(), touched.len());
-    let total = format!("Messages that would not have passed: {stopped}. People kept out: {people}. Rooms: {rooms}.");
+    let total = format!("Messages that would have been blocked: {stopped}. Users excluded: {people}. Rooms: {rooms}.");
     let lines = touched.iter().map(|(id, room)| {
-        let name = if room.direct { "(direct talk)" } else { room.name.as_str() };
+        let name = if room.direct { "(direct message)" } else { room.name.as_str() };
         let kept: Vec<String> = room.ever.iter().map(|who| display_name(rows, who)).collect();
         vec![id.to_string(), name.to_owned(), kept.join(", "), room.stopped.to_string(), room.unread.to_string()]
     });
-    render::table(&["room", "name", "kept out", "messages stopped", "not read by them"], lines)?;
+    render::table(&["room", "name", "excluded users", "messages blocked", "hidden from them"], lines)?;
     print::line(&total)
 }

@@ -14,10 +14,10 @@ const JUST_CONFIRMED_S: i64 = 60;
 /// Which office is lost.
 #[derive(Debug, Args)]
 pub(crate) struct RescueArgs {
-    /// The site, as its nodes name it.
+    /// The destroyed office: the `site` setting of its nodes.
     office: String,
-    /// Its machines are known to be destroyed or switched off: do not wait for the end of its lease. If it lives, what
-    /// it acks from now on is lost.
+    /// Do not wait for the office's lease to expire. Use this only if you know that its machines are destroyed or
+    /// powered off. WARNING: if they are still running, every message that they acknowledge from now on is lost.
     #[arg(long)]
     gone: bool,
 }
@@ -50,8 +50,8 @@ pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
 
 /// What an act asks for, in words.
 pub(super) fn words(Rescue { office, gone }: &Rescue) -> String {
-    let when = if *gone { "AT ONCE, as it is gone" } else { "after its lease" };
-    format!("give up office {office} for good, and rescue its shards {when}")
+    let when = if *gone { "IMMEDIATELY (--gone)" } else { "after its lease expires" };
+    format!("permanently remove office {office}, and fail over its shards {when}")
 }
 
 /// The line of the cluster's status.
@@ -66,5 +66,5 @@ pub(super) fn line(status: &RescueStatus) -> String {
         }
     };
     let shards = status.shards.join(", ");
-    render::printable(&format!("RESCUE of {office}: shards {shards} wait for {}{left}", status.waits_for))
+    render::printable(&format!("FAILOVER of {office}: shards {shards} are waiting for {}{left}", status.waits_for))
 }

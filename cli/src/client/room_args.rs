@@ -19,158 +19,161 @@ pub(crate) struct RoomArgs {
 /// subject of the person's tokens.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RoomCommand {
-    /// Create a room; prints its id, alone where the output is no terminal.
+    /// Create a room. If the output is not a terminal, prints only the room's id.
     Create {
-        /// Its name, 1 to 128 bytes.
+        /// The room's name, 1 to 128 bytes.
         name: String,
-        /// Everybody may find and join it; private otherwise.
+        /// Allow any user to find and join the room. Rooms are private by default.
         #[arg(long)]
         public: bool,
-        /// What it is about.
+        /// The room's topic.
         #[arg(long, default_value = "")]
         topic: String,
-        /// The office where it is at home [default: that of the router].
+        /// The room's home office [default: the router's office].
         #[arg(long, value_name = "SITE")]
         office: Option<String>,
-        /// It is for the whole company, and at home in no office.
+        /// Create a company-wide room, which has no home office.
         #[arg(long, conflicts_with = "office")]
         company: bool,
     },
     /// List your rooms, or the public ones.
     List {
-        /// Public rooms, whether you are in them or not.
+        /// List all public rooms, including those you have not joined.
         #[arg(long)]
         public: bool,
-        /// Rooms that you have left and are invited to come back to.
+        /// List rooms that you left and have been invited to rejoin.
         #[arg(long, conflicts_with = "public")]
         invited: bool,
     },
-    /// Enter a public room, or one that you are invited to.
+    /// Join a public room, or accept an invitation.
     Join {
         /// The public room's id or name.
         room: String,
     },
-    /// Talk on in a room of your office while a room's home can't be reached; prints the branch's id.
+    /// Open a branch: a local room for use while a room's home office is unreachable. Prints its id.
     Branch {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Enter the branch with this id instead, to which the room links.
+        /// Join the existing branch with this id, which the original room links to.
         #[arg(long, value_name = "BRANCH")]
         join: Option<String>,
     },
-    /// Leave a room. A direct or closed one is hidden and muted for you alone.
+    /// Leave a room. Direct messages and closed rooms are hidden and muted for you instead.
     Leave {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
     },
     /// List a room's members.
     Members {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
     },
-    /// Make somebody a member at once, or invite somebody who has left.
+    /// Add a user to a room. A user who previously left receives an invitation instead.
     Invite {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Whom: an id, or the subject of the person's tokens, who may not have come yet.
+        /// The user's id or token subject. The user does not need to have signed in yet.
         person: String,
-        /// The role to give.
+        /// The new member's role.
         #[arg(long, value_enum, default_value_t = RoleName::Member)]
         role: RoleName,
-        /// Refuse a subject that nobody has had yet: it may be a typo.
+        /// Fail if the user does not exist yet, to catch typos.
         #[arg(long)]
         known: bool,
     },
     /// Remove a member.
     Remove {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Whom: an id, or the subject of the person's tokens.
+        /// The user's id or token subject.
         person: String,
-        /// Why, for the record.
+        /// The reason, recorded in the audit log.
         #[arg(long, default_value = "")]
         reason: String,
     },
     /// Change a member's role.
     Role {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Whom: an id, or the subject of the person's tokens.
+        /// The user's id or token subject.
         person: String,
         /// The new role.
         #[arg(value_enum)]
         role: RoleName,
     },
-    /// For operators: close a room for good. Its members can read it, and it takes nothing more.
+    /// Permanently close a room (operators).
+    ///
+    /// WARNING: this cannot be undone. Members can still read the room, but can never post again. For a reversible
+    /// alternative, use `hansard room archive`.
     Close {
         /// The room's id.
         room: String,
-        /// Why, for the record.
+        /// The reason, recorded in the audit log.
         #[arg(long, default_value = "")]
         reason: String,
     },
-    /// For operators: make a member an owner, where the last one is gone for good.
+    /// Make a member the owner of a room whose last owner is no longer available (operators).
     Owner {
         /// The room's id.
         room: String,
-        /// Whom: an id, or the subject of the person's tokens.
+        /// The user's id or token subject.
         person: String,
-        /// Why, for the record.
+        /// The reason, recorded in the audit log.
         #[arg(long, default_value = "")]
         reason: String,
     },
-    /// Say of what in a room you want to be notified; clients on all your devices heed it.
+    /// Set your notification level for a room, on all your devices.
     Notify {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Of what.
+        /// The messages to be notified about.
         #[arg(value_enum)]
         of: NotifyName,
     },
-    /// Give a room another name. A group talk becomes a private room by it, which you own.
+    /// Rename a room. Naming a group DM converts it to a private room that you own.
     Rename {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
         /// The new name, 1 to 128 bytes.
         name: String,
-        /// It is meant so, though a content rule of the company has asked.
+        /// Proceed despite a content rule's warning.
         #[arg(long)]
         confirmed: bool,
     },
-    /// Archive a room: it is still read and searched, and takes no messages, changes or members.
+    /// Archive a room. It remains readable and searchable, but accepts no messages, changes or new members.
     Archive {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
     },
-    /// Bring an archived room back.
+    /// Reopen an archived room.
     Unarchive {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
     },
-    /// Make a public room private. There is no way back.
+    /// Make a public room private. This cannot be undone.
     MakePrivate {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
     },
-    /// Let those who enter a private room from now on read what was said before.
+    /// Allow users who join a private room from now on to read its earlier messages.
     ShareHistory {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// End that. Nobody loses sight of what they see.
+        /// Stop sharing the history. Current members keep their access.
         #[arg(long)]
         stop: bool,
     },
-    /// Let only owners post. The others still reply in threads, react and confirm.
+    /// Allow only owners to post. Other members can still reply in threads, react and confirm.
     RestrictPosting {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// Let everybody post again.
+        /// Allow all members to post again.
         #[arg(long)]
         stop: bool,
     },
-    /// Change the topic.
+    /// Set a room's topic.
     Topic {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
         /// The new topic.
         topic: String,
@@ -180,11 +183,11 @@ pub(crate) enum RoomCommand {
 /// A member's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RoleName {
-    /// Reads, speaks, and governs the room.
+    /// Can read, post and manage the room.
     Owner,
-    /// Reads and speaks.
+    /// Can read and post.
     Member,
-    /// Reads and speaks; can't invite.
+    /// Can read and post, but cannot invite.
     Guest,
 }
 
@@ -195,8 +198,8 @@ pub(crate) enum NotifyName {
     All,
     /// Messages that mention you.
     Mentions,
-    /// None.
+    /// No messages.
     Nothing,
-    /// As the client does by itself.
+    /// The client's default.
     Default,
 }

@@ -130,10 +130,10 @@ pub(crate) async fn dm(args: &DmArgs) -> anyhow::Result<()> {
     let talk = client.open_group_talk(&people).await?;
     for (id, name) in people.iter().zip(&args.people) {
         if let Some(left_out) = talk.left_out.iter().find(|left_out| left_out.person == *id) {
-            eprintln!("note: {name} was left out: {} ({})", render::printable(&left_out.message), left_out.reason);
+            eprintln!("note: {name} was not added: {} ({})", render::printable(&left_out.message), left_out.reason);
         }
     }
-    show_made(&client, &args.options, talk.room.context("the answer has no room; please report this")?).await
+    show_made(&client, &args.options, talk.room.context("the response contains no room; please report this")?).await
 }
 
 /// Prints a room that is there now: for whoever takes the output into a variable its id alone, which the next command needs.
@@ -147,7 +147,7 @@ async fn show_made(client: &Client, options: &ConnectArgs, room: Room) -> anyhow
 /// Prints where and when something was committed.
 pub(crate) fn show_commit(options: &ConnectArgs, commit: &Commit) -> anyhow::Result<()> {
     if commit.provisional {
-        eprintln!("note: this is provisional: it is saved in the room's office, and has no off-site copy yet");
+        eprintln!("note: this change is provisional: it is saved in the room's office, and has no off-site copy yet");
     }
     if options.output == Output::Json {
         return render::message(commit);

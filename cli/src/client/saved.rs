@@ -22,15 +22,15 @@ pub(crate) struct SaveArgs {
     options: ConnectArgs,
     #[command(flatten)]
     repeat: RepeatArgs,
-    /// The room: its id, or its name if only one of your rooms has it.
+    /// The room's id, or its name if that is unique among your rooms.
     room: String,
-    /// The message's seq.
+    /// The message's sequence number (seq) in the room.
     seq: u64,
-    /// Be reminded of it: after a while, such as 2h, or at a time, such as "2026-03-01 09:00". Without this, a reminder that
-    /// was set ends.
+    /// Set a reminder: a duration such as 2h, or a time such as "2026-03-01 09:00". Omitting this clears any existing
+    /// reminder.
     #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
     remind: Option<Timestamp>,
-    /// Take it off the list.
+    /// Remove the message from your saved list.
     #[arg(long, conflicts_with = "remind")]
     remove: bool,
 }
@@ -69,7 +69,7 @@ pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
     let rows = all.into_iter().map(|SavedMessage { room, seq, event, remind_at, .. }| {
         let (from, text) = match event {
             Some(event) => (names.show(&event.sender).to_owned(), render::excerpt(&event)),
-            None => (String::new(), "(not available to you any more)".to_owned()),
+            None => (String::new(), "(no longer available to you)".to_owned()),
         };
         let due = |at: Timestamp| if at.seconds <= now_s { ", due" } else { "" };
         let reminder = remind_at.map(|at| format!("{}{}", render::local_time(at.seconds), due(at)));

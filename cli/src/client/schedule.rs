@@ -23,10 +23,11 @@ const MORNING_HOUR: u32 = 9;
 /// When a message is to be sent.
 #[derive(Debug, Args)]
 pub(crate) struct LaterArgs {
-    /// Send it later, by the rules of that moment: after a while, such as 2h, or at a time, such as "2027-03-01 09:00".
+    /// Schedule the message: a duration such as 2h, or a time such as "2027-03-01 09:00". The policy in effect at that
+    /// time applies.
     #[arg(long, value_name = "WHEN", value_parser = timestamp::future)]
     at: Option<Timestamp>,
-    /// Send it when it is next 09:00 on a day from Monday to Friday where this person is.
+    /// Schedule the message for the next 09:00 on a weekday (Monday to Friday) in this user's time zone.
     #[arg(long, value_name = "PERSON", conflicts_with = "at")]
     morning_of: Option<String>,
 }
@@ -37,9 +38,9 @@ impl LaterArgs {
         let Some(name) = &self.morning_of else { return Ok(self.at) };
         let people = client.get_people(&[person_id(client, name).await?]).await?;
         let Some(zone) = people.first().and_then(|person| person.time_zone.parse::<Tz>().ok()) else {
-            return Err(Failure::usage(format!("the time zone of {name} is not known: give a time by --at")).into());
+            return Err(Failure::usage(format!("the time zone of {name} is unknown; specify a time with --at")).into());
         };
-        let morning = next_morning(Utc::now().with_timezone(&zone)).context("check this machine's clock")?;
+        let morning = next_morning(Utc::now().with_timezone(&zone)).context("cannot compute the next morning; check this machine's clock")?;
         Ok(Some(Timestamp { seconds: morning.timestamp(), nanos: 0 }))
     }
 }
@@ -67,16 +68,16 @@ pub(crate) struct ScheduledArgs {
 enum ScheduledCommand {
     /// Confirm a message that a failover put on hold. It is sent at its time, or now if that has passed.
     Confirm {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The seq that `hansard scheduled` shows.
+        /// The sequence number shown by `hansard scheduled`.
         seq: u64,
     },
-    /// Take a scheduled message back, or take one off the list that was refused.
+    /// Cancel a scheduled message, or dismiss one that failed to send.
     Cancel {
-        /// The room: its id, or its name if only one of your rooms has it.
+        /// The room's id, or its name if that is unique among your rooms.
         room: String,
-        /// The seq that `hansard scheduled` shows.
+        /// The sequence number shown by `hansard scheduled`.
         seq: u64,
     },
 }
@@ -96,7 +97,7 @@ pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
     if let Some(ScheduledCommand::Confirm { room, seq }) = &args.command {
         let room = room_id(&client, room).await?;
         let held = messages.iter().find(|it| it.room == room && it.seq == *seq && it.refusal == "SCHEDULE_UNCONFIRMED");
-        let unknown = || Failure::not_found("no such message waits for your confirmation; see `hansard scheduled`");
+        let unknown = || Failure::not_found("no such message is awaiting your confirmation; see `hansard scheduled`");
         return show_commit(&args.options, &client.confirm_scheduled(held.ok_or_else(unknown)?).await?);
     }
     messages.sort_by_key(|message| message.send_at.map(|at| at.seconds));
@@ -113,7 +114,7 @@ pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
         };
         vec![title, message.seq.to_string(), render::time_cell(message.send_at), text, refusal]
     });
-    render::table(&["room", "seq", "to be sent", "text", "not sent"], rows)
+    render::table(&["room", "seq", "send at", "text", "not sent"], rows)
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
         eprintln!("note: the results are incomplete, because some rooms are unreachable");
     }
     if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
-        eprintln!("note: what was said after {} can't be found yet", render::local_time(until.seconds));
+        eprintln!("note: messages sent after {} are not indexed yet", render::local_time(until.seconds));
     }
     if args.options.output == Output::Json {
         return hits.iter().try_for_each(render::message);
@@ -56,7 +56,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     });
     render::table(&["room", "seq", "time", "from", "text"], rows)?;
     if !request.page_token.is_empty() {
-        eprintln!("(there may be more: --limit {})", most.saturating_mul(5).min(10_000));
+        eprintln!("(there may be more results; try --limit {})", most.saturating_mul(5).min(10_000));
     }
     Ok(())
 }

@@ -58,7 +58,7 @@ impl Printer {
             Item::Event(event) => self.event(&event, &[]),
             Item::Gap(gap) => self.gap(&gap),
             Item::Hole { from_seq, to_seq, .. } => {
-                eprintln!("error: the server left out seqs {from_seq} to {to_seq} of room {room}; please report this");
+                eprintln!("error: the server skipped seqs {from_seq} to {to_seq} of room {room}; please report this");
                 Ok(())
             }
             Item::Ended(error) => Err(error.into()),
@@ -96,7 +96,7 @@ impl Printer {
             let why = match gap.reason() {
                 GapReason::Withheld => "withheld",
                 GapReason::BeforeMembership => "before you were a member",
-                GapReason::Retention => "no longer kept",
+                GapReason::Retention => "expired",
                 GapReason::Erased => "erased",
                 GapReason::Lost => "skipped by a restore or a failover",
                 GapReason::Unspecified => "not shown",

@@ -25,7 +25,7 @@ impl Ca {
             files::write(&cert, made.pem().as_bytes())?;
         }
         let pem = std::fs::read_to_string(&key).with_context(|| format!("cannot read {}", key.display()))?;
-        let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is no PEM private key", key.display()))?;
+        let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is not a PEM private key", key.display()))?;
         // Its name and key are all that an issued certificate takes from the authority, and both are known.
         Ok(Self { issuer: Issuer::new(params()?, pair) })
     }

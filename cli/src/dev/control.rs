@@ -73,7 +73,7 @@ pub(super) fn listen(layout: &Layout) -> Result<mpsc::Receiver<ControlCommand>> 
     let (_directory, path) = socket(layout)?;
     // The lock is held: a socket that is there is a leftover.
     let _ = std::fs::remove_file(&path);
-    let listener = UnixListener::bind(&path).context("cannot make the control socket")?;
+    let listener = UnixListener::bind(&path).context("cannot create the control socket")?;
     let (sender, commands) = mpsc::channel(8);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
@@ -93,7 +93,7 @@ async fn answer(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) 
         Ok(request) => {
             respond(request, &commands).await.unwrap_or_else(|| Response::Failed("the cluster is stopping".into()))
         }
-        Err(error) => Response::Failed(format!("no such request: {error}")),
+        Err(error) => Response::Failed(format!("invalid request: {error}")),
     };
     let mut text = serde_json::to_vec(&response).unwrap_or_default();
     text.push(b'\n');
@@ -142,7 +142,7 @@ async fn perform(layout: &Layout, request: &Request) -> Result<String> {
     match ask(layout, request).await? {
         Response::Done(text) => Ok(text),
         Response::Failed(why) => bail!("{why}"),
-        Response::Status(_) => bail!("the running `hansard dev` is of another version"),
+        Response::Status(_) => bail!("the running `hansard dev` is a different version"),
     }
 }
 
@@ -151,12 +151,12 @@ pub(super) async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
     match ask(layout, &Request::Status).await? {
         Response::Status(children) => Ok(children),
         Response::Failed(why) => bail!("{why}"),
-        Response::Done(_) => bail!("the running `hansard dev` is of another version"),
+        Response::Done(_) => bail!("the running `hansard dev` is a different version"),
     }
 }
 
 async fn ask(layout: &Layout, request: &Request) -> Result<Response> {
-    let absent = || format!("no `hansard dev` runs on {}; name its directory with --data", layout.data().display());
+    let absent = || format!("`hansard dev` is not running on {}; specify its directory with --data", layout.data().display());
     let (_directory, path) = socket(layout).with_context(absent)?;
     let mut stream = UnixStream::connect(&path).await.with_context(absent)?;
     let mut text = serde_json::to_vec(request)?;
@@ -166,8 +166,8 @@ async fn ask(layout: &Layout, request: &Request) -> Result<Response> {
     let mut reader = BufReader::new(stream.take(LINE_BYTES));
     tokio::time::timeout(ANSWER_BOUND, reader.read_line(&mut line))
         .await
-        .context("`hansard dev` does not answer")??;
-    serde_json::from_str(&line).context("`hansard dev` ended before it answered")
+        .context("`hansard dev` is not responding")??;
+    serde_json::from_str(&line).context("`hansard dev` exited before responding")
 }
 
 #[cfg(test)]
@@ -180,7 +180,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(&directory.path().join("x".repeat(120)));
         let error = restart(&layout, "node2", None).await.unwrap_err().to_string();
-        assert!(error.contains("no `hansard dev` runs"), "{error}");
+        assert!(error.contains("`hansard dev` is not running"), "{error}");
         files::private_directory(&layout.dev()).unwrap();
         let mut commands = listen(&layout).unwrap();
         tokio::spawn(async move {

@@ -36,38 +36,39 @@ pub(crate) struct DevArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct RunArgs {
-    /// How many nodes; they stand in boston, denver and bangalore in turn.
+    /// The number of nodes. They are assigned in turn to the sites boston, denver and bangalore.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
     nodes: u16,
-    /// How many routers; they stand in boston and denver in turn.
+    /// The number of routers. They are assigned in turn to the sites boston and denver.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
     routers: u16,
-    /// How many of the routers, the last ones, stand in the DMZ, where people from outside the company sign in as well.
+    /// Place the last N routers in the DMZ, where external users can also sign in.
     #[arg(long, default_value_t = 0, value_name = "N")]
     dmz_routers: u16,
-    /// Run two nodes and a router in each of boston, denver and bangalore, 40, 220 and 240 ms apart, with rooms
-    /// that are at home there. `hansard dev cut`, `join` and `burn` then show what an office survives.
+    /// Simulate three offices (boston, denver, bangalore) with round-trip times of 40, 220 and 240 ms. Each has two
+    /// nodes, a router and its own rooms. Test failures with `hansard dev partition`, `join` and `burn`.
     #[arg(long, conflicts_with_all = ["nodes", "routers", "dmz_routers"])]
     offices: bool,
-    /// How many shards to found the cluster with, with --offices 4; an existing cluster keeps its own.
+    /// The number of shards in a new cluster (4 by default with --offices). Ignored for an existing cluster.
     #[arg(long, default_value_t = 12, default_value_if("offices", "true", "4"))]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
     shards: u16,
-    /// Found the cluster for load tests, for good, and raise the routers' limits for a million people. The ready file
-    /// then has a token for trunks. Data that was founded otherwise is refused.
+    /// Permanently mark a new cluster as a load-test cluster, and raise the router limits for a million users. The
+    /// ready file then includes a token for trunks (multiplexed sessions). Fails on a cluster created without this
+    /// flag.
     #[arg(long)]
     for_load_tests: bool,
-    /// Seal what the nodes store, with a key that is kept under the data directory. It stays so at later starts.
+    /// Encrypt the nodes' data at rest, with a key kept in the data directory. Encryption stays on at later starts.
     #[arg(long)]
     sealed: bool,
-    /// Run without an index for searches, which costs some CPU for each message.
+    /// Disable the search index, which uses some CPU for each message.
     #[arg(long)]
     no_search: bool,
-    /// Run without files, whose workers read each message.
+    /// Disable file attachments and their workers, which read every message.
     #[arg(long, conflicts_with = "scanner")]
     no_files: bool,
-    /// Have files looked into before anybody can open them: by clamd's socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or
-    /// icap://HOST:1344/SERVICE. Else each can be opened at once.
+    /// Scan files for viruses before users can open them: a clamd socket such as /run/clamav/clamd.ctl,
+    /// clamd://HOST:3310, or icap://HOST:1344/SERVICE [default: no scanning].
     #[arg(long, value_name = "SCANNER")]
     scanner: Option<hansard_antivirus::Address>,
     /// Add a line to the routers' settings, such as 'call_url = "https://meet.example.com/{meeting}"'; may be repeated.
@@ -76,7 +77,7 @@ pub(crate) struct RunArgs {
     /// Add a line to the nodes' settings, such as 'block_cache_bytes = 8388608'; may be repeated.
     #[arg(long, value_name = "TOML")]
     node_setting: Vec<String>,
-    /// Run without the push worker, which calls the push services of browsers that switch notifications on.
+    /// Disable the push worker, which contacts the push services of browsers that enable notifications.
     #[arg(long, conflicts_with = "push_setting")]
     no_push: bool,
     /// Add a line to the push worker's settings, such as 'proxy = "http://proxy.example.com:3128"'; may be repeated.
@@ -84,45 +85,50 @@ pub(crate) struct RunArgs {
     push_setting: Vec<String>,
     #[command(flatten)]
     place: DataDirArgs,
-    /// Write addresses, process ids and tokens to this file (JSON) once the cluster serves.
+    /// Write addresses, process ids and tokens to this JSON file when the cluster is ready.
     #[arg(long, value_name = "FILE")]
     ready_file: Option<PathBuf>,
-    /// End, with the whole cluster, when standard input ends; for programs that start a cluster through a pipe.
+    /// Stop the cluster when standard input closes. Intended for programs that start it with a pipe.
     #[arg(long)]
     exit_with_parent: bool,
 }
 
 #[derive(Debug, Clone, Args)]
 pub(crate) struct DataDirArgs {
-    /// The data directory. Remove it to begin anew.
+    /// The data directory. Delete it to discard all data and start with an empty cluster.
     #[arg(long, default_value = "./data", value_name = "DIR")]
     data: PathBuf,
 }
 
 #[derive(Debug, Subcommand)]
 enum DevCommand {
-    /// Start a process that died, or stop and start one that runs; returns when it is ready.
+    /// Start or restart a process, and wait until it is ready.
     Restart {
         /// The process, such as node2 or router1.
         name: String,
-        /// Start a node with --rejoin and this id: anew if its data is that node's, which is put aside.
+        /// Pass --rejoin to the node. If its data belongs to this node id, it moves the data aside and starts as a new
+        /// node.
         #[arg(long, value_name = "NODE_ID")]
         rejoin: Option<u64>,
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Kill a process, as a crash would; it stays down until it is restarted.
+    /// Kill a process to simulate a crash. It stays down until you restart it.
     Kill {
         /// The process, such as node2 or router1.
         name: String,
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Isolate an office, or cut one of its links. Traffic is blocked silently, while demo users write on both sides.
+    /// Simulate a network partition: isolate an office, or block one of its links.
+    ///
+    /// Traffic is blocked silently while demo users send messages on both sides. End the partition with `hansard dev
+    /// join`.
+    #[command(name = "partition", alias = "cut")]
     Cut {
-        /// boston, denver or bangalore.
+        /// The office: boston, denver or bangalore.
         office: String,
-        /// Cut only the link to this other office.
+        /// Block only the link to this other office.
         #[arg(long, value_name = "OTHER")]
         from: Option<String>,
         /// Block only the traffic that OTHER sends to OFFICE. Requires --from.
@@ -134,7 +140,7 @@ enum DevCommand {
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Repair all links of an office, and verify the demo messages that were acknowledged meanwhile.
+    /// Repair all links of an office, and verify the demo messages acknowledged during the partition.
     Join {
         /// The isolated office, or either end of a failed link.
         office: String,
@@ -143,7 +149,7 @@ enum DevCommand {
     },
     /// Destroy an office permanently: kill its processes and delete their data.
     Burn {
-        /// boston, denver or bangalore.
+        /// The office: boston, denver or bangalore.
         office: String,
         #[command(flatten)]
         place: DataDirArgs,
@@ -152,7 +158,7 @@ enum DevCommand {
     Status {
         #[command(flatten)]
         place: DataDirArgs,
-        /// How to write them.
+        /// The output format.
         #[arg(long, value_enum, default_value_t)]
         output: Output,
     },
@@ -164,11 +170,12 @@ enum DevCommand {
         #[command(flatten)]
         place: DataDirArgs,
     },
-    /// Print shell lines that make this shell speak for a person: eval "$(hansard dev env alice)".
+    /// Print shell commands that connect the CLI as a user: eval "$(hansard dev env alice)".
     Env {
-        /// alice (boston first, an operator), bob (denver first), or anybody else, who is new then.
+        /// The user: alice (an operator, in boston), bob (in denver), or any other name to create a new user.
         person: String,
-        /// With `hansard dev --offices`: where they sit [default: in their own office; somebody new in boston].
+        /// The office to connect to, in a cluster started with --offices [default: the user's own office, or boston for
+        /// a new user].
         #[arg(long, value_name = "OFFICE")]
         office: Option<String>,
         #[command(flatten)]

@@ -67,7 +67,7 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
     let layout = Layout::new(data);
     let ports = std::fs::read(layout.ports()).map_err(|_| {
         let place = layout.data().display();
-        Failure::not_found(format!("no `hansard dev` has run on {place}; start it, or name its directory with --data"))
+        Failure::not_found(format!("no development cluster found in {place}; run `hansard dev`, or specify its directory with --data"))
     })?;
     let ports = serde_json::from_slice(&ports)?;
     let routers = match office_of(&layout, person, office)? {
@@ -92,7 +92,7 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
 /// sit anywhere, so that they are heard after a fire.
 fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Option<usize>> {
     match (layout.offices().exists(), asked) {
-        (false, Some(_)) => Err(Failure::usage("this cluster was made without --offices").into()),
+        (false, Some(_)) => Err(Failure::usage("this cluster was created without --offices").into()),
         (false, None) => Ok(None),
         (true, Some(asked)) => setup::office(asked).map(|asked| OFFICES.iter().position(|office| *office == asked)),
         (true, None) if OPERATORS.contains(&person) => Ok(None),
@@ -112,7 +112,7 @@ async fn admit(layout: &Layout, routers: &[String], person: &str) -> Result<Stri
         && client.find_person(person).await.is_err()
         && client.resolve_person(person).await.is_ok()
     {
-        eprintln!("note: {person:?} is new here, and no operator");
+        eprintln!("note: {person:?} is a new user, without the operator role");
     }
     let grant =
         Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject: person, operator: false, trunk: false, ttl: TTL };

@@ -53,7 +53,7 @@ pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Re
         }
     }
     let mut child = command.spawn().with_context(|| format!("cannot start {}", server.name))?;
-    let pid = child.id().with_context(|| format!("{} ended at once", server.name))?;
+    let pid = child.id().with_context(|| format!("{} exited immediately", server.name))?;
     let stdin = child.stdin.take();
     Ok((Running { pid, _stdin: stdin }, child))
 }

@@ -69,7 +69,7 @@ pub(super) async fn serving(plan: Plan, token: String) -> ClusterInfo {
                     break;
                 }
                 Ok(None) => {}
-                Err(error) => tracing::debug!(router = router.name, %error, "does not serve yet"),
+                Err(error) => tracing::debug!(router = router.name, %error, "router not ready yet"),
             }
             tokio::time::sleep(POLL).await;
         }
@@ -189,7 +189,7 @@ pub(super) fn write(
         rooms: found.rooms.as_ref(),
     };
     if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
-        std::fs::create_dir_all(parent).with_context(|| format!("cannot make the directory {}", parent.display()))?;
+        std::fs::create_dir_all(parent).with_context(|| format!("cannot create the directory {}", parent.display()))?;
     }
     files::write_private(path, &serde_json::to_vec_pretty(&file)?)
 }

@@ -30,7 +30,7 @@ const LEFTOVER_BOUND: Duration = Duration::from_secs(20);
 /// Runs until a signal, or until the cluster turns out not to start.
 pub(super) async fn run(args: RunArgs) -> Result<()> {
     if args.offices && usize::from(args.shards) <= offices::setup::OFFICES.len() {
-        return Err(Failure::usage("--offices needs at least 4 shards: one for each office, and one for all").into());
+        return Err(Failure::usage("--offices needs at least 4 shards: one per office and one company-wide").into());
     }
     let layout = Layout::new(&args.place.data);
     files::private_directory(&layout.dev())?;
@@ -122,7 +122,7 @@ impl Cluster {
         loop {
             tokio::select! {
                 found = &mut serving, if self.found.is_none() => {
-                    let late = || format!("the cluster does not serve after {} s; see {}", START_BOUND.as_secs(), self.layout.logs().display());
+                    let late = || format!("the cluster is not ready after {} s; see {}", START_BOUND.as_secs(), self.layout.logs().display());
                     let found = found.with_context(late)??;
                     self.learn_purpose(for_load_tests, found.for_load_tests)?;
                     let has_room = self.found.insert(found).has_room;
@@ -135,7 +135,7 @@ impl Cluster {
                 event = self.supervisor.event() => self.notice(event)?,
                 Some(question) = commands.recv() => self.answer(question),
                 signal = &mut stop => {
-                    signal.context("cannot hear signals")?;
+                    signal.context("cannot install signal handlers")?;
                     return Ok(());
                 }
                 _ = async { parent.as_mut().expect("guarded by the branch's condition").await }, if parent.is_some() => return Ok(()),
@@ -147,7 +147,8 @@ impl Cluster {
     fn learn_purpose(&mut self, wanted: bool, for_load_tests: bool) -> Result<()> {
         if wanted && !for_load_tests {
             bail!(
-                "the cluster in {} was not founded for load tests, and never becomes one: name another directory with --data",
+                "the cluster in {} was not created for load tests, and cannot be converted; choose another directory \
+                 with --data",
                 self.layout.data().display()
             );
         }
@@ -177,7 +178,7 @@ impl Cluster {
     fn check_start(&self, name: &str) -> Result<()> {
         let up = self.plan.nodes.iter().filter(|node| self.supervisor.pid(&node.name) != 0).count();
         if name.starts_with("router") || up <= self.plan.nodes.len() / 2 {
-            bail!("the cluster does not start; the whole story is in {}", self.layout.log(name).display());
+            bail!("the cluster failed to start; see {}", self.layout.log(name).display());
         }
         Ok(())
     }
@@ -209,7 +210,7 @@ impl Cluster {
     fn change_office(&mut self, name: String, command: OfficeCommand, answer: ReplySender) {
         let change = match (self.offices.clone(), command) {
             (None, _) => async { bail!("this cluster has no offices; start one with: hansard dev --offices") }.boxed(),
-            _ if self.found.is_none() => async { bail!("the cluster does not serve yet") }.boxed(),
+            _ if self.found.is_none() => async { bail!("the cluster is not ready yet") }.boxed(),
             (Some(offices), OfficeCommand::Cut { quiet }) => async move { offices.cut(&name, quiet).await }.boxed(),
             (Some(offices), OfficeCommand::CutLink { from, one_way, quiet }) => {
                 async move { offices.cut_link(&name, &from, one_way, quiet).await }.boxed()
@@ -252,7 +253,7 @@ fn lock(layout: &Layout) -> Result<File> {
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => bail!(
-            "another `hansard dev` process runs on {}; stop it, or name another directory with --data",
+            "another `hansard dev` process is running on {}; stop it, or choose another directory with --data",
             layout.data().display()
         ),
         Err(TryLockError::Error(error)) => Err(error).with_context(|| format!("cannot lock {}", path.display())),
@@ -269,7 +270,7 @@ async fn wait_for_leftovers(layout: &Layout) -> Result<()> {
     for (name, pid) in pids {
         while is_ours(pid, &layout.config(&name)) {
             if began.elapsed() > LEFTOVER_BOUND {
-                bail!("{name} of an earlier run is still there; end it with: kill -9 {pid}");
+                bail!("{name} from an earlier run is still running; stop it with: kill -9 {pid}");
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }

@@ -57,7 +57,7 @@ pub(super) fn starting(plan: &Plan, layout: &Layout) {
 }
 
 pub(super) fn stopping() {
-    say("\nStopping; everything is kept.");
+    say("\nStopping. All data is kept.");
 }
 
 /// Something that happened.
@@ -73,10 +73,10 @@ pub(super) fn quote(text: &str) {
 /// The cluster serves: where everything is, and what to type.
 pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration) {
     let styler = Styler::new();
-    let mut text = format!("\n{} in {:.1} s. Ctrl-C stops it.\n\n", styler.green("Hansard serves"), took.as_secs_f64());
+    let mut text = format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
     for (number, router) in plan.routers.iter().enumerate() {
         let what =
-            if number == 0 { "open it in a browser, and choose who you are" } else { "the same, for somebody there" };
+            if number == 0 { "open in a browser and choose a demo user" } else { "open to sign in as another user" };
         let (url, site) = (styler.bold(&router.page_url()), router.site);
         text.push_str(&format!("  {url}  {}\n", styler.dim(&format!("{site}: {what}"))));
     }
@@ -110,7 +110,7 @@ fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool)
     let kill = match survives {
         true => format!(
             "    hansard dev kill node2{flag}    {}\n    hansard dev restart node2{flag}\n",
-            styler.dim("# the talk goes on")
+            styler.dim("# chat keeps working")
         ),
         false => String::new(),
     };
@@ -126,7 +126,7 @@ fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool)
          \x20   hansard cluster status\n\
          {kill}",
         styler.bold("Terminal 1"),
-        styler.dim("alice in Boston, who may also operate the cluster"),
+        styler.dim("alice in Boston, an operator"),
         styler.bold("Terminal 2"),
         styler.dim("bob in Denver"),
         styler.bold("Try to break it"),
@@ -142,7 +142,7 @@ fn program() -> String {
 /// The offices serve: where their people are, and what to try.
 pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, took: Duration) {
     let (styler, flag) = (Styler::new(), layout.flag());
-    let mut text = format!("\n{} in {:.1} s. Ctrl-C stops it.\n\n", styler.green("Hansard serves"), took.as_secs_f64());
+    let mut text = format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
     for router in plan.routers.iter().filter(|router| Some(router.site) != burnt) {
         let what = format!("{}: sign in as {}", router.site, people_of(router.site).join(" or "));
         text.push_str(&format!("  {}  {}\n", styler.bold(&router.page_url()), styler.dim(&what)));
@@ -154,9 +154,9 @@ pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, t
         None => text.push_str(&format!(
             "  {}\n\
              \x20   eval \"$({} dev env carol{flag})\"\n\
-             \x20   hansard dev cut bangalore{flag}     {}\n\
-             \x20   hansard dev join bangalore{flag}    {}\n\
-             \x20   hansard dev burn bangalore{flag}    {}",
+             \x20   hansard dev partition bangalore{flag}  {}\n\
+             \x20   hansard dev join bangalore{flag}       {}\n\
+             \x20   hansard dev burn bangalore{flag}       {}",
             styler.bold("In another terminal"),
             program(),
             styler.dim("# or one link: --from boston"),
@@ -176,9 +176,9 @@ pub(super) fn burnt(office: &str, layout: &Layout) -> String {
          Those with a provisional ack may be lost, unless the sender's client resends them after the failover.\n\
          The office's rooms resume once two operators have approved the failover:\n\
          \x20 {first}\n\
-         \x20 hansard cluster rescue {office} --gone\n\
+         \x20 hansard cluster failover {office} --gone\n\
          \x20 {second}\n\
-         \x20 hansard operator confirm ACT    # the number that the request printed"
+         \x20 hansard operator approve REQUEST    # the number that the request printed"
     )
 }
 

@@ -85,7 +85,7 @@ impl Supervisor {
     }
 
     fn start(&mut self, name: &str, rejoin: Option<u64>) -> Result<()> {
-        let Some(server) = self.server(name).cloned() else { anyhow::bail!("there is no {name}") };
+        let Some(server) = self.server(name).cloned() else { anyhow::bail!("unknown process {name}") };
         let (running, mut child) = process::spawn(&self.layout, &server, rejoin)?;
         let (sender, name, pid) = (self.sender.clone(), server.name.clone(), running.pid);
         self.states.insert(server.name, State::Up(running));
@@ -152,7 +152,7 @@ impl Supervisor {
     pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
         if rejoin.is_some() && self.server(name).is_some_and(|server| server.role != Role::Node) {
             // The requesting command may have ended.
-            let _ = answer.send(Err(format!("{name} is no node: it has nothing to give up")));
+            let _ = answer.send(Err(format!("{name} is not a node; --rejoin applies only to nodes")));
             return;
         }
         match self.states.get(name) {
@@ -163,7 +163,7 @@ impl Supervisor {
             }
             Some(State::Down(_)) => self.start_and_answer(name, rejoin, answer),
             // The requesting command may have ended.
-            Some(State::Burnt) => drop(answer.send(Err(format!("{name} has burnt with its office, for good")))),
+            Some(State::Burnt) => drop(answer.send(Err(format!("{name} was permanently destroyed with its office")))),
             None => drop(answer.send(Err(self.no_such(name)))),
         }
     }
@@ -176,7 +176,7 @@ impl Supervisor {
                 Ok(format!("{name} was killed; restart it with: hansard dev restart {name}{}", self.layout.flag()))
             }
             Some(State::Down(how)) => Err(format!("{name} is down: it {how}")),
-            Some(State::Burnt) => Err(format!("{name} has burnt with its office")),
+            Some(State::Burnt) => Err(format!("{name} was destroyed with its office")),
             None => Err(self.no_such(name)),
         };
         // The requesting command may have ended.
@@ -193,7 +193,7 @@ impl Supervisor {
             }
             if let Some((_, answer)) = self.restarts.remove(&server.name) {
                 // The requesting command may have ended.
-                let _ = answer.send(Err(format!("{} has burnt with its office", server.name)));
+                let _ = answer.send(Err(format!("{} was destroyed with its office", server.name)));
             }
             folders.push(self.layout.node_data(&server.name));
         }
@@ -210,7 +210,7 @@ impl Supervisor {
 
     fn no_such(&self, name: &str) -> String {
         let names: Vec<&str> = self.plan.servers().map(|server| server.name.as_str()).collect();
-        format!("there is no {name:?}; there are {}", names.join(", "))
+        format!("unknown process {name:?}; the processes are {}", names.join(", "))
     }
 
     fn start_and_answer(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
@@ -227,18 +227,18 @@ impl Supervisor {
             let deadline = Instant::now() + RESTART_BOUND;
             while Instant::now() < deadline {
                 if ready::is_ready(&address).await {
-                    let _ = answer.send(Ok(format!("{name} runs (pid {pid})")));
+                    let _ = answer.send(Ok(format!("{name} is running (pid {pid})")));
                     return;
                 }
                 if !process::exists(pid) {
                     let said = process::last_lines(&layout, &name, 8);
-                    let _ = answer.send(Err(format!("{name} ended again; it said:\n{said}")));
+                    let _ = answer.send(Err(format!("{name} exited again; its last log lines are:\n{said}")));
                     return;
                 }
                 tokio::time::sleep(ready::POLL).await;
             }
             let log = layout.log(&name);
-            let _ = answer.send(Err(format!("{name} runs (pid {pid}) but is not ready yet; see {}", log.display())));
+            let _ = answer.send(Err(format!("{name} is running (pid {pid}) but is not ready yet; see {}", log.display())));
         });
     }
 

@@ -39,7 +39,7 @@ pub(crate) async fn write(
             let lacks = match states.of(place) {
                 FileState::Clean if to.exists() => None,
                 FileState::Clean => fetch(store, &file, &unfinished).await?,
-                state => Some(format!("it is {}, so nobody may open it", state.name())),
+                state => Some(format!("it cannot be opened because it is {}", state.name())),
             };
             match lacks {
                 None => {
@@ -55,7 +55,7 @@ pub(crate) async fn write(
                         fs::remove_file(left)?;
                     }
                     left_out += 1;
-                    eprintln!("note: file {place} of message {seq} in room {room} is left out: {why}");
+                    eprintln!("note: omitted file {place} of message {seq} in room {room}: {why}");
                 }
             }
         }
@@ -110,7 +110,7 @@ async fn fetch(store: &Files, file: &File, to: &Path) -> Result<Option<String>> 
 async fn copy(store: &Files, file: &File, to: &Path) -> Result<()> {
     let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
     let info = store.info(&ticket).await?;
-    let no_room = || format!("writing {}: make room, and start again", to.display());
+    let no_room = || format!("cannot write {} (check the free disk space and retry)", to.display());
     let mut out = tokio::fs::File::create(to).await.with_context(no_room)?;
     let mut pieces = pin!(store.opened(&ticket, &info).read(0..file.bytes));
     let mut hash = digest::Context::new(&digest::SHA256);

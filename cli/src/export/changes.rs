@@ -94,9 +94,9 @@ struct Room {
 /// The file can't be read.
 pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Mismatch>> {
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
-    let file = BufReader::new(File::open(path).with_context(|| format!("opening {}", path.display()))?);
+    let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
     for line in file.lines() {
-        let line = line.with_context(|| format!("reading {}", path.display()))?;
+        let line = line.with_context(|| format!("cannot read {}", path.display()))?;
         // What is no such line was found before, and entries of no room have no changes.
         let Ok(line) = serde_json::from_str::<Line<'_>>(&line) else { continue };
         if let (Some(room), Some(seq), Some(kind)) = (line.room, line.seq, line.kind_number.and_then(Kind::from_number))
@@ -104,7 +104,7 @@ pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Mismatch>> {
             if !rooms.contains_key(room) {
                 rooms.insert(room.to_owned(), Room::default());
             }
-            rooms.get_mut(room).expect("it is there by now").take(seq, kind, &line);
+            rooms.get_mut(room).expect("inserted above").take(seq, kind, &line);
         }
     }
     let differs = |(room, found): (String, Room)| {
@@ -228,11 +228,11 @@ pub(crate) fn settle(path: &Path) -> Result<u64> {
         return Ok(gone);
     }
     let fresh = path.with_extension("new");
-    let writing = || format!("writing {}: make room, and start again", fresh.display());
-    let from = BufReader::new(File::open(path).with_context(|| format!("opening {}", path.display()))?);
+    let writing = || format!("cannot write {} (check the free disk space and retry)", fresh.display());
+    let from = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
     let mut to = BufWriter::new(File::create(&fresh).with_context(writing)?);
     for line in from.lines() {
-        let line = line.with_context(|| format!("reading {}", path.display()))?;
+        let line = line.with_context(|| format!("cannot read {}", path.display()))?;
         let place = serde_json::from_str::<RoomSeq>(&line).ok().and_then(|RoomSeq { room, seq }| room.zip(seq));
         let stated = place.and_then(|place| due.get(&place));
         let line = stated.and_then(|stated| put_state(&line, stated)).unwrap_or(line);

@@ -6,11 +6,11 @@ use hansard_export::formats::Format;
 /// See the module.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum FormatName {
-    /// A line of JSON for each entry. They are always there.
+    /// One line of JSON per entry. Always written.
     Jsonl,
-    /// An e-mail for each message, edit and redaction.
+    /// One e-mail per message, edit and deletion.
     Eml,
-    /// A page for each room, to be read and printed.
+    /// One printable page per room.
     Html,
     /// Relativity's Short Message Format 2.0: a file for each room and day.
     Rsmf,

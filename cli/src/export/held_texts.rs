@@ -15,7 +15,8 @@ pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<Pers
         match record.unsaid(shard, person).await {
             Err(RecordError::Refused { why, .. }) => {
                 eprintln!(
-                    "note: what was held and never said is left out, as the nodes are of an earlier release: {why}"
+                    "note: undelivered messages that were held for review are omitted, because the nodes run an \
+                     earlier release: {why}"
                 );
                 return Ok(());
             }

@@ -26,7 +26,7 @@ impl LinesFile {
     /// Opens or creates the file, and cuts off a line that an earlier writer left unfinished.
     pub(super) fn open(path: &Path) -> Result<Self> {
         let file = File::options().read(true).append(true).create(true).open(path);
-        let mut file = file.with_context(|| format!("opening {}", path.display()))?;
+        let mut file = file.with_context(|| format!("cannot open {}", path.display()))?;
         let len = file.metadata()?.len();
         let mut tail = Vec::new();
         file.seek(SeekFrom::Start(len.saturating_sub(LONGEST)))?;
@@ -45,7 +45,7 @@ impl LinesFile {
             end = newline;
         }
         if len > LONGEST {
-            bail!("{} does not end like an export: move it away, and start again", path.display());
+            bail!("{} does not end with a valid export line; move the file away and retry", path.display());
         }
         file.set_len(0)?;
         Ok(Self { file, next: 0 })

@@ -135,11 +135,11 @@ impl Worker for Export {
         }
         // A shard's batches arrive one after the other, so no other task needs its file meanwhile.
         let taken = self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&shard);
-        let mut lines = taken.expect("its work has begun");
+        let mut lines = taken.expect("the file was opened in `begin`");
         let written = block_in_place(|| lines.append(&text));
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, lines);
         written.map_err(|error| {
-            RecordError::Work(format!("writing to {}: {error}; make room, and start again", self.folder.display()))
+            RecordError::Work(format!("cannot write to {}: {error}; check the free disk space and retry", self.folder.display()))
         })
     }
 }

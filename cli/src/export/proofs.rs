@@ -109,7 +109,7 @@ fn indexes(path: &Path) -> Result<Vec<u64>> {
     struct LineIndex {
         index: u64,
     }
-    let file = BufReader::new(File::open(path).with_context(|| format!("opening {}", path.display()))?);
+    let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
     let place = |line: std::io::Result<String>| Ok(serde_json::from_str::<LineIndex>(&line?)?.index);
-    file.lines().map(place).collect::<Result<_>>().with_context(|| format!("reading {}", path.display()))
+    file.lines().map(place).collect::<Result<_>>().with_context(|| format!("cannot read {}", path.display()))
 }

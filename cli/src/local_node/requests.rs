@@ -31,13 +31,13 @@ pub(crate) async fn serve(node: &NodeHandle, data: &Path) -> Infallible {
             let said = match (question, hash(text.trim())) {
                 (KEY, _) => node.renew_key(),
                 (_, Some(hash)) => node.invite_operator(hash).await,
-                (_, None) => Err("the question is no hash".to_owned()),
+                (_, None) => Err("the request does not contain a valid hash".to_owned()),
             };
             let written =
                 fs::remove_file(&asked).and_then(|()| write_whole(data, question, said.err().unwrap_or_default()));
             match written {
-                Ok(()) => tracing::info!(question, "somebody on this machine asked for something, and has the answer"),
-                Err(error) => tracing::warn!(%error, question, "an answer to somebody on this machine cannot be left"),
+                Ok(()) => tracing::info!(question, "handled a local admin request"),
+                Err(error) => tracing::warn!(%error, question, "cannot write the response to a local admin request"),
             }
         }
     }
@@ -55,7 +55,7 @@ pub(crate) async fn invite_operator(data: &Path, hash: &str) -> Result<()> {
 
 async fn submit(data: &Path, question: &str, text: &str) -> Result<()> {
     let (asked, answered) = (data.join(question), data.join(answer_to(question)));
-    let absent = || format!("{} is no data directory of a node that you may write to", data.display());
+    let absent = || format!("{} is not a node data directory that you can write to", data.display());
     let _ = fs::remove_file(&answered);
     fs::write(&asked, text).with_context(absent)?;
     let until = Instant::now() + PATIENCE;
@@ -68,7 +68,7 @@ async fn submit(data: &Path, question: &str, text: &str) -> Result<()> {
     }
     let _ = fs::remove_file(&asked);
     Err(Failure::not_found(format!(
-        "no node answers at {}: is it running, and are most of the others?",
+        "no response from the node at {}; check that it and a majority of the nodes are running",
         data.display()
     ))
     .into())

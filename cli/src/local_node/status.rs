@@ -111,16 +111,16 @@ fn job_json(job: &Job) -> Value {
 /// # Errors
 /// The node does not answer, or none runs; in the latter case the error describes the directory.
 pub(crate) async fn query(data: &Path) -> Result<Value> {
-    fs::metadata(data).with_context(|| format!("there is no data directory {}", data.display()))?;
+    fs::metadata(data).with_context(|| format!("cannot access the data directory {}", data.display()))?;
     let read = async {
         let mut text = String::new();
         connect(data).await?.read_to_string(&mut text).await?;
         io::Result::Ok(text)
     };
     match tokio::time::timeout(PATIENCE, read).await {
-        Ok(Ok(text)) => serde_json::from_str(&text).context("the node's answer can't be read"),
+        Ok(Ok(text)) => serde_json::from_str(&text).context("cannot parse the node's response"),
         Ok(Err(_)) => bail!("{}", absent(data)?),
-        Err(_) => bail!("the node that runs on {} does not answer: its log may say why", data.display()),
+        Err(_) => bail!("the node running on {} is not responding; check its log", data.display()),
     }
 }
 
@@ -132,12 +132,13 @@ fn absent(data: &Path) -> Result<String> {
         Some(Preview { identity, found, .. }) => {
             let cluster = identity.cluster.map_or_else(|| "no cluster".to_owned(), |id| format!("cluster {id}"));
             format!(
-                "no node runs on {place}; it is that of node {} of {cluster}, at feature level {}, and its log ends at record {found}",
+                "no node is running on {place}; the directory belongs to node {} of {cluster}, at feature level {}, \
+                 and its log ends at record {found}",
                 identity.node, identity.level
             )
         }
         None if data.join("IDENTITY").exists() => {
-            format!("the node on {place} does not answer yet: it reads its log, and says in its own how far it is")
+            format!("the node on {place} is still reading its Raft log; see its log output for progress")
         }
         None => format!("no node has ever run on {place}"),
     })

@@ -93,7 +93,7 @@ pub(crate) fn is_id(text: &str) -> bool {
 /// The id of a person who is given by id or by subject. An unknown subject is an error, so a typo creates no person.
 pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
     find(client, person).await?.map_err(|near| {
-        Failure::not_found(format!("nobody is called {person:?}; see `hansard people`{}", near.question())).into()
+        Failure::not_found(format!("user {person:?} not found; see `hansard people`{}", near.question())).into()
     })
 }
 
@@ -113,7 +113,7 @@ pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<Strin
         Err(near) => near,
     };
     let made = client.resolve_person(&normalized(person)).await?;
-    eprintln!("note: nobody called {person:?} has come yet; it is for whoever comes by that name{}", near.question());
+    eprintln!("note: {person:?} has never signed in; this will apply to the user who signs in with that name{}", near.question());
     Ok(made.id)
 }
 
@@ -146,7 +146,7 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestion
         0 => Ok(Err(near)),
         1 => Ok(Ok(same.remove(0))),
         _ => {
-            Err(Failure::usage(format!("{person:?} is {} people: give an id, one of {}", same.len(), same.join(", ")))
+            Err(Failure::usage(format!("{person:?} matches {} users; use one of these ids: {}", same.len(), same.join(", ")))
                 .into())
         }
     }

@@ -66,7 +66,7 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
     if is_id(room) {
         return Ok(room.to_owned());
     }
-    let what = "all shards to list their rooms; a room that is given by its id needs only its own";
+    let what = "all shards to list their rooms; pass a room id to avoid this lookup";
     let titles = titles(client, &waiting_for(what, rooms(client, filter)).await?).await;
     let (whose, list) = match filter {
         RoomFilter::Public => ("public room", "hansard room list --public"),
@@ -90,10 +90,10 @@ fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -
             let mut near = Suggestions::to(room);
             titles.values().for_each(|title| near.consider(title));
             // The exit code is "refused" rather than "not found", as it has always been: scripts rely on it.
-            Err(Failure::refused(format!("no {whose} is called {room:?}; see `{list}`{}", near.question())))
+            Err(Failure::refused(format!("no {whose} is named {room:?}; see `{list}`{}", near.question())))
         }
         _ => Err(Failure::usage(format!(
-            "{} rooms are called {room:?}: give an id, one of {}",
+            "{} rooms are named {room:?}; use one of these ids: {}",
             same.len(),
             same.join(", ")
         ))),
@@ -123,7 +123,7 @@ mod tests {
         assert_eq!(pick("general").unwrap(), "d");
         assert_eq!(pick("Zoe\u{308}").unwrap(), "c");
         let several = pick("ops").unwrap_err();
-        assert!(several.to_string().ends_with("one of a, b"), "{several}");
+        assert!(several.to_string().ends_with("one of these ids: a, b"), "{several}");
         assert_eq!(Exit::of(&several.into()), Exit::Usage);
         let none = pick("genral").unwrap_err();
         assert!(none.to_string().contains("did you mean \"general\"?"), "{none}");

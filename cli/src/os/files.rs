@@ -23,7 +23,7 @@ pub(crate) fn private_directory(path: &Path) -> Result<()> {
         .recursive(true)
         .mode(0o700)
         .create(path)
-        .with_context(|| format!("cannot make the directory {}", path.display()))
+        .with_context(|| format!("cannot create the directory {}", path.display()))
 }
 
 fn replace(path: &Path, bytes: &[u8], mode: u32) -> Result<()> {

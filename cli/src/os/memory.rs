@@ -5,6 +5,6 @@
 pub(crate) fn use_small_pages() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
-        tracing::debug!(%error, "huge pages stay as the system sets them");
+        tracing::debug!(%error, "cannot disable transparent huge pages");
     }
 }

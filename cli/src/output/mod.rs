@@ -11,9 +11,9 @@ use clap::ValueEnum;
 /// How results are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub(crate) enum Output {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Table,
-    /// ProtoJSON, an object a line.
+    /// ProtoJSON, one object per line.
     Json,
 }

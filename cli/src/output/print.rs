@@ -7,7 +7,7 @@ use anyhow::Result;
 
 /// Standard output was closed, so a command that only prints can stop.
 #[derive(Debug, thiserror::Error)]
-#[error("nobody reads standard output any more")]
+#[error("standard output was closed")]
 pub(crate) struct ReaderGone;
 
 /// Prints a line and flushes it, so that the reader of a pipe has it at once.

@@ -23,7 +23,7 @@ pub(crate) fn message<M: Message + Name>(message: &M) -> anyhow::Result<()> {
 pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<String, Value>> {
     match serde_json::from_str(&json::encode(message)?)? {
         Value::Object(map) => Ok(map),
-        other => anyhow::bail!("{} is no JSON object: {other}", M::full_name()),
+        other => anyhow::bail!("{} is not a JSON object: {other}", M::full_name()),
     }
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn time_cell(time: Option<Timestamp>) -> String {
 
 /// Says that what is shown of a room is as it stood at a time, seconds since 1970.
 pub(crate) fn as_of(seconds: i64) -> String {
-    format!("as of {}: the room's home can't be reached", local_time(seconds))
+    format!("as of {}: the room's home office is unreachable", local_time(seconds))
 }
 
 /// Formats microseconds since 1970 as UTC, for readers in other time zones.
@@ -104,7 +104,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
     let because = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
     let files = event.files.iter().fold(String::new(), |all, one| all + " [" + &file(one) + "]");
     let what = match event.kind.as_str() {
-        "message" if event.text.is_empty() => " (redacted)".to_owned(),
+        "message" if event.text.is_empty() => " (deleted)".to_owned(),
         "message" if event.call => format!("started a call: {}", event.text),
         "message" if event.thread_seq > 0 => format!(" {}{files} (in reply to {})", event.text, event.thread_seq),
         "message" if event.changed_by_seq > 0 => format!(" {}{files} (edited in {})", event.text, event.changed_by_seq),
@@ -113,20 +113,20 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "message" => format!(" {}{files}", event.text),
         "file_judged" | "file_released" => judged(event),
         "edit" => format!("edited {}: {}", event.target_seq, event.text),
-        "redaction" => format!("redacted {}{because}", event.target_seq),
+        "redaction" => format!("deleted {}{because}", event.target_seq),
         "reaction" => format!("reacted to {} with {}", event.target_seq, event.reaction),
-        "reaction_ended" => format!("took {} away from {}", event.reaction, event.target_seq),
+        "reaction_ended" => format!("removed the reaction {} from {}", event.reaction, event.target_seq),
         "erased" => format!("erased {}{because}", seqs(&event.gone_seqs)),
-        "expired" => format!("the time of {} is over", seqs(&event.gone_seqs)),
+        "expired" => format!("the retention period of {} expired", seqs(&event.gone_seqs)),
         "pinned" => format!("pinned {}", event.target_seq),
-        "unpinned" => format!("took the pin away from {}", event.target_seq),
+        "unpinned" => format!("unpinned {}", event.target_seq),
         "room_created" if !event.origin.is_empty() => format!("opened {}, a branch of {}", event.name, event.origin),
         "branch_linked" => {
-            format!("the talk went on in {}: hansard room branch {} --join {}", event.name, event.room, event.branch)
+            format!("the conversation continued in {}: hansard room branch {} --join {}", event.name, event.room, event.branch)
         }
-        "branch_rejoined" => "the room that this branches from can be reached again".to_owned(),
+        "branch_rejoined" => "the original room is reachable again".to_owned(),
         "room_created" if event.name.is_empty() && event.visibility() == Visibility::Private => {
-            "opened a group talk".to_owned()
+            "opened a group DM".to_owned()
         }
         "room_created" => format!("created the room {}", event.name),
         "room_restored" if !event.lost_office.is_empty() => format!(
@@ -143,18 +143,18 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "topic" => format!("set the topic: {}", event.topic),
         "renamed" => format!("renamed the room to {}", event.name),
         "archived" => "archived the room".to_owned(),
-        "unarchived" => "brought the room back from the archive".to_owned(),
+        "unarchived" => "unarchived the room".to_owned(),
         "made_private" => "made the room private".to_owned(),
-        "history_shared" => "let new members read what was said before".to_owned(),
-        "history_unshared" => "no longer lets new members read what was said before".to_owned(),
-        "posting_restricted" => "lets only owners post".to_owned(),
-        "posting_opened" => "lets everybody post again".to_owned(),
-        "call_joined" => format!("went to the call {}", event.target_seq),
-        "acknowledgement_asked" => format!("asked to confirm {} until {due}", event.target_seq),
+        "history_shared" => "shared the history with new members".to_owned(),
+        "history_unshared" => "stopped sharing the history with new members".to_owned(),
+        "posting_restricted" => "restricted posting to owners".to_owned(),
+        "posting_opened" => "allowed all members to post".to_owned(),
+        "call_joined" => format!("joined the call {}", event.target_seq),
+        "acknowledgement_asked" => format!("requested confirmation of {} by {due}", event.target_seq),
         "acknowledged" => format!("confirmed {}", event.target_seq),
-        "acknowledgement_reminded" => format!("reminded those who have not confirmed {}", event.target_seq),
+        "acknowledgement_reminded" => format!("reminded members to confirm {}", event.target_seq),
         "scheduled" => format!("scheduled for {due}: {}", event.text),
-        "schedule_cancelled" => format!("took scheduled message {} back", event.target_seq),
+        "schedule_cancelled" => format!("cancelled scheduled message {}", event.target_seq),
         "schedule_failed" => format!("scheduled message {} was not sent{because}", event.target_seq),
         other => format!("{other} (entry {})", event.seq),
     };
@@ -173,7 +173,7 @@ pub(crate) fn excerpt(event: &Event) -> String {
         text.push('…');
     }
     event.files.iter().for_each(|file| text += &format!(" [{}]", file.name));
-    if text.is_empty() { "(redacted)".to_owned() } else { text.trim_start().to_owned() }
+    if text.is_empty() { "(deleted)".to_owned() } else { text.trim_start().to_owned() }
 }
 
 /// The names of files, as the text of a message has them in which nothing else was said.
@@ -186,9 +186,9 @@ pub(crate) fn file(file: &File) -> String {
     let kib = file.bytes.div_ceil(1_024);
     let state = match file.state() {
         FileState::Clean => "",
-        FileState::Infected => ", infected: nobody can open it",
-        FileState::Unscannable => ", not scannable: nobody can open it",
-        FileState::Waiting | FileState::Unspecified => ", waits for the scanner",
+        FileState::Infected => ", blocked: infected",
+        FileState::Unscannable => ", blocked: cannot be scanned",
+        FileState::Waiting | FileState::Unspecified => ", waiting for the virus scan",
     };
     format!("{}, {kib} KiB{state}", file.name)
 }
@@ -198,7 +198,7 @@ fn judged(event: &Event) -> String {
     let state = match verdict.state() {
         FileState::Clean => "can be opened",
         FileState::Infected => "is infected",
-        _ => "can't be scanned",
+        _ => "cannot be scanned",
     };
     let found = if verdict.found.is_empty() { String::new() } else { format!(": {}", verdict.found) };
     format!("file {} of {} {state}{found}", verdict.file, event.target_seq)
@@ -253,7 +253,7 @@ fn bold(text: &str) -> String {
 /// Says on standard error that a list lacks something, if it does.
 pub(crate) fn note_incomplete(incomplete: bool) {
     if incomplete {
-        eprintln!("note: an office is cut off, and what is out of reach is left out");
+        eprintln!("note: the results are incomplete, because an office is unreachable");
     }
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Reads `90s`, `15m`, `12h`, `30d`, or several of them in a row (`1h30m`).
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("{text:?} is no span of time; write it like 90s, 15m, 12h or 30d");
+    let wrong = || format!("invalid duration {text:?}; use a format such as 90s, 15m, 12h or 30d");
     let mut seconds = 0_u64;
     let mut rest = text.trim();
     while !rest.is_empty() {

@@ -10,7 +10,7 @@ use super::duration;
 /// Parses a date, a date with a time, or RFC 3339. Without an offset it is local time.
 pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
     let wrong =
-        || format!("{text:?} is no time; write it like 2026-03-01, \"2026-03-01 12:30\" or 2026-03-01T12:30:00Z");
+        || format!("invalid time {text:?}; use a format such as 2026-03-01, \"2026-03-01 12:30\" or 2026-03-01T12:30:00Z");
     let here = |time: NaiveDateTime| Local.from_local_datetime(&time).earliest().map(|time| time.to_utc());
     let day =
         || NaiveDate::parse_from_str(text, "%Y-%m-%d").ok().and_then(|day| day.and_hms_opt(0, 0, 0)).and_then(here);
@@ -27,11 +27,11 @@ pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
 pub(crate) fn future(text: &str) -> Result<Timestamp, String> {
     let now = SystemTime::now();
     let at = match duration::parse(text) {
-        Ok(after) => now.checked_add(after).ok_or("that is too far ahead")?.into(),
-        Err(_) => time(text).map_err(|why| format!("{why}, or say after how long, like 90m or 2d"))?,
+        Ok(after) => now.checked_add(after).ok_or("the time is too far in the future")?.into(),
+        Err(_) => time(text).map_err(|why| format!("{why}, or a duration such as 90m or 2d"))?,
     };
     if at.seconds < Timestamp::from(now).seconds {
-        return Err(format!("{text} has passed: name a time to come"));
+        return Err(format!("{text} is in the past; specify a future time"));
     }
     Ok(at)
 }

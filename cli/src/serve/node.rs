@@ -30,14 +30,14 @@ use crate::worker::{digest, export, files, push, scan, search};
 pub(crate) struct NodeArgs {
     #[command(subcommand)]
     command: Option<NodeCommand>,
-    /// A TOML file with settings, whose keys are the flags' names with underscores: listen, bootstrap_expect.
+    /// A TOML settings file. Its keys are the flag names with underscores, such as bootstrap_expect.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Read and check the settings, say what they come to, and end.
+    /// Validate the settings, print their effective values, and exit.
     #[arg(long)]
     check_config: bool,
-    /// End when standard input ends; for parents that hold a pipe.
-    #[arg(long, hide = true, help = "End when standard input ends")]
+    /// Exit when standard input closes.
+    #[arg(long, hide = true, help = "Exit when standard input closes")]
     exit_with_parent: bool,
     #[command(flatten)]
     flags: Flags<NodeSettings>,
@@ -88,13 +88,13 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let (name, data) = (config.name.clone(), config.data.clone());
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;
-    tracing::info!(node = %name, version, descriptors, settings, "node starts");
+    tracing::info!(node = %name, version, descriptors, settings, "node starting");
     let seams = Seams { transport, clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy), open: None };
     #[cfg(feature = "failpoints")]
     let (config, seams) = super::failpoints::prepare(config, seams);
-    let handle = hansard_node::run(config, seams).await.with_context(|| format!("{name} does not start"))?;
+    let handle = hansard_node::run(config, seams).await.with_context(|| format!("{name} failed to start"))?;
     if let Err(error) = status::serve(&data, handle.inspector(), settings) {
-        tracing::warn!(%error, "`hansard node status` gets no answer here: the data directory takes no socket");
+        tracing::warn!(%error, "cannot create the status socket; `hansard node status` will not work");
     }
     let (rpc, metrics) = (&handle.addr, &handle.metrics_addr);
     tracing::info!(node = %name, rpc, metrics, "node runs");
@@ -122,13 +122,13 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
             _ = handle.misplaced() => {}
         }
     }
-    tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node drains");
+    tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node draining");
     workers.iter().for_each(JoinHandle::abort);
     handle.shutdown().await;
     if let Err(why) = stopped {
-        anyhow::bail!("{name} must not go on: {why}");
+        anyhow::bail!("{name} cannot continue: {why}");
     }
-    tracing::info!(node = %name, "node ends");
+    tracing::info!(node = %name, "node stopped");
     Ok(Exit::Ok)
 }
 
@@ -149,7 +149,8 @@ fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<
             Some(tls)
         }
         _ => anyhow::bail!(
-            "bad configuration: workers beside the node need a certificate of their own: give worker_tls_cert and worker_tls_key"
+            "bad configuration: workers hosted by the node need their own certificate; set worker_tls_cert and \
+             worker_tls_key"
         ),
     };
     let own = config.advertise.clone().unwrap_or_else(|| config.listen.clone());

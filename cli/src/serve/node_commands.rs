@@ -15,11 +15,12 @@ use crate::output::{Output, print, render};
 /// What to ask a node on this machine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
-    /// Show the node that runs here, and the cluster as it knows it; needs no router, no token and no quorum.
+    /// Show the local node's status and its view of the cluster. Needs no router, token or quorum.
     Status(StatusArgs),
-    /// Have the node that runs here sign the record with another key from now on, such as when somebody may have read the one before.
+    /// Rotate the key with which the local node signs audit log checkpoints.
     ///
-    /// The one before signs the new one, so that whoever knows it knows the next, too.
+    /// Use this if the key may have been exposed. The old key signs the new one, so verifiers that trust the old key
+    /// also trust the new one.
     NewKey(NewKeyArgs),
 }
 
@@ -37,10 +38,10 @@ pub(crate) struct StatusArgs {
     /// The node's data directory.
     #[arg(long, env = "HANSARD_DATA", value_name = "DIR", default_value = "./data/node")]
     data: PathBuf,
-    /// How to write it.
+    /// The output format.
     #[arg(long, env = "HANSARD_OUTPUT", value_enum, default_value_t)]
     output: Output,
-    /// List the loops that the node runs by itself, instead of the cluster. JSON has them anyway.
+    /// List the node's background jobs instead of the cluster status. JSON output always includes them.
     #[arg(long)]
     jobs: bool,
 }
@@ -63,16 +64,16 @@ async fn status(args: StatusArgs) -> Result<Exit> {
     }
     print::line(&headline(&answer["node"]))?;
     if args.jobs {
-        let jobs = answer["jobs"].as_array().context("this node is of an earlier release, which lists no jobs")?;
+        let jobs = answer["jobs"].as_array().context("this node runs an earlier release that cannot list jobs")?;
         render::table(&["job", "period", "purpose"], jobs.iter().map(job_row))?;
         return Ok(Exit::Ok);
     }
     match status::cluster_of(&answer) {
         Some(cluster) => {
-            print::line("the cluster as this node knows it:")?;
+            print::line("this node's view of the cluster:")?;
             show_status(Output::Table, &GetClusterStatusResponse { unconfirmed: false, ..cluster })?;
         }
-        None => print::line("it is not part of a cluster yet")?,
+        None => print::line("this node is not part of a cluster yet")?,
     }
     Ok(Exit::Ok)
 }

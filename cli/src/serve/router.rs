@@ -19,14 +19,14 @@ use crate::settings::table::Flags;
 /// Settings of a router.
 #[derive(Debug, Args)]
 pub(crate) struct RouterArgs {
-    /// A TOML file with settings, whose keys are the flags' names with underscores: grpc_listen, jwks.
+    /// A TOML settings file. Its keys are the flag names with underscores, such as grpc_listen.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Read and check the settings, say what they come to, and end.
+    /// Validate the settings, print their effective values, and exit.
     #[arg(long)]
     check_config: bool,
-    /// End when standard input ends; for parents that hold a pipe.
-    #[arg(long, hide = true, help = "End when standard input ends")]
+    /// Exit when standard input closes.
+    #[arg(long, hide = true, help = "Exit when standard input closes")]
     exit_with_parent: bool,
     #[command(flatten)]
     flags: Flags<RouterSettings>,
@@ -58,16 +58,16 @@ pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     let name = config.name.clone();
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;
-    tracing::info!(router = %name, version, descriptors, settings, "router starts");
+    tracing::info!(router = %name, version, descriptors, settings, "router starting");
     let seams = Seams { transport, clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy) };
     #[cfg(feature = "failpoints")]
     hansard_failpoint::listen();
-    let handle = hansard_router::run(config, seams).await.with_context(|| format!("{name} does not start"))?;
+    let handle = hansard_router::run(config, seams).await.with_context(|| format!("{name} failed to start"))?;
     let (grpc, ws, metrics) = (&handle.grpc_addr, &handle.ws_addr, &handle.metrics_addr);
     tracing::info!(router = %name, grpc, ws, metrics, "router runs");
     let signal = stop_signal().await?;
-    tracing::info!(router = %name, signal, "router drains");
+    tracing::info!(router = %name, signal, "router draining");
     handle.shutdown().await;
-    tracing::info!(router = %name, "router ends");
+    tracing::info!(router = %name, "router stopped");
     Ok(Exit::Ok)
 }

@@ -11,25 +11,28 @@ use super::table::settings;
 settings! {
     /// What the writer of digests can be told.
     pub(crate) DigestSettings {
-        smtp_url: String, "URL", "", "The company's mail server: smtps://mail.example.com, or smtp://mail.example.com, where STARTTLS encrypts";
-        smtp_user: String, "NAME", "", "As whom the mail server is used, if it asks for that";
-        smtp_password: Hidden, "PASSWORD", "", "That account's password";
-        smtp_ca: Option<PathBuf>, "FILE", "", "The authorities that the mail server's certificate must come from, PEM [default: the machine's]";
-        smtp_plaintext: bool, "BOOL", "false", "Speak smtp:// in plaintext, as with a relay on this machine";
-        mail_from: String, "ADDRESS", "", "Who the e-mails are from, such as \"Hansard <chat@example.com>\"";
-        public_url: String, "URL", "", "Where people find a router with their browser, such as https://chat.example.com";
-        away_minutes: u64, "MINUTES", "1440", "For how long somebody must have read and said nothing, and something must have waited, if they have set nothing themselves";
-        look_seconds: u64, "SECONDS", "300", "How often it is looked who is away";
-        name: String, "NAME", "digest", "The name under which the cluster keeps how far it is; those that run at the same time need different ones";
-        nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Some of the cluster's nodes, where they listen for nodes and routers, separated by commas";
-        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
-        site: String, "SITE", "default", "The site where it stands; replicas there are read first";
+        smtp_url: String, "URL", "", "The mail server: smtps://mail.example.com for TLS, or smtp://mail.example.com for STARTTLS";
+        smtp_user: String, "NAME", "", "The SMTP user name, if the server requires authentication";
+        smtp_password: Hidden, "PASSWORD", "", "The SMTP password";
+        smtp_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying the mail server [default: the system's CAs]";
+        smtp_plaintext: bool, "BOOL", "false", "Use smtp:// without STARTTLS, for example with a relay on this machine";
+        mail_from: String, "ADDRESS", "", "The sender address, such as `Hansard <chat@example.com>`";
+        public_url: String, "URL", "", "The URL of the web client, such as https://chat.example.com";
+        away_minutes: u64, "MINUTES", "1440", "How long a user must be inactive, and a message unread, before a digest is sent. Users can override it";
+        look_seconds: u64, "SECONDS", "300", "The interval between checks for inactive users";
+        name: String, "NAME", "digest", "The name under which the cluster stores this worker's progress. Concurrent workers need different names";
+        nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Comma-separated addresses of one or more nodes (their `listen` port)";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
+        site: String, "SITE", "default", "The worker's site. It prefers replicas at this site";
         tls_cert: Option<PathBuf>, "FILE", "", "The worker's certificate, a PEM chain with the DNS name worker.hansard.internal";
-        tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
-        tls_ca: Option<PathBuf>, "FILE", "", "The authorities that the nodes' certificates come from, PEM";
-        metrics_listen: Option<String>, "HOST:PORT", "", "Where to listen for probes and scrapes, in plaintext [default: nowhere]";
-        patience_seconds: u64, "SECONDS", "60", "How long nodes may be out of reach before it says so";
-        log: String, "FILTER", "warn", "What to log, such as info or info,hansard_digest=debug";
+        tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `tls_cert`";
+        tls_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying nodes";
+        metrics_listen: Option<String>, "HOST:PORT", "", "The plaintext listen address for metrics and health probes [default: disabled]";
+        patience_seconds: u64, "SECONDS", "60", "How long the nodes can be unreachable before the worker reports an error";
+        log: String, "FILTER", "warn", "The log filter, such as info or info,hansard_digest=debug";
+    }
+    renamed {
+        poll_seconds: formerly, "look_seconds";
     }
 }
 

@@ -1,4 +1,4 @@
-//! Checks that docs/settings.md matches the tables of settings; with `HANSARD_GEN=1` it rewrites the page.
+//! Checks that docs/operate/settings.md matches the tables of settings; with `HANSARD_GEN=1` it rewrites the page.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -10,54 +10,65 @@ use super::node::NodeSettings;
 use super::push::PushSettings;
 use super::router::RouterSettings;
 use super::scan::ScanSettings;
-use super::table::{Setting, Table};
+use super::table::Table;
 use super::worker::WorkerSettings;
 
-const HEAD: &str = "# Settings
+const HEAD: &str = r#"# Settings
 
-Every setting of `hansard node`, `hansard router` and `hansard worker` can be given as a flag (`--grpc-listen`), as a variable of the environment
-(`HANSARD_GRPC_LISTEN`), and as a key of the TOML file that `--config` names (`grpc_listen`). A flag wins over the environment, which wins
-over the file. `--check-config` reads and checks all of them, says what they come to, and ends.
+You can set the options of `hansard node`, `hansard router` and `hansard worker` in three ways. A flag overrides an
+environment variable, which overrides the settings file. Unknown settings are an error.
 
-A **secret** has no flag, as everybody on a machine sees flags. In the environment and in the file it can be given itself, or by the path of a file
-that holds it, under its name with `_file` appended. Lists are separated by commas, but for the file, where they are `[\"a\", \"b\"]`.
+| Source | Example | Lists |
+|---|---|---|
+| Flag | `--grpc-listen 0.0.0.0:7500` | `a,b` |
+| Environment variable | `HANSARD_GRPC_LISTEN=0.0.0.0:7500` | `a,b` |
+| TOML file given by `--config` | `grpc_listen = "0.0.0.0:7500"` | `["a", "b"]` |
 
-This page is generated: `make gen` writes it anew.
-";
+To validate the settings of a node or router without starting it, add `--check-config`. The command prints the
+effective values, except secrets, and exits.
 
-fn rows(page: &mut String, title: &str, settings: &[Setting]) {
-    write!(page, "\n## {title}\n| key | value | default | what it is |\n|---|---|---|---|\n").unwrap();
-    for setting in settings {
+**Secrets** have no flag, because all users of a machine can see a process's flags. Set a secret in the environment or
+in the settings file. To read it from a separate file, append `_file` to its name and give the path, as in
+`ldap_password_file`.
+
+**Renamed settings** still accept their former names. Releases up to 0.3 accept only the former names, so keep those
+until you no longer need to roll back. `--check-config` and the start-up log also show the former names. Using both
+names in the same source is an error.
+
+`make gen` generates this page from `cli/src/settings`. Do not edit it by hand.
+"#;
+
+fn rows<T: Table>(page: &mut String, title: &str) {
+    write!(page, "\n## {title}\n\n| Key | Value | Default | Description |\n|---|---|---|---|\n").unwrap();
+    for setting in T::SETTINGS {
         let (help, said) = match setting.help.rsplit_once(" [default: ") {
             Some((help, standard)) => (help, standard.trim_end_matches(']').to_owned()),
             None if setting.default.is_empty() => (setting.help, String::new()),
             None => (setting.help, format!("`{}`", setting.default)),
         };
         let secret = if setting.key.kind == Kind::Secret { " (secret)" } else { "" };
-        writeln!(
-            page,
-            "| `{}` | {}{secret} | {said} | {} |",
-            setting.key.name,
-            setting.value,
-            help.replace('|', "\\|")
-        )
-        .unwrap();
+        let name = match T::new_name(setting) {
+            Some(new) => format!("`{new}` (formerly `{}`)", setting.key.name),
+            None => format!("`{}`", setting.key.name),
+        };
+        let [value, help] = [setting.value, help].map(|cell| cell.replace('|', "\\|"));
+        writeln!(page, "| {name} | {value}{secret} | {said} | {help} |").unwrap();
     }
 }
 
 #[test]
 fn the_generated_page_of_settings_is_up_to_date() {
     let mut page = HEAD.to_owned();
-    rows(&mut page, "Of a router", RouterSettings::SETTINGS);
-    rows(&mut page, "Of a node", NodeSettings::SETTINGS);
-    rows(&mut page, "Of a worker", WorkerSettings::SETTINGS);
-    rows(&mut page, "Of `hansard worker digest`", DigestSettings::SETTINGS);
-    rows(&mut page, "Of `hansard worker push`", PushSettings::SETTINGS);
-    rows(&mut page, "Of `hansard worker scan`", ScanSettings::SETTINGS);
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/settings.md");
+    rows::<RouterSettings>(&mut page, "Router");
+    rows::<NodeSettings>(&mut page, "Node");
+    rows::<WorkerSettings>(&mut page, "Workers");
+    rows::<DigestSettings>(&mut page, "Digest worker");
+    rows::<PushSettings>(&mut page, "Push worker");
+    rows::<ScanSettings>(&mut page, "Scan worker");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/operate/settings.md");
     if std::env::var_os("HANSARD_GEN").is_some() {
         std::fs::write(&path, &page).unwrap();
     }
     let kept = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(kept == page, "docs/settings.md is not up to date: run `make gen`");
+    assert!(kept == page, "docs/operate/settings.md is not up to date: run `make gen`");
 }

@@ -3,6 +3,7 @@
 //! The scripts in `deploy/` find a program's table by its file's name, and read its lines.
 
 pub(crate) mod digest;
+mod layers;
 #[cfg(test)]
 mod manual;
 pub(crate) mod node;
@@ -16,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
-use hansard_runtime::config::{self, Key, Kind};
+use hansard_runtime::config::{Key, Kind};
 use hansard_runtime::net::{Reach, TcpTransport, TlsPaths, Transport};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -25,17 +26,19 @@ use serde_json::Value;
 use self::table::{Flags, Table};
 use crate::output::print;
 
-/// Variables of the environment that belong to other commands.
-const FOREIGN: [&str; 8] = ["config", "router", "token", "token_file", "ca", "output", "gen", "files"];
-
 /// Reads the file, then the environment, then the flags; a later one overrides an earlier one.
 pub(crate) fn load<T: Table + DeserializeOwned>(file: Option<&Path>, flags: &Flags<T>) -> Result<T> {
-    config::load(&T::keys(), file, std::env::vars(), &FOREIGN, flags).context("bad configuration")
+    layers::merge(file, std::env::vars(), flags).context("bad configuration")
+}
+
+/// Reads only a file, for a worker that runs inside a node: the environment and the flags are the node's.
+pub(crate) fn load_file<T: Table + DeserializeOwned>(file: &Path) -> Result<T> {
+    layers::merge(Some(file), std::iter::empty(), &serde_json::Map::new()).context("bad configuration")
 }
 
 /// Prints the effective settings as TOML, without secrets.
 pub(crate) fn show<T: Table + Serialize>(settings: &T) -> Result<()> {
-    print::line(&format!("# These settings are good.\n{}", toml_lines(&T::keys(), settings)?.join("\n")))
+    print::line(&format!("# These settings are valid.\n{}", toml_lines(&T::keys(), settings)?.join("\n")))
 }
 
 /// The effective settings in one line, without secrets, for the start of a process's log.
@@ -91,7 +94,8 @@ pub(crate) fn mutual_tls(
         (None, None, None) => Ok(None),
         (Some(cert), Some(key), Some(ca)) => Ok(Some(TlsPaths::mutual(cert, key, ca))),
         _ => bail!(
-            "bad configuration: tls_cert, tls_key and tls_ca (--tls-cert, --tls-key, --tls-ca) go together; give all three or none"
+            "bad configuration: set all of tls_cert, tls_key and tls_ca (--tls-cert, --tls-key, --tls-ca), or none \
+             of them"
         ),
     }
 }
@@ -109,7 +113,7 @@ pub(crate) fn own_name(given: &mut Option<String>) -> Result<String> {
         .or_else(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok().map(|name| name.trim().to_owned()))
         .filter(|name| !name.is_empty());
     given.clone_from(&own);
-    own.context("bad configuration: give this process a name with --name")
+    own.context("bad configuration: cannot determine the host name; set a name with --name")
 }
 
 #[cfg(test)]

@@ -16,51 +16,51 @@ use crate::settings;
 settings! {
     /// What a node can be told.
     pub(crate) NodeSettings {
-        name: Option<String>, "NAME", "", "The node's name, for people [default: the host's name]";
-        site: String, "SITE", "default", "The site where the node stands; replicas of a shard are spread over sites";
-        listen: String, "HOST:PORT", "127.0.0.1:7400", "Where to listen for nodes and routers";
-        advertise: Option<String>, "HOST:PORT", "", "Where the others reach this node [default: where it listens]";
-        metrics_listen: String, "HOST:PORT", "127.0.0.1:7401", "Where to listen for probes and scrapes, in plaintext: /metrics, /livez, /readyz, /startupz, gRPC health";
-        data: PathBuf, "DIR", "data/node", "The data directory; a node has its own, on a disk that keeps what it says it kept";
-        seeds: Vec<String>, "HOST:PORT,...", "", "Where the nodes that found the cluster are reached, separated by commas; the same list on every node";
-        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
-        bootstrap_expect: u32, "N", "0", "How many nodes found the cluster, once all of them say that their disks are empty; 0 never founds one";
-        rejoin: Option<String>, "NODE_ID", "", "Begin anew, as a new node, if the data directory is that of the node with this id: its files are put aside in the same directory. With any other node's directory it does nothing, so it may stay set";
-        shards: usize, "N", "12", "How many shards to found the cluster with";
-        for_load_tests: bool, "BOOL", "false", "Found the cluster for load tests, so that it serves trunks and simulated people; all founders must agree. It counts only at the founding, and is on the cluster's record for good";
+        name: Option<String>, "NAME", "", "The node's display name [default: the host name]";
+        site: String, "SITE", "default", "The node's site, such as an office or availability zone. A shard's replicas are spread across sites";
+        listen: String, "HOST:PORT", "127.0.0.1:7400", "The listen address for other nodes, routers and workers";
+        advertise: Option<String>, "HOST:PORT", "", "The address at which other processes reach this node [default: the listen address]";
+        metrics_listen: String, "HOST:PORT", "127.0.0.1:7401", "The plaintext listen address for /metrics, /livez, /readyz, /startupz and gRPC health checks";
+        data: PathBuf, "DIR", "data/node", "The data directory. Each node needs its own, on a disk that honours fsync";
+        seeds: Vec<String>, "HOST:PORT,...", "", "Comma-separated addresses of the cluster's initial nodes. Use the same list on every node";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
+        bootstrap_expect: u32, "N", "0", "Bootstrap a new cluster once this many nodes report empty data directories. 0 disables bootstrapping";
+        rejoin: Option<String>, "NODE_ID", "", "If the data directory belongs to this node id, move its files aside within the directory and start as a new, empty node. It has no effect on any other node's data, so you can leave it set";
+        shards: usize, "N", "12", "The number of shards to create when bootstrapping the cluster";
+        for_load_tests: bool, "BOOL", "false", "Bootstrap a load-test cluster, which accepts simulated users and trunks (multiplexed sessions). All initial nodes must agree. It applies only at bootstrap, and is recorded permanently in the audit log";
         tls_cert: Option<PathBuf>, "FILE", "", "This node's certificate, a PEM chain with the DNS name node.hansard.internal";
-        tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
-        tls_ca: Option<PathBuf>, "FILE", "", "The authorities that nodes' and routers' certificates come from, PEM";
-        allow_plaintext: bool, "BOOL", "false", "Speak plaintext beyond loopback, where everybody who reaches the port is believed";
-        cluster_key: Option<PathBuf>, "FILE", "", "The cluster's keys, with which the node seals all texts that it stores, as `hansard key make` makes them; the same file on every node";
-        heartbeat_ms: u64, "MS", "250", "Milliseconds between the signs of life of a node; one that is silent for three of them is held to be lost";
-        election_ms: u64, "MS", "1000", "The shortest election timeout, in milliseconds, for leaders whose loss nothing else shows";
-        drain_wait_s: u64, "S", "0", "Seconds, at most 90, that a node which is told to stop goes on serving while another voter of its shards stops, is away or catches up; a second signal ends the wait. For sites that are updated independently";
-        log_bytes: u64, "BYTES", "536870912", "Bytes of the log that the node keeps for others that are behind; older entries are only in the state";
-        snapshot_bytes_per_second: u64, "BYTES", "25165824", "Bytes a second of snapshots, with which other nodes catch up, that the node sends, as many that it takes in, and as many of old log entries that it sends";
-        forget_within_s: u64, "S", "3600", "Seconds within which what was erased leaves the disk, older files and the log included; see docs/security.md";
-        block_cache_bytes: usize, "BYTES", "268435456", "Memory for blocks of the state that were read";
-        write_buffer_bytes: usize, "BYTES", "201326592", "Memory for rows of the state that are to be written";
-        log_cache_bytes: usize, "BYTES", "67108864", "Memory for the newest entries of the log";
-        shard_cache_bytes: usize, "BYTES", "16777216", "Memory for rooms, members and newest requests of one shard that are used again and again";
-        export_folder: Option<PathBuf>, "DIR", "", "Export the whole record into this folder, live, beside the node; one node of a cluster is enough";
-        digest_config: Option<PathBuf>, "FILE", "", "Write e-mails to people who are away, beside the node, with the settings of hansard worker digest in this file; a second node may do so, too, and nobody is written to twice";
-        push_config: Option<PathBuf>, "FILE", "", "Notify browsers that have no page open, beside the node, with the settings of hansard worker push in this file";
-        search_folder: Option<PathBuf>, "DIR", "", "Keep an index of what was said in this folder, beside the node, so that people can search; one node of each site is enough";
-        files: Option<String>, "PLACE", "", "Where files are kept that people send, as routers have it: what was erased, and what was never sent, is deleted there beside the node; one node of a cluster is enough";
-        scan: Option<String>, "SCANNER", "", "What looks into files before anybody can open them, beside the node: clamd's socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or icap://HOST:1344/SERVICE; none: nobody does, and each can be opened at once. Else they wait for hansard worker scan";
-        files_max_bytes: u64, "BYTES", "268435456", "Bytes of the largest file that routers take: the scanner must show that it looks at all of one";
-        worker_tls_cert: Option<PathBuf>, "FILE", "", "The certificate by which workers beside the node read the record, with the DNS name worker.hansard.internal";
-        worker_tls_key: Option<PathBuf>, "FILE", "", "That certificate's private key, PEM";
-        log: Option<String>, "FILTER", "", "What to log, such as info or info,hansard_node=debug [default: info]";
-        otlp_endpoint: Option<String>, "URL", "", "An OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: what OpenTelemetry's variables say]";
+        tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `tls_cert`";
+        tls_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying nodes and routers";
+        allow_plaintext: bool, "BOOL", "false", "Allow plaintext on non-loopback addresses. WARNING: anyone who can reach the port is trusted";
+        cluster_key: Option<PathBuf>, "FILE", "", "The key file from `hansard key make`, which enables encryption of message content at rest. Use the same file on every node";
+        heartbeat_ms: u64, "MS", "250", "The heartbeat interval. A node is considered down after three missed heartbeats";
+        election_ms: u64, "MS", "1000", "The minimum election timeout. It applies when a leader's failure is not detected in any other way";
+        drain_wait_s: u64, "S", "0", "The maximum delay of a shutdown, up to 90 seconds, while another voter of this node's shards is stopping, down or catching up. A second signal ends the wait. Use it if sites are updated independently";
+        log_bytes: u64, "BYTES", "536870912", "The amount of Raft log to retain for lagging replicas. Replicas that are further behind need a snapshot";
+        snapshot_bytes_per_second: u64, "BYTES", "25165824", "The bandwidth limit for replica catch-up. It applies separately to snapshots sent, snapshots received and old log entries sent";
+        forget_within_s: u64, "S", "3600", "The time within which erased content is removed from the disk, including old files and the Raft log";
+        block_cache_bytes: usize, "BYTES", "268435456", "Memory for the state database's read cache";
+        write_buffer_bytes: usize, "BYTES", "201326592", "Memory for the state database's write buffers";
+        log_cache_bytes: usize, "BYTES", "67108864", "Memory for caching the latest Raft log entries";
+        shard_cache_bytes: usize, "BYTES", "16777216", "Memory per shard for caching rooms, members and recent requests";
+        export_folder: Option<PathBuf>, "DIR", "", "Continuously export the entire audit log to this directory. One node per cluster is enough";
+        digest_config: Option<PathBuf>, "FILE", "", "Run the e-mail digest worker in this node, with the settings in this file. Running it on a second node sends no duplicates";
+        push_config: Option<PathBuf>, "FILE", "", "Run the Web Push worker in this node, with the settings in this file";
+        search_folder: Option<PathBuf>, "DIR", "", "Run the search worker in this node, with its index in this directory. One node per site is enough";
+        files: Option<String>, "PLACE", "", "Run the worker that deletes erased and unsent files from this store. Use the routers' `files` value. One node per cluster is enough";
+        scan: Option<String>, "SCANNER", "", "Run the virus scan worker in this node, with this scanner: a clamd socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or icap://HOST:1344/SERVICE. `none` makes files available without scanning. If unset, files wait for `hansard worker scan`";
+        files_max_bytes: u64, "BYTES", "268435456", "The routers' maximum file size. A self-test checks that the scanner inspects all of a file this large";
+        worker_tls_cert: Option<PathBuf>, "FILE", "", "The certificate for workers that run in this node, with the DNS name worker.hansard.internal";
+        worker_tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `worker_tls_cert`";
+        log: Option<String>, "FILTER", "", "The log filter, such as info or info,hansard_node=debug [default: info]";
+        otlp_endpoint: Option<String>, "URL", "", "The OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";
     }
 }
 
 /// The settings of a node for which something is done while it does not run.
 #[derive(Debug, Args)]
 pub(crate) struct OfflineNodeArgs {
-    /// The node's TOML file with settings.
+    /// The node's TOML settings file.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     #[command(flatten)]
@@ -114,7 +114,8 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
 fn node_id(text: &str) -> Result<u64> {
     let wrong = || {
         format!(
-            "bad configuration: rejoin is {text:?}; give it the node's id, a number, as `hansard cluster status` shows it"
+            "bad configuration: invalid rejoin value {text:?}; expected a numeric node id, as shown by `hansard \
+             cluster status`"
         )
     };
     text.parse().with_context(wrong)

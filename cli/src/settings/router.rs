@@ -12,72 +12,76 @@ use crate::settings;
 settings! {
     /// What a router can be told.
     pub(crate) RouterSettings {
-        name: Option<String>, "NAME", "", "The router's name, for people [default: the host's name]";
-        site: String, "SITE", "default", "The site where the router stands; clients are told of routers at their own site first";
-        grpc_listen: String, "HOST:PORT", "127.0.0.1:7500", "Where to listen for clients that speak gRPC";
-        ws_listen: String, "HOST:PORT", "127.0.0.1:7501", "Where to listen for browsers, for calls by HTTP, and for clients that speak WebSocket, at /v1/connect";
-        metrics_listen: String, "HOST:PORT", "127.0.0.1:7502", "Where to listen for probes and scrapes, in plaintext: /metrics, /livez, /readyz, /startupz, gRPC health";
-        advertise_grpc: Option<String>, "URL", "", "The URL under which clients reach this router, told to them as an alternate [default: made of grpc-listen]";
-        advertise_ws: Option<String>, "URL", "", "The URL under which clients reach this router's WebSocket, such as wss://chat.example.com/v1/connect, told to them as an alternate [default: made of ws-listen]";
-        public_url: Option<String>, "URL", "", "Where browsers find this router, such as https://chat.example.com; needed where something before it encrypts [default: whatever they ask for]";
-        grpc_reflection: bool, "BOOL", "false", "Answer gRPC reflection, by which tools such as grpcurl learn services and messages; asks for no token";
-        nodes: Vec<String>, "HOST:PORT,...", "", "Nodes of the cluster, separated by commas; some suffice, they know the others";
-        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
-        jwks: String, "FILE|URL", "", "The keys that tokens may be signed by: a JWKS file, or an https URL of one; http on loopback only [default: with oidc-client-id, what the issuer names]";
-        jwks_ca: Option<PathBuf>, "FILE", "", "The authorities that the certificates of an https JWKS and of the issuer must come from, PEM [default: the machine's]";
-        issuer: String, "URL", "", "Who must have issued a token: its iss claim";
-        audience: String, "NAME", "hansard", "Whom a token must be for: its aud claim";
-        person_claim: String, "CLAIM", "sub", "The claim that names a person; whoever was known by sub before stays the same person. With Entra ID: oid";
-        operator_claim: String, "CLAIM", "roles", "The claim that says who is an operator; dots lead into others, as in realm_access.roles";
-        operator_values: Vec<String>, "VALUE,...", "operator", "The values of that claim that mean operator, separated by commas";
-        zone: String, "ZONE", "inside", "Where the router stands: inside, or dmz, where people from outside the company sign in as well";
-        company: String, "NAME", "", "The company's name, for the sign-in page";
-        oidc_client_id: Option<String>, "ID", "", "What the issuer calls this application: people sign in there";
-        oidc_client_secret: Hidden, "SECRET", "", "The application's secret at the issuer";
-        oidc_name: Option<String>, "NAME", "", "What people call the issuer, for the sign-in page [default: told by the issuer's URL]";
-        oidc_scopes: Vec<String>, "SCOPE,...", "openid,profile,email", "What the issuer is asked for, separated by commas";
-        oidc_require: Vec<String>, "CLAIM=VALUE,...", "", "Claims that whoever signs in must have, separated by commas, such as hd=example.com";
-        passwords: Option<bool>, "BOOL", "", "Whether people sign in by a password or passkey of their own, too; if so, issuer and jwks may be left out [default: without oidc-client-id and ldap-urls]";
-        ldap_urls: Vec<String>, "URL,...", "", "The company's directory, where people have their passwords, separated by commas and tried in turn: ldaps://dc1.example.com; an ldap:// address is encrypted by StartTLS. Without issuer and jwks people come by it alone";
-        ldap_base: String, "DN", "", "Below what people and groups are in the directory, such as dc=example,dc=com";
-        ldap_user: String, "DN", "", "As whom the directory is read: an account's DN, or its name in Active Directory, that may do nothing else";
-        ldap_password: Hidden, "PASSWORD", "", "That account's password";
-        ldap_ca: Option<PathBuf>, "FILE", "", "The authorities that the directory's certificates must come from, PEM [default: the machine's]";
-        ldap_plaintext: bool, "BOOL", "false", "Speak ldap:// in plaintext: whoever is on the way reads everybody's passwords";
-        ldap_people: Option<String>, "FILTER", "", "An LDAP filter that fits the people who are let in [default: all]";
-        ldap_groups: Option<String>, "FILTER", "", "An LDAP filter that fits the groups that are taken over; empty for none [default: all]";
-        ldap_operators: Option<String>, "FILTER", "", "An LDAP filter that fits operators, such as (memberOf=cn=chat-operators,dc=example,dc=com); in Active Directory memberOf:1.2.840.113556.1.4.1941:= counts groups within groups, too";
-        ldap_id: Option<String>, "ATTRIBUTE", "", "The attribute that names people for good; what person-claim and SCIM's externalId say, where those are used, too [default: objectGUID in Active Directory, else entryUUID]";
-        ldap_user_name: Option<String>, "ATTRIBUTE", "", "The attribute that people sign in with [default: userPrincipalName in Active Directory, where sAMAccountName is taken as well, else uid]";
-        ldap_look_seconds: u64, "SECONDS", "30", "How often it is looked who has come to the directory, changed, or left";
-        ldap_most_leavers: usize, "N", "50", "How many people the company's directory may lock out within an hour, by LDAP or SCIM, at most half of a company of more than 20; if more would be, nobody is until an operator says that it is right";
-        ldap_wrong_passwords: u32, "N", "3", "How many wrong passwords for one account the directory hears of before there is a pause of half an hour: fewer than half of those after which it locks the account";
-        browser_session_hours: u64, "HOURS", "336", "How many hours a browser stays signed in";
-        demo_people: Vec<String>, "NAME,...", "", "Names as which everybody may sign in, for a demonstration, the first of them as an operator; on loopback only";
-        tls_cert: Option<PathBuf>, "FILE", "", "This router's certificate towards nodes, a PEM chain with the DNS name router.hansard.internal";
-        tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
-        tls_ca: Option<PathBuf>, "FILE", "", "The authorities that nodes' and routers' certificates come from, PEM";
-        client_tls_cert: Option<PathBuf>, "FILE", "", "The certificate that clients see, a PEM chain; without it clients are spoken to in plaintext";
-        client_tls_key: Option<PathBuf>, "FILE", "", "The private key of the certificate that clients see, PEM";
-        allow_plaintext: bool, "BOOL", "false", "Speak plaintext beyond loopback, where tokens and messages can be read on the way";
-        files: Option<String>, "PLACE", "", "Where files are kept that people send: a directory that all routers and workers share, or s3://BUCKET/PREFIX?region=REGION with its keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY [default: no files are taken]";
-        files_max_bytes: u64, "BYTES", "268435456", "Bytes of the largest file that is taken";
-        call_url: Option<String>, "URL", "", "The link of a new meeting at a provider that makes one for any name, such as https://meet.example.com/{meeting} for a Jitsi. What is said there is not on the record [default: none are made]";
-        call_link_hosts: Vec<String>, "HOST,...", "", "The hosts of meetings whose links people may bring to start a call, separated by commas, such as teams.microsoft.com,*.zoom.us";
-        call_with_outsiders: bool, "BOOL", "false", "Allow calls in rooms with people from outside the company";
-        call_jitsi_app_id: String, "ID", "", "The app_id of the Jitsi at call-url, if it lets people in by tokens alone";
-        call_jitsi_secret: Hidden, "SECRET", "", "Its app_secret, at least 32 bytes";
-        rings_bytes: usize, "BYTES", "268435456", "Bytes of recent entries of all followed rooms that are kept for their followers";
-        cached_people: usize, "N", "65536", "How many people's ids are remembered, so that they come back without a call to a node; about 170 bytes each. The older half is forgotten at once, so give twice the people of this router";
-        cached_tokens: usize, "N", "65536", "How many tokens are remembered, likewise, so that their signatures are verified once; about 70 bytes each. As many credentials of the cluster's own are remembered besides, each with its account";
-        presences: usize, "N", "131072", "Of how many people presence is remembered, those at other routers included; about 130 bytes each. That of further people is not shown here";
-        presence_followers: usize, "N", "512", "Presence is told in rooms that at most so many sessions follow at this router; each change of a member's costs a frame for each of them";
-        drain_seconds: u64, "SECONDS", "20", "How many seconds clients may take to move to other routers when this one stops";
-        messages_per_second: u32, "N", "20", "How many messages a second one account may write in browsers, on average, and 20 times as many at once after a pause; whoever writes more waits. 0: as many as it likes";
-        program_messages_per_second: u32, "N", "0", "The same of an account's programs: bots, imports, and whatever else has another token than a browser. 0: as many as they like";
-        rates: Rates, "table", "", "How fast people may go: a table of the file alone [default: see protocol.md]";
-        log: Option<String>, "FILTER", "", "What to log, such as info or info,hansard_router=debug [default: info]";
-        otlp_endpoint: Option<String>, "URL", "", "An OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: what OpenTelemetry's variables say]";
+        name: Option<String>, "NAME", "", "The router's display name [default: the host name]";
+        site: String, "SITE", "default", "The router's site. Clients are offered alternative routers at the same site first";
+        grpc_listen: String, "HOST:PORT", "127.0.0.1:7500", "The listen address for gRPC clients";
+        ws_listen: String, "HOST:PORT", "127.0.0.1:7501", "The listen address for the web client, the HTTP API and WebSocket clients (/v1/connect)";
+        metrics_listen: String, "HOST:PORT", "127.0.0.1:7502", "The plaintext listen address for /metrics, /livez, /readyz, /startupz and gRPC health checks";
+        advertise_grpc: Option<String>, "URL", "", "This router's gRPC URL, offered to clients as an alternative to their current router [default: derived from `grpc_listen`]";
+        advertise_ws: Option<String>, "URL", "", "This router's WebSocket URL, offered to clients as an alternative to their current router, such as wss://chat.example.com/v1/connect [default: derived from `ws_listen`]";
+        public_url: Option<String>, "URL", "", "The URL of the web client, such as https://chat.example.com. Required behind a proxy that terminates TLS [default: taken from each request]";
+        grpc_reflection: bool, "BOOL", "false", "Enable gRPC reflection for tools such as grpcurl. Reflection requires no token";
+        nodes: Vec<String>, "HOST:PORT,...", "", "Comma-separated addresses of one or more nodes. The router discovers the others";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
+        jwks: String, "FILE|URL", "", "The public keys for verifying tokens: a JWKS file or an HTTPS URL. HTTP is allowed only on loopback [default: discovered from the issuer if `oidc_client_id` is set]";
+        jwks_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying the JWKS server and the issuer [default: the system's CAs]";
+        issuer: String, "URL", "", "The required token issuer (the `iss` claim)";
+        audience: String, "NAME", "hansard", "The required token audience (the `aud` claim)";
+        person_claim: String, "CLAIM", "sub", "The claim that identifies a user; use `oid` with Entra ID. Users previously identified by `sub` keep their accounts";
+        operator_claim: String, "CLAIM", "roles", "The claim that identifies operators. Use dots for nested claims, as in realm_access.roles";
+        operator_values: Vec<String>, "VALUE,...", "operator", "Comma-separated values of `operator_claim` that grant the operator role";
+        zone: String, "ZONE", "inside", "The router's network zone: `inside`, or `dmz` to also allow external users to sign in";
+        company: String, "NAME", "", "The company name shown on the sign-in page";
+        oidc_client_id: Option<String>, "ID", "", "The OIDC client id. Setting it enables single sign-on through the issuer";
+        oidc_client_secret: Hidden, "SECRET", "", "The OIDC client secret";
+        oidc_name: Option<String>, "NAME", "", "The identity provider's name on the sign-in page [default: derived from the issuer URL]";
+        oidc_scopes: Vec<String>, "SCOPE,...", "openid,profile,email", "Comma-separated OIDC scopes to request";
+        oidc_require: Vec<String>, "CLAIM=VALUE,...", "", "Comma-separated claims that a user must have to sign in, such as hd=example.com";
+        passwords: Option<bool>, "BOOL", "", "Allow sign-in with local passwords and passkeys. If true, `issuer` and `jwks` are optional [default: true unless `oidc_client_id` or `ldap_urls` is set]";
+        ldap_urls: Vec<String>, "URL,...", "", "Comma-separated LDAP servers, tried in order, such as ldaps://dc1.example.com. An ldap:// URL uses StartTLS. Omit `issuer` and `jwks` to use only LDAP for sign-in";
+        ldap_base: String, "DN", "", "The base DN for user and group searches, such as dc=example,dc=com";
+        ldap_user: String, "DN", "", "The bind account: a DN, or an Active Directory account name. It should have read access only";
+        ldap_password: Hidden, "PASSWORD", "", "The password of the bind account";
+        ldap_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying the LDAP servers [default: the system's CAs]";
+        ldap_plaintext: bool, "BOOL", "false", "Use ldap:// without StartTLS. WARNING: anyone on the network path can read users' passwords";
+        ldap_people: Option<String>, "FILTER", "", "An LDAP filter that selects the users who can sign in [default: all]";
+        ldap_groups: Option<String>, "FILTER", "", "An LDAP filter that selects the groups to sync. An empty value syncs none [default: all]";
+        ldap_operators: Option<String>, "FILTER", "", "An LDAP filter that selects operators, such as (memberOf=cn=chat-operators,dc=example,dc=com). In Active Directory, memberOf:1.2.840.113556.1.4.1941:= includes nested groups";
+        ldap_id: Option<String>, "ATTRIBUTE", "", "The attribute that permanently identifies a user. Its value must match `person_claim` and the SCIM externalId, if you use those [default: objectGUID in Active Directory, otherwise entryUUID]";
+        ldap_user_name: Option<String>, "ATTRIBUTE", "", "The attribute that holds the sign-in name [default: userPrincipalName or sAMAccountName in Active Directory, otherwise uid]";
+        ldap_look_seconds: u64, "SECONDS", "30", "The interval between LDAP syncs, which pick up new, changed and removed users";
+        ldap_most_leavers: usize, "N", "50", "The maximum number of users that LDAP or SCIM can deactivate per hour, capped at half of all users if there are more than 20. Above the limit, deactivations pause until an operator allows them";
+        ldap_wrong_passwords: u32, "N", "3", "The number of wrong passwords per account that are passed to LDAP before a 30-minute pause. Set it below half of the directory's lockout threshold";
+        browser_session_hours: u64, "HOURS", "336", "How long a browser stays signed in";
+        demo_people: Vec<String>, "NAME,...", "", "Demo accounts that anyone can sign in to without a password. The first is an operator. Allowed only on loopback";
+        tls_cert: Option<PathBuf>, "FILE", "", "The router's certificate for connections to nodes, a PEM chain with the DNS name router.hansard.internal";
+        tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `tls_cert`";
+        tls_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying nodes and routers";
+        client_tls_cert: Option<PathBuf>, "FILE", "", "The certificate presented to clients, a PEM chain. Without it, client connections use plaintext";
+        client_tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `client_tls_cert`";
+        allow_plaintext: bool, "BOOL", "false", "Allow plaintext on non-loopback addresses. WARNING: anyone on the network path can read tokens and messages";
+        files: Option<String>, "PLACE", "", "The store for attached files: a directory shared by all routers and workers, or s3://BUCKET/PREFIX?region=REGION with credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY [default: uploads are disabled]";
+        files_max_bytes: u64, "BYTES", "268435456", "The maximum size of an uploaded file";
+        call_url: Option<String>, "URL", "", "The URL template for new meetings, such as https://meet.example.com/{meeting} for Jitsi. The provider must accept any meeting name. Hansard does not record calls [default: no meetings are created]";
+        call_link_hosts: Vec<String>, "HOST,...", "", "Comma-separated hosts whose meeting links users can start a call with, such as `teams.microsoft.com,*.zoom.us`";
+        call_with_outsiders: bool, "BOOL", "false", "Allow calls in rooms with external users";
+        call_jitsi_app_id: String, "ID", "", "The app_id of the Jitsi server at `call_url`, if it requires tokens";
+        call_jitsi_secret: Hidden, "SECRET", "", "The Jitsi app_secret, at least 32 bytes";
+        rings_bytes: usize, "BYTES", "268435456", "Memory for caching the recent entries of all rooms that clients follow";
+        cached_people: usize, "N", "65536", "The number of user ids to cache, at about 170 bytes each, so that reconnecting needs no node lookup. The older half is evicted at once, so use twice this router's number of users";
+        cached_tokens: usize, "N", "65536", "The number of verified tokens to cache, at about 70 bytes each; size it like `cached_people`. The same number of cluster-issued credentials is also cached, each with its account";
+        presences: usize, "N", "131072", "The number of users whose presence is tracked, including users on other routers, at about 130 bytes each. This router shows no presence for additional users";
+        presence_followers: usize, "N", "512", "Send presence updates only in rooms that at most this many sessions follow on this router. Each update costs one frame per session";
+        drain_seconds: u64, "SECONDS", "20", "The time that clients get to move to other routers when this router shuts down";
+        messages_per_second: u32, "N", "20", "The average message rate allowed per account in browsers, with bursts of 20 times as many. Faster senders must wait. 0 means unlimited";
+        program_messages_per_second: u32, "N", "0", "Like `messages_per_second`, but for non-browser tokens, such as those of bots and imports. 0 means unlimited";
+        rates: Rates, "table", "", "Rate limits, as a TOML table. Can only be set in the settings file [default: see the protocol documentation]";
+        log: Option<String>, "FILTER", "", "The log filter, such as info or info,hansard_router=debug [default: info]";
+        otlp_endpoint: Option<String>, "URL", "", "The OTLP collector for traces, such as http://collector:4317 for gRPC or http://collector:4318 for HTTP [default: from the OpenTelemetry environment variables]";
+    }
+    renamed {
+        ldap_sync_seconds: formerly, "ldap_look_seconds";
+        ldap_max_deprovisioned: formerly, "ldap_most_leavers";
     }
 }
 
@@ -88,7 +92,8 @@ pub(crate) fn config(settings: &mut RouterSettings) -> Result<RouterConfig> {
         (None, None) => None,
         (Some(cert), Some(key)) => Some(TlsPaths::public(cert, key)),
         _ => bail!(
-            "bad configuration: client_tls_cert and client_tls_key (--client-tls-cert, --client-tls-key) go together; give both or none"
+            "bad configuration: set both client_tls_cert and client_tls_key (--client-tls-cert, --client-tls-key), \
+             or neither"
         ),
     };
     Ok(RouterConfig {

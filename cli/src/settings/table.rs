@@ -1,5 +1,5 @@
 //! The `settings!` macro. One line of a table makes a setting's flag, environment variable, key in the file, default,
-//! help, and row in docs/settings.md.
+//! help, and row in docs/operate/settings.md.
 
 use std::marker::PhantomData;
 use std::path::PathBuf;
@@ -29,6 +29,15 @@ pub(crate) trait Table {
     /// In the order in which people are shown them.
     const SETTINGS: &'static [Setting];
 
+    /// The new and the original name of each renamed setting. Input accepts both, and help shows the new one. Output
+    /// keeps the original, because programs read it.
+    const RENAMED: &'static [(&'static str, &'static str)];
+
+    /// The new name of a setting, if it was renamed.
+    fn new_name(setting: &Setting) -> Option<&'static str> {
+        Self::RENAMED.iter().find(|(_, old)| *old == setting.key.name).map(|(new, _)| *new)
+    }
+
     /// The names and kinds that the loader of configuration accepts.
     fn keys() -> Vec<Key> {
         Self::SETTINGS.iter().map(|setting| setting.key).collect()
@@ -45,8 +54,15 @@ pub(crate) trait SettingType {
 }
 
 /// The table of a server: `name: type, "VALUE", "default", "help";`.
+///
+/// An optional `renamed` block has lines `new_name: formerly, "name";`. They begin like the other lines, so that the
+/// scripts in `deploy/` accept both names.
 macro_rules! settings {
-    ($(#[$doc:meta])* $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $standard:literal, $help:literal;)* }) => {
+    (
+        $(#[$doc:meta])*
+        $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $standard:literal, $help:literal;)* }
+        $(renamed { $($new:ident: formerly, $old:literal;)* })?
+    ) => {
         $(#[$doc])*
         #[derive(Debug, serde::Serialize, serde::Deserialize)]
         #[serde(deny_unknown_fields, default)]
@@ -64,6 +80,7 @@ macro_rules! settings {
                 default: $standard,
                 help: $help,
             },)*];
+            const RENAMED: &'static [(&'static str, &'static str)] = &[$($((stringify!($new), $old),)*)?];
         }
 
         impl Default for $table {
@@ -109,7 +126,7 @@ impl<T: SettingType> SettingType for Option<T> {
 }
 
 fn number<T: std::str::FromStr>(text: &str) -> T {
-    text.parse().unwrap_or_else(|_| panic!("{text:?} is no number"))
+    text.parse().unwrap_or_else(|_| panic!("{text:?} is not a number"))
 }
 
 impl Setting {
@@ -119,13 +136,17 @@ impl Setting {
         has_one.then(|| self.key.name.replace('_', "-"))
     }
 
-    fn argument(&self) -> Option<Arg> {
+    fn argument(&self, new_name: Option<&str>) -> Option<Arg> {
         let long: &'static str = self.flag()?.leak();
         let help = match self.default {
             "" => self.help.to_owned(),
             standard => format!("{} [default: {standard}]", self.help),
         };
-        let argument = Arg::new(self.key.name).long(long).value_name(self.value).help(help);
+        let argument = Arg::new(self.key.name).value_name(self.value).help(help);
+        let argument = match new_name {
+            Some(name) => argument.long(&*name.replace('_', "-").leak()).alias(long),
+            None => argument.long(long),
+        };
         let parser: ValueParser = match self.key.kind {
             Kind::Number => value_parser!(u64).into(),
             Kind::Flag => value_parser!(bool),
@@ -172,7 +193,7 @@ impl<T: Table> FromArgMatches for Flags<T> {
 
 impl<T: Table> Args for Flags<T> {
     fn augment_args(command: Command) -> Command {
-        command.args(T::SETTINGS.iter().filter_map(Setting::argument))
+        command.args(T::SETTINGS.iter().filter_map(|setting| setting.argument(T::new_name(setting))))
     }
 
     fn augment_args_for_update(command: Command) -> Command {

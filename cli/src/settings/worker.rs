@@ -18,7 +18,7 @@ use crate::settings;
 /// How a worker reaches the cluster.
 #[derive(Debug, Args)]
 pub(crate) struct WorkerArgs {
-    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, tls_cert.
+    /// A TOML settings file. Its keys are the flag names with underscores, such as tls_cert.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     #[command(flatten)]
@@ -28,14 +28,14 @@ pub(crate) struct WorkerArgs {
 settings! {
     /// What a worker can be told.
     pub(crate) WorkerSettings {
-        nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Some of the cluster's nodes, where they listen for nodes and routers, separated by commas";
-        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
-        site: String, "SITE", "default", "The site where the worker stands; replicas there are read first";
+        nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Comma-separated addresses of one or more nodes (their `listen` port)";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
+        site: String, "SITE", "default", "The worker's site. It prefers replicas at this site";
         tls_cert: Option<PathBuf>, "FILE", "", "The worker's certificate, a PEM chain with the DNS name worker.hansard.internal";
-        tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
-        tls_ca: Option<PathBuf>, "FILE", "", "The authorities that the nodes' certificates come from, PEM";
-        patience_seconds: u64, "SECONDS", "60", "How long nodes may be out of reach before it gives up";
-        log: String, "FILTER", "warn", "What to log, such as info or info,hansard_record=debug";
+        tls_key: Option<PathBuf>, "FILE", "", "The private key (PEM) for `tls_cert`";
+        tls_ca: Option<PathBuf>, "FILE", "", "CA certificates (PEM) for verifying nodes";
+        patience_seconds: u64, "SECONDS", "60", "How long the nodes can be unreachable before the command fails";
+        log: String, "FILTER", "warn", "The log filter, such as info or info,hansard_record=debug";
     }
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn open_file_store(place: &str) -> Result<Files> {
     if let Ok(Location::Directory(path)) = place.parse()
         && !path.is_dir()
     {
-        let what = format!("{} is no directory: name the one that routers have as files", path.display());
+        let what = format!("{} is not a directory; use the routers' `files` setting", path.display());
         return Err(Failure::usage(what).into());
     }
     Files::open(place).context("bad configuration: files")

@@ -21,10 +21,11 @@ impl SigningKey {
     pub(crate) fn load(path: &Path) -> Result<Self> {
         let pem = text::read(path).with_context(|| {
             let path = path.display();
-            format!("cannot read the signing key {path}; `hansard dev` makes one in its data directory: name that with --data, or a key with --key")
+            format!("cannot read the signing key {path}; pass a key with --key, or the data directory of `hansard dev` \
+                 with --data")
         })?;
-        let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is no PEM private key", path.display()))?;
-        anyhow::ensure!(pair.is_compatible(&PKCS_ED25519), "{} is no Ed25519 key", path.display());
+        let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is not a PEM private key", path.display()))?;
+        anyhow::ensure!(pair.is_compatible(&PKCS_ED25519), "{} is not an Ed25519 key", path.display());
         Ok(Self { pair })
     }
 
@@ -84,6 +85,6 @@ mod tests {
         let path = directory.path().join("signing.key");
         assert!(SigningKey::load(&path).err().unwrap().to_string().contains("signing.key"));
         std::fs::write(&path, "x").unwrap();
-        assert!(SigningKey::load(&path).err().unwrap().to_string().contains("no PEM"));
+        assert!(SigningKey::load(&path).err().unwrap().to_string().contains("not a PEM"));
     }
 }

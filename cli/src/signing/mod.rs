@@ -21,6 +21,6 @@ pub(crate) fn check_subject(subject: &str) -> Result<()> {
     if is_visible(subject) {
         return Ok(());
     }
-    let wanted = "it must have no control characters, and no blanks or invisible ones at its ends";
-    Err(Failure::usage(format!("nobody can be called {subject:?}: {wanted}")).into())
+    let wanted = "it must not contain control characters, or start or end with spaces or invisible characters";
+    Err(Failure::usage(format!("invalid subject {subject:?}: {wanted}")).into())
 }

@@ -15,15 +15,16 @@ use crate::parse::duration;
 /// `token create`
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
-    /// What it is for, as the list of tokens shows it.
+    /// A label that identifies the token in `hansard token list`.
     label: String,
-    /// What it may be used for, separated by commas: chat, and for operators provision, operate and trunk.
+    /// Comma-separated permissions: `chat`, and for operators also `provision` (SCIM), `operate` and `trunk` (load
+    /// tests).
     #[arg(long, value_delimiter = ',', default_value = "chat", value_name = "SCOPE,...")]
     scope: Vec<String>,
-    /// How long it holds, such as 12h or 90d, at most 400 days.
-    #[arg(long, default_value = "90d", value_parser = duration::parse, value_name = "TIME")]
+    /// How long the token is valid, such as 12h or 90d, at most 400 days.
+    #[arg(long, default_value = "90d", value_parser = duration::parse, value_name = "DURATION")]
     ttl: Duration,
-    /// A bot of yours, by its id; you if not said.
+    /// Create the token for your bot with this id [default: yourself].
     #[arg(long = "for", value_name = "BOT")]
     holder: Option<String>,
     #[command(flatten)]
@@ -35,7 +36,7 @@ pub(crate) struct CreateArgs {
 /// `token list`
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// A bot of yours, or, for operators, anybody: an id, a user name, or a subject.
+    /// List the credentials of one of your bots, by id, user name or token subject. Operators can specify any user.
     #[arg(long = "of", value_name = "PERSON")]
     person: Option<String>,
     #[command(flatten)]
@@ -45,7 +46,7 @@ pub(crate) struct ListArgs {
 /// `token end`
 #[derive(Debug, Args)]
 pub(crate) struct EndArgs {
-    /// Its id, as `hansard token list` shows it.
+    /// The credential's id, as shown by `hansard token list`.
     id: String,
     #[command(flatten)]
     connect: ConnectArgs,
@@ -102,7 +103,7 @@ pub(super) async fn end(args: EndArgs) -> Result<()> {
     client.end_credential(&args.id).await?;
     warn_of_unreached(&client).await;
     match args.connect.output {
-        Output::Table => print::line(&format!("ended {}", args.id)),
+        Output::Table => print::line(&format!("revoked {}", args.id)),
         Output::Json => print::line("{}"),
     }
 }

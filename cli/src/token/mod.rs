@@ -20,29 +20,30 @@ use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, iss
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
-    /// Issue a token and print it.
+    /// Sign a token (JWT) with a local key and print it.
     Issue(IssueArgs),
-    /// Print what routers check such tokens by: the public half of the signing key, which is made if there is none.
+    /// Print the public key (JWKS) with which routers verify tokens from `token issue`.
     ///
-    /// It is what their setting `jwks` names: hansard token keys signing.key > jwks.json
+    /// Creates the signing key if the file does not exist. Save the output to a file, and point the routers' `jwks`
+    /// setting at it.
     Keys {
         /// The signing key, for `hansard token issue --key`.
         #[arg(value_name = "FILE")]
         key: PathBuf,
     },
-    /// Revoke a token, or all tokens that a person was issued until now. Live sessions end within a second, except in
-    /// an isolated office, which the command names.
+    /// Revoke a signed token, or all tokens issued to a user so far (operators).
     ///
-    /// Clocks differ, so tokens of the next few seconds are revoked too: who comes with one is told from when on new
-    /// ones are good.
+    /// This cannot be undone. Active sessions are closed within a second, except in isolated offices, which the command
+    /// lists.
     ///
-    /// Needs the token of an operator.
+    /// To allow for clock skew, --person also revokes tokens issued in the next few seconds. The error for such a token
+    /// states when new tokens become valid.
     Revoke(RevokeArgs),
-    /// Make a token that the cluster itself knows, for you or a bot of yours, and print it.
+    /// Create a cluster-managed token for yourself or one of your bots, and print it.
     Create(credentials::CreateArgs),
-    /// List by what you come in: browsers, tokens, passkeys, invitations.
+    /// List your credentials: browser sessions, tokens, passkeys and invitations.
     List(credentials::ListArgs),
-    /// End one of them. Live sessions that came by it end within a second, except in an isolated office.
+    /// Revoke a credential from `token list`. Its sessions are closed within a second, except in an isolated office.
     End(credentials::EndArgs),
 }
 
@@ -56,37 +57,37 @@ pub(crate) enum RoleName {
 /// What a signed token may be used for beyond its person's rights.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ScopeName {
-    /// Open trunks, on a cluster that was founded for load tests.
+    /// Open trunks (multiplexed sessions) on a load-test cluster.
     Trunk,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct IssueArgs {
-    /// Whom the token speaks for, by the name the issuer knows them by.
+    /// The user that the token identifies (the `sub` claim).
     #[arg(long, value_name = "NAME")]
     subject: String,
-    /// What the person may do beyond talking.
+    /// An additional role for the user.
     #[arg(long, value_enum)]
     role: Option<RoleName>,
-    /// What else the token may be used for; only with --role operator.
+    /// An additional permission for the token. Requires --role operator.
     #[arg(long, value_enum, requires = "role")]
     scope: Option<ScopeName>,
-    /// How long the token holds, such as 15m, 12h or 30d.
-    #[arg(long, default_value = "30d", value_parser = duration::parse, value_name = "TIME")]
+    /// How long the token is valid, such as 15m, 12h or 30d.
+    #[arg(long, default_value = "30d", value_parser = duration::parse, value_name = "DURATION")]
     ttl: std::time::Duration,
-    /// The data directory of the development cluster whose key signs.
+    /// Sign with the key of the development cluster in this data directory.
     #[arg(long, default_value = "./data", value_name = "DIR")]
     data: PathBuf,
     /// The signing key, an Ed25519 private key as PKCS #8 PEM [default: dev/signing.key in the data directory].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// Who says so: the iss claim, which routers compare.
+    /// The `iss` claim. It must match the routers' `issuer` setting.
     #[arg(long, default_value = DEV_ISSUER, value_name = "URL")]
     issuer: String,
-    /// Whom the token is for: the aud claim, which routers compare.
+    /// The `aud` claim. It must match the routers' `audience` setting.
     #[arg(long, default_value = AUDIENCE, value_name = "NAME")]
     audience: String,
-    /// How to write the result: the bare token, or an object with its id and expiry too.
+    /// The output format: only the token, or JSON that also has its id and expiry.
     #[arg(long, value_enum, default_value_t)]
     output: Output,
 }
@@ -96,14 +97,13 @@ pub(crate) struct RevokeArgs {
     /// The token's id: its jti claim, which `token issue --output json` prints.
     #[arg(long, value_name = "ID", conflicts_with = "person", required_unless_present = "person")]
     id: Option<String>,
-    /// When the token ends, its exp claim, in seconds since 1970: it is remembered until then, and otherwise for 400
-    /// days.
+    /// The token's expiry (the `exp` claim) as a Unix time. The revocation is kept until then [default: for 400 days].
     #[arg(long, requires = "id", value_name = "SECONDS")]
     expires: Option<i64>,
-    /// The person, by id (32 hexadecimal digits) or by subject.
+    /// Revoke all tokens of this user, given by id (32 hexadecimal digits) or token subject.
     #[arg(long, value_name = "PERSON")]
     person: Option<String>,
-    /// The person may never have come: the tokens are revoked that a subject which nobody has had yet was issued.
+    /// Allow a subject that has never signed in.
     #[arg(long, requires = "person")]
     unseen: bool,
     #[command(flatten)]
@@ -166,10 +166,10 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
                 true => new_person_id(&client, &person).await?,
                 false => person_id(&client, &person).await?,
             };
-            (Target::Person(id), format!("every token that {person} was issued until now"))
+            (Target::Person(id), format!("all tokens issued to {person} so far"))
         }
         (None, None) => {
-            return Err(Failure::usage("say what to revoke with --id or --person").into());
+            return Err(Failure::usage("specify what to revoke with --id or --person").into());
         }
     };
     let act = client.revoke(target).await?.act;
@@ -177,8 +177,8 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
         warn_of_unreached(&client).await;
     } else {
         eprintln!(
-            "Their tokens were ended within the last day, and they are an operator, too: ending them again waits for \
-             another operator's yes: hansard operator confirm {act}"
+            "Nothing is revoked yet. This user is an operator whose tokens were already revoked within the last day, \
+             so a second operator must run: hansard operator approve {act}"
         );
     }
     match args.connect.output {

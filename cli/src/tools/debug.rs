@@ -26,10 +26,10 @@ const LOG_LINES: usize = 10_000;
 /// What can be gathered.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DebugCommand {
-    /// Print what support needs to see, as JSON: releases, settings, metrics, the cluster's status and logs.
+    /// Print a JSON support bundle with versions, settings, metrics, cluster status and logs.
     ///
-    /// It has no message, no token, no key and no password, but names of nodes, offices and addresses: read it before you send it. What
-    /// can't be had is left out, and why is said in it.
+    /// The bundle contains no messages, tokens, keys or passwords. It does contain node names, office names and
+    /// addresses, so review it before sharing. If a part cannot be collected, the bundle gives the reason.
     Bundle(BundleArgs),
 }
 
@@ -39,10 +39,10 @@ pub(crate) struct BundleArgs {
     /// Data directories of nodes that run on this machine.
     #[arg(long, env = "HANSARD_DATA", value_delimiter = ',', value_name = "DIR,...")]
     data: Vec<PathBuf>,
-    /// Where other processes serve their metrics, such as http://127.0.0.1:7502/metrics.
+    /// Metrics URLs of other processes, such as http://127.0.0.1:7502/metrics.
     #[arg(long, value_delimiter = ',', value_name = "URL,...")]
     metrics: Vec<String>,
-    /// Logs, of which the last 10,000 lines are taken.
+    /// Log files. The last 10,000 lines of each are included.
     #[arg(long, value_delimiter = ',', value_name = "FILE,...")]
     log: Vec<PathBuf>,
     #[command(flatten)]
@@ -82,7 +82,7 @@ fn or_why(found: Result<Value>) -> Value {
 }
 
 async fn cluster(connect: &ConnectArgs) -> Result<Value> {
-    let status = look_at_cluster(&connect.config()?).await.context("no router shows it")?;
+    let status = look_at_cluster(&connect.config()?).await.context("cannot get the cluster status")?;
     Ok(serde_json::from_str(&json::encode_all_fields(&status)?)?)
 }
 
@@ -98,10 +98,10 @@ async fn fetch(url: &str) -> Result<String> {
         stream.read_to_string(&mut answer).await?;
         std::io::Result::Ok(answer)
     };
-    let answer = tokio::time::timeout(PATIENCE, get).await.context("no answer in time")??;
+    let answer = tokio::time::timeout(PATIENCE, get).await.context("the request timed out")??;
     match answer.split_once("\r\n\r\n") {
         Some((head, body)) if head.contains(" 200 ") => Ok(body.to_owned()),
-        _ => bail!("{}", answer.lines().next().unwrap_or("no answer")),
+        _ => bail!("{}", answer.lines().next().unwrap_or("empty response")),
     }
 }
 

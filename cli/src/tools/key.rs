@@ -25,19 +25,25 @@ const LINE: &str = "hansard-escrow 1 pbkdf2-sha256";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeyCommand {
-    /// Make a cluster's key file. Copy it to all nodes, and give it to each with --cluster-key.
-    Make(FileArgs),
-    /// Put a new key into the file, which seals from now on; the older ones still open what they have sealed.
+    /// Create a cluster key file for encryption at rest.
     ///
-    /// Copy the file to all nodes first, then restart them one by one. Each seals what it has anew.
+    /// Copy the file to every node, and pass it with --cluster-key.
+    ///
+    /// WARNING: if you lose the file, the nodes' encrypted data cannot be read. Keep a copy made with `hansard key
+    /// escrow`.
+    Make(FileArgs),
+    /// Add a new encryption key to a key file. The older keys remain for decryption.
+    ///
+    /// Copy the file to all nodes first, then restart them one at a time. Each node re-encrypts its data with the new
+    /// key.
     Rotate(FileArgs),
-    /// Say which keys a file has, and whether other files have the same.
+    /// List the keys in key files, and check that all the files match.
     Check(CheckArgs),
-    /// Write a copy of the keys that only a passphrase opens, to be kept elsewhere.
+    /// Write a passphrase-protected copy of a key file, for storage elsewhere.
     Escrow(CopyArgs),
-    /// Make the key file again from such a copy.
+    /// Restore a key file from a copy made by `key escrow`.
     Restore(CopyArgs),
-    /// Make the key by which push services know this cluster, for `hansard worker push --vapid-key`.
+    /// Create the VAPID key for Web Push, for use with `hansard worker push --vapid-key`.
     Vapid(FileArgs),
 }
 
@@ -53,17 +59,17 @@ pub(crate) struct CheckArgs {
     /// Key files, such as those of several nodes.
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// A node's data directory: say which of the keys it still needs.
+    /// Also show which keys are still needed by the node with this data directory.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct CopyArgs {
-    /// What is read.
+    /// The input file.
     #[arg(value_name = "FROM")]
     from: PathBuf,
-    /// What is written; it must not be there.
+    /// The output file, which must not exist yet.
     #[arg(value_name = "TO")]
     to: PathBuf,
     /// A file whose first line is the passphrase [default: the first line of standard input].
@@ -85,7 +91,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         }
         KeyCommand::Vapid(FileArgs { file }) => {
             make_vapid(&file)?;
-            print::line(&format!("keep a copy of {}: another key ends all push subscriptions", file.display()))?;
+            print::line(&format!("keep a copy of {}: changing the key invalidates all push subscriptions", file.display()))?;
         }
         KeyCommand::Check(args) => return check(&args),
         KeyCommand::Escrow(args) => {
@@ -93,14 +99,14 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
             let salt: [u8; 16] = random()?;
             write_new(&args.to, &lock(&ring, passphrase(&args, true)?.as_bytes(), &salt, ROUNDS))?;
             print::line(&format!(
-                "{} opens with the passphrase alone: keep both, and not together",
+                "wrote {}; you need this file and the passphrase to restore the keys, so keep both, in separate places",
                 args.to.display()
             ))?;
         }
         KeyCommand::Restore(args) => {
             let copy = text::read(&args.from).with_context(|| format!("cannot read {}", args.from.display()))?;
             let ring = unlock(&copy, passphrase(&args, false)?.as_bytes())
-                .with_context(|| format!("{} gives no keys", args.from.display()))?;
+                .with_context(|| format!("cannot restore the keys from {}", args.from.display()))?;
             write_new(&args.to, &ring.text())?;
             print_sealing_key(&args.to)?;
         }
@@ -120,7 +126,7 @@ pub(crate) fn make_vapid(file: &Path) -> Result<()> {
 
 fn print_sealing_key(file: &Path) -> Result<()> {
     let ring = KeyFile(file.to_owned()).keyring()?;
-    print::line(&format!("{} seals with key {}", file.display(), ring.newest().id()))
+    print::line(&format!("{} encrypts with key {}", file.display(), ring.newest().id()))
 }
 
 fn check(args: &CheckArgs) -> Result<Exit> {
@@ -130,7 +136,7 @@ fn check(args: &CheckArgs) -> Result<Exit> {
         let ring = KeyFile(file.clone()).keyring()?;
         print::line(&format!("{}:", file.display()))?;
         for (at, key) in ring.keys().iter().enumerate() {
-            let does = if at == 0 { "seals" } else { "opens" };
+            let does = if at == 0 { "encrypts" } else { "decrypts" };
             let is_needed = needed.as_ref().map(|needed| needed.contains(&key.id()));
             let why = match is_needed {
                 Some(true) => ", needed here",
@@ -140,12 +146,12 @@ fn check(args: &CheckArgs) -> Result<Exit> {
             print::line(&format!("  {} {does}{why}", key.id()))?;
         }
         if let Some(id) = needed.iter().flatten().find(|id| ring.keys().iter().all(|key| key.id() != **id)) {
-            return Err(Failure::usage(format!("{} lacks key {id}, which the data needs", file.display())).into());
+            return Err(Failure::usage(format!("{} does not contain key {id}, which the data needs", file.display())).into());
         }
         if first.as_ref().is_some_and(|first| *first != ring) {
             let (file, other) = (file.display(), args.files[0].display());
             return Err(
-                Failure::usage(format!("{file} has other keys than {other}: all nodes need the same file")).into()
+                Failure::usage(format!("{file} and {other} contain different keys; all nodes need the same file")).into()
             );
         }
         first.get_or_insert(ring);
@@ -159,7 +165,7 @@ fn random_key() -> Result<ClusterKey> {
 
 fn random<const N: usize>() -> Result<[u8; N]> {
     let mut bytes = [0; N];
-    rand::fill(&mut bytes).ok().context("the system gives no random bytes")?;
+    rand::fill(&mut bytes).ok().context("the system random number generator failed")?;
     Ok(bytes)
 }
 
@@ -167,7 +173,7 @@ fn random<const N: usize>() -> Result<[u8; N]> {
 fn write_new(path: &Path, text: &str) -> Result<()> {
     if path.exists() {
         let what =
-            format!("{} is there already: name another file, or move it away if nothing needs it", path.display());
+            format!("{} already exists; choose another file, or move it away if it is no longer needed", path.display());
         return Err(Failure::usage(what).into());
     }
     files::write_private(path, text.as_bytes())
@@ -179,7 +185,7 @@ fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
         None => {
             let mut line = String::new();
             if std::io::stdin().is_terminal() {
-                eprint!("Passphrase (it shows while you type): ");
+                eprint!("Passphrase (visible as you type): ");
             }
             std::io::stdin().lock().read_line(&mut line)?;
             line
@@ -188,7 +194,7 @@ fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
     let given = given.lines().next().unwrap_or_default().trim().to_owned();
     if is_new && given.chars().count() < SHORTEST {
         let what =
-            format!("the passphrase needs at least {SHORTEST} characters, such as four words: it guards all messages");
+            format!("the passphrase protects all messages and must have at least {SHORTEST} characters, such as four words");
         return Err(Failure::usage(what).into());
     }
     Ok(given)
@@ -197,7 +203,7 @@ fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
 fn key(passphrase: &[u8], salt: &[u8], rounds: u32) -> LessSafeKey {
     let mut key = [0; KEY_BYTES];
     derive(PBKDF2_HMAC_SHA256, NonZeroU32::new(rounds).unwrap_or(NonZeroU32::MIN), salt, passphrase, &mut key);
-    LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).expect("it has 32 bytes"))
+    LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).expect("the key has 32 bytes"))
 }
 
 /// A fixed nonce is safe here: each copy has a new salt, and so a new key.
@@ -210,14 +216,14 @@ fn lock(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
     let mut bytes = ring.text().into_bytes();
     let sealed =
         key(passphrase, salt, rounds).seal_in_place_append_tag(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
-    sealed.expect("the cipher takes so few bytes");
+    sealed.expect("a key file is within the cipher's size limit");
     let lines: Vec<String> = bytes.chunks(32).map(|line| HEXLOWER.encode(line)).collect();
     format!("# A Hansard cluster's keys. A passphrase opens them: hansard key restore\n{head}\n{}\n", lines.join("\n"))
 }
 
 fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
     let mut lines = copy.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let no_copy = "it is no copy that `hansard key escrow` has written";
+    let no_copy = "the file was not written by `hansard key escrow`";
     let head = lines.next().context(no_copy)?;
     let (rounds, salt) = head.strip_prefix(LINE).and_then(|rest| rest.trim().split_once(' ')).context(no_copy)?;
     // A copy that somebody has changed must not hold us up for ever.
@@ -225,7 +231,7 @@ fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
     let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(no_copy)?;
     let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(no_copy)?;
     let opened = key(passphrase, &salt, rounds).open_in_place(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
-    let opened = opened.ok().context("the passphrase is another one, or the copy is damaged")?;
+    let opened = opened.ok().context("the passphrase is wrong, or the file is damaged")?;
     Ok(Keyring::parse(std::str::from_utf8(opened)?)?)
 }
 

@@ -15,12 +15,12 @@ const DESCRIPTORS: &str = "hansard.binpb";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProtoCommand {
-    /// Write the .proto files of the client protocol, and all that they import, to a directory.
+    /// Write the client protocol's .proto files and their imports to a directory.
     ///
-    /// Compilers take it as their only include path: protoc -I DIR --python_out=. hansard/v1/session.proto (and the others). Beside them
-    /// stands hansard.binpb, a compiled FileDescriptorSet, as grpcurl -protoset and buf take it.
+    /// The directory is the only include path you need, as in `protoc -I DIR --python_out=. hansard/v1/session.proto`.
+    /// It also contains hansard.binpb, a compiled FileDescriptorSet for `grpcurl -protoset` and buf.
     Export {
-        /// The directory; made if it is missing. Files of these names in it are replaced.
+        /// The output directory, created if missing. Existing files with the same names are overwritten.
         dir: PathBuf,
     },
 }

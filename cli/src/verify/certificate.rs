@@ -27,12 +27,12 @@ pub(super) fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
     let text = text(&folder.display().to_string(), &manifest, &sums::hash(folder, "manifest.json")?, report)?;
     let mut out = match File::create_new(file) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            return Err(Failure::refused(format!("{} is there already: name another file", file.display())).into());
+            return Err(Failure::refused(format!("{} already exists; choose another file", file.display())).into());
         }
-        out => out.with_context(|| format!("making {}", file.display()))?,
+        out => out.with_context(|| format!("cannot create {}", file.display()))?,
     };
-    out.write_all(text.as_bytes()).with_context(|| format!("writing {}", file.display()))?;
-    print::line(&format!("{} is a draft of a certificate: have a lawyer read it before anybody signs", file.display()))
+    out.write_all(text.as_bytes()).with_context(|| format!("cannot write {}", file.display()))?;
+    print::line(&format!("wrote a draft certificate to {}; have a lawyer review it before signing", file.display()))
 }
 
 fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report) -> Result<String, std::fmt::Error> {
@@ -41,39 +41,50 @@ fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report)
     let newest = report.until_us.map_or_else(|| "none".to_owned(), render::utc_time);
     let now = render::utc_time(Utc::now().timestamp_micros());
     let mut out = format!(
-        "DRAFT. Lines with {OPEN} are for whoever signs. Have a lawyer read it first, and see to it that the other side gets notice\n\
-         and can look at the records (Rule 902(11)).\n\n\
+        "DRAFT. The signer completes the lines marked {OPEN}. Have a lawyer review this first. Give the opposing \
+         party\n\
+         notice and an opportunity to inspect the records (Rule 902(11)).\n\n\
          CERTIFICATION OF ELECTRONIC RECORDS\n\
          Federal Rules of Evidence 902(13) and 902(14)\n\n\
          1. My name is {OPEN}. I am {OPEN} (position) at {OPEN}.\n\n\
-         2. What I know of the system and of its records, and by what training and work I know it:\n   {OPEN}\n\n\
-         3. The records are the export in the folder {folder}, of the Hansard cluster {cluster}.\n   \
-         How it was made, by whom, on what day, and how it was kept since:\n   {OPEN}\n\n\
-         4. The process. Hansard writes each message, change and deletion as an entry of an append-only record, at the time at which it\n   \
-         is accepted. Each entry is hashed (SHA-256) into a tree over all entries of its record (RFC 6962). The machines that keep the\n   \
-         record compute the tree each by itself, and a checkpoint of it counts with the signatures (Ed25519) of more than half of them.\n   \
-         An entry that is changed, left out or put in afterwards no longer fits to what was signed. That the system worked so\n   \
-         when these records were made, I know from:\n   {OPEN}\n\n\
-         5. The check. On {now}, `hansard audit verify` of release {RELEASE} computed all hashes of this export again, which release\n   \
-         {made_by} wrote, and found nothing wrong. In its words, the export\n   {verdict}.\n   The newest entry is of {newest}.\n\n",
+         2. My knowledge of the system and its records, and the training and experience on which it is based:\n   \
+         {OPEN}\n\n\
+         3. The records are the export in the folder {folder}, from the Hansard cluster {cluster}.\n   \
+         How, when and by whom the export was made, and how it has been stored since:\n   \
+         {OPEN}\n\n\
+         4. The process. Hansard writes each message, edit and deletion to an append-only audit log when it accepts \
+         it.\n   \
+         Each entry is hashed (SHA-256) into a tree over all entries of its part of the log, called a shard (RFC \
+         6962).\n   \
+         Each machine that stores the shard computes the tree independently. A checkpoint of the tree is valid when \
+         more\n   \
+         than half of these machines have signed it (Ed25519). If an entry is later changed, removed or inserted, \
+         the log\n   \
+         no longer matches the checkpoint. My basis for stating that the system worked this way when these records \
+         were made:\n   \
+         {OPEN}\n\n\
+         5. The verification. On {now}, `hansard audit verify` (release {RELEASE}) recomputed all hashes of\n   \
+         this export (written by {made_by}) and found no discrepancy. It reported that the export\n   \
+         {verdict}.\n   \
+         The latest entry is dated {newest}.\n\n",
         verdict = report.verdict(),
     );
     writeln!(out, "6. Digital identification of the copy (SHA-256):\n   manifest.json  {manifest_hash}")?;
     if !sums.is_empty() {
-        writeln!(out, "   {}     {sums}, which has the hashes of all other files", sums::NAME)?;
+        writeln!(out, "   {}     {sums}, which lists the hashes of all other files", sums::NAME)?;
     }
-    writeln!(out, "\n7. What was signed, as record, number of entries, and root of the tree:")?;
+    writeln!(out, "\n7. The signed checkpoints (shard, number of entries, root hash):")?;
     report.checkpoints.iter().try_for_each(|checkpoint| writeln!(out, "   {checkpoint}"))?;
-    writeln!(out, "   by these keys:")?;
+    writeln!(out, "   signed with these keys:")?;
     report.keys.iter().try_for_each(|key| writeln!(out, "   {key}"))?;
     let known = match report.unnamed_keys.is_empty() {
-        true => "The check was given keys from elsewhere, and counted no others. Where they came from:",
-        false => "The check was not told which keys are the cluster's. How I know that these are:",
+        true => "The verification accepted only independently obtained keys. Their source:",
+        false => "No trusted keys were supplied. My basis for stating that these are the cluster's keys:",
     };
     writeln!(out, "   {known}\n   {OPEN}\n")?;
     let open: Vec<String> = report.unchecked.iter().cloned().chain(report.kept_back()).collect();
     if !open.is_empty() {
-        writeln!(out, "8. What the check does not show:")?;
+        writeln!(out, "8. Limits of the verification:")?;
         open.iter().try_for_each(|what| writeln!(out, "   {what}"))?;
         writeln!(out)?;
     }

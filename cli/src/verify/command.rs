@@ -14,24 +14,26 @@ use crate::parse::timestamp::time;
 /// `audit verify`
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
-    /// The folder of an export, of a witness, or the data directory of a node that is stopped; or the file of `hansard audit proof`.
+    /// An export directory, a witness directory, a stopped node's data directory, or a file from `hansard audit proof`.
     #[arg(value_name = "PATH")]
     path: PathBuf,
-    /// What you know from elsewhere: a witness's folder, an earlier export, a file of `hansard audit keys` or of `hansard audit watch`. It must
-    /// not come from whom you check.
+    /// Trusted evidence to compare with: a witness directory, an earlier export, or a file from `hansard audit keys` or
+    /// `hansard audit watch`. Obtain it independently of the party you are checking. Can be repeated.
     #[arg(long, value_name = "PATH")]
     known: Vec<PathBuf>,
-    /// The export is to have all that you know until then, such as 2026-04-01T00:00:00Z [default: until it was made].
+    /// Require the export to contain all entries from --known up to this time, such as 2026-04-01T00:00:00Z [default:
+    /// the time of the export].
     #[arg(long, value_name = "TIME", value_parser = time)]
     until: Option<Timestamp>,
-    /// The line of the entry that a file of `hansard audit proof` proves, if it was written by an earlier release and does not hold it.
+    /// A file with the entry that `hansard audit proof` printed. Needed only for proofs from earlier releases, which do
+    /// not contain it.
     #[arg(long, value_name = "FILE")]
     line: Option<PathBuf>,
-    /// Write a draft of a certificate for the Federal Rules of Evidence 902(13) and (14) here, with all that is known of an export. Who signs it, what
-    /// they know, place and date are left to them.
+    /// Write a draft certificate for the export to this file, under Federal Rules of Evidence 902(13) and (14). The
+    /// signer fills in their name, qualifications, place and date.
     #[arg(long, value_name = "FILE")]
     certificate: Option<PathBuf>,
-    /// The cluster's keys, for the data directory of a node that seals what it stores.
+    /// The cluster key file. Needed to verify an encrypted data directory.
     #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
     cluster_key: Option<PathBuf>,
 }
@@ -41,7 +43,7 @@ pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
     let shown = path.display().to_string();
     let is_export = path.join("manifest.json").exists();
     if args.certificate.is_some() && !is_export {
-        let what = "is no export: certificates are drafted for the folder of one";
+        let what = "is not an export; --certificate requires an export directory";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     if path.is_file() {
@@ -63,6 +65,6 @@ pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
     if let Some(report) = tiles::check(path, &known)? {
         return report.show(&shown);
     }
-    let what = "is no export, no witness's folder, no node's data directory and no file of `hansard audit proof`";
+    let what = "is not an export, a witness directory, a node data directory or a file from `hansard audit proof`";
     Err(Failure::usage(format!("{shown} {what}")).into())
 }

@@ -71,7 +71,7 @@ impl MissingEntries {
     fn describe(&self) -> Option<String> {
         let first = self.first.as_ref()?;
         let time = render::utc_time(first.time_us);
-        Some(format!("{} entries that you know are not here, from {} on, of {time}", self.count, place(first)))
+        Some(format!("{} known entries are missing, starting with {}, dated {time}", self.count, place(first)))
     }
 }
 
@@ -83,7 +83,7 @@ pub(super) fn is_housekeeping(kind: Kind) -> bool {
 impl RecordCopy {
     /// Opens the copy in the folder of one of a witness's logs; none if the folder has no tiles.
     pub(super) fn of_witness(log: &Path) -> Result<Option<Self>> {
-        let text = fs::read_to_string(log.join("checkpoint")).with_context(|| format!("reading {}", log.display()))?;
+        let text = fs::read_to_string(log.join("checkpoint")).with_context(|| format!("cannot read {}", log.display()))?;
         if !log.join("tile").is_dir() {
             return Ok(None);
         }
@@ -110,17 +110,17 @@ impl RecordCopy {
     fn each(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
         match &self.source {
             CopySource::Export(path) => {
-                let file = File::open(path).with_context(|| format!("opening {}", path.display()))?;
+                let file = File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
                 for line in BufReader::with_capacity(1 << 20, file).lines() {
                     let parsed = entry::read(line?.as_bytes()).map_err(anyhow::Error::msg);
-                    let parsed = parsed.with_context(|| format!("{}, which you know", path.display()))?;
+                    let parsed = parsed.with_context(|| format!("invalid entry in {} (--known)", path.display()))?;
                     visit(&parsed.header, parsed.leaf);
                 }
             }
             CopySource::Witness(log) => {
                 for index in 0..self.size.div_ceil(256) {
                     let tile = Tile { level: 0, index, width: (self.size - index * 256).min(256) };
-                    let lacking = || format!("{} lacks entries from {} on", log.display(), index * 256);
+                    let lacking = || format!("{} is missing entries from {} onwards", log.display(), index * 256);
                     let bundle = tiles::part(log, tile, Tile::entries_path)?.with_context(lacking)?;
                     let mut rest = &bundle[..];
                     for _ in 0..tile.width {
@@ -163,12 +163,12 @@ impl RecordCopy {
         let shard = exported.origin.shard;
         let mut wrong = Vec::new();
         if let Some(index) = other {
-            wrong.push(format!("{shard}.jsonl, entry {index}: you know another one: its history was written anew"));
+            wrong.push(format!("{shard}.jsonl, entry {index}: differs from the known entry: the history was rewritten"));
         } else if root.is_some() && exported.root.is_some() && root != exported.root {
             wrong.push(written_anew(shard, exported.end));
         }
         if let Some(told) = left_out.describe() {
-            wrong.push(format!("{shard}.jsonl: {told}: they were left out of what was chosen. Have it exported again"));
+            wrong.push(format!("{shard}.jsonl: {told}: they were omitted from the selection. Request a new export"));
         }
         wrong.extend(cut_off.describe().map(|told| ends_early(shard, exported.end, &told)));
         Ok(Comparison { wrong, later: later.describe().map(|told| ends_before(shard, exported.end, &told)) })
@@ -178,8 +178,8 @@ impl RecordCopy {
 /// The finding that a record does not begin with its trusted prefix.
 pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
     format!(
-        "{shard}.jsonl, entries 0 to {}: the first entries of this record are others than those that were signed at an earlier time: its history was \
-         written anew. Keep both, and have whoever runs the cluster explain it",
+        "{shard}.jsonl, entries 0 to {}: these entries differ from those signed earlier: the history was rewritten. \
+         Keep both versions, and ask the cluster's operators to explain",
         size - 1
     )
 }
@@ -187,15 +187,15 @@ pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
 /// The finding that a record ends before the time up to which it must be complete.
 pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
-        "{shard}.jsonl ends after {end} entries: {missing}. The export is to go further: this record is of an earlier time, or its end was cut off. \
-         Have it exported again"
+        "{shard}.jsonl ends after {end} entries: {missing}. The export should include them, so this file is outdated \
+         or truncated. Request a new export"
     )
 }
 
 /// The note that a trusted source has entries from after the export's time.
 pub(super) fn ends_before(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
-        "{shard}.jsonl ends after {end} entries, and you know of a later state: {missing}. If the export is to have them, say until when it is to go: \
-         --until TIME"
+        "{shard}.jsonl ends after {end} entries, and --known has a later state: {missing}. If the export should \
+         include them, specify its end with --until TIME"
     )
 }

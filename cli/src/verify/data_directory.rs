@@ -26,7 +26,7 @@ const WINDOW: u64 = 32 << 20;
 const TOGETHER: usize = 512;
 /// What is to be done about a node whose data is not what it was.
 const ADVICE: &str =
-    "start this node anew with --rejoin, so that it gets the others' copy, and keep this folder as evidence";
+    "keep this directory as evidence, and restart the node with --rejoin to copy the data from the other nodes";
 
 /// Checks a directory.
 pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -> Result<Report> {
@@ -108,12 +108,12 @@ impl Record<'_> {
                 let first = from + window.leaves.iter().position(Option::is_none).unwrap_or_default() as u64;
                 self.wrong(
                     &format!("entry {first}"),
-                    &format!("{} entries are missing from here on; {ADVICE}", to - from - found),
+                    &format!("{} entries are missing, starting here; {ADVICE}", to - from - found),
                 );
                 return Ok(());
             }
             if window.in_rooms != window.in_record {
-                self.wrong("the list of entries", &format!("it does not name the places where they are; {ADVICE}"));
+                self.wrong("the entry index", &format!("it does not match the entries' locations; {ADVICE}"));
             }
             let mut leaves: Vec<Hash> = window.leaves.into_iter().flatten().collect();
             self.compare(from, &leaves)?;
@@ -129,7 +129,7 @@ impl Record<'_> {
         self.report.rooms += rooms;
         let root = tree.root();
         if root != read::record_root(self.rows)? {
-            self.wrong("the whole record", &format!("its root is not the one that the node keeps; {ADVICE}"));
+            self.wrong("the audit log", &format!("the computed root hash differs from the stored one; {ADVICE}"));
         }
         let text = format!("shard {}: {size} entries, root {}", self.shard, data_encoding::BASE64.encode(&root));
         self.report.signed.push(text);
@@ -147,12 +147,12 @@ impl Record<'_> {
         } else if from.is_none() && known.origin != self.origin {
             // Checkpoints of another cluster are reported once, for all shards together.
         } else if !self.same {
-            let what = "they are others than those that were signed at an earlier time: the history was written anew";
+            let what = "these entries differ from those signed earlier: the history was rewritten";
             self.wrong(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));
         } else if known.size > size {
             let what = format!(
-                "{} entries were signed before, and {size} are here: what the node's log still holds comes back when it is started; if it does \
-                 not, the end was cut off",
+                "{} entries were signed earlier, but only {size} are present. Start the node to replay its Raft log; \
+                 if they are still missing, the audit log was truncated",
                 known.size
             );
             self.wrong("the end", &what);
@@ -193,7 +193,7 @@ impl Record<'_> {
         let first = last + 1 - entries.len() as u64;
         let next = window.rooms.insert(room, last + 1).unwrap_or(1);
         if first_pass && !entries.first().is_some_and(|leaf| leaf.header.follows(next - 1)) {
-            let what = format!("seq {next} was to come, and {first} did: entries are missing; {ADVICE}");
+            let what = format!("expected seq {next}, but found {first}: entries are missing; {ADVICE}");
             self.wrong(&format!("room {room}"), &what);
         }
         for leaf in entries {
@@ -215,7 +215,7 @@ impl Record<'_> {
                 EntryLocation::Whole(leaf) => {
                     self.wrong(
                         &format!("entry {index}"),
-                        &format!("entry {} stands there; {ADVICE}", leaf.header.index),
+                        &format!("found entry {} in its place; {ADVICE}", leaf.header.index),
                     );
                 }
             }
@@ -243,7 +243,7 @@ impl Record<'_> {
                 self.restored.push(statement);
             }
             None => {
-                self.wrong(&place(&leaf.header), &format!("it does not say what the record goes on from; {ADVICE}"))
+                self.wrong(&place(&leaf.header), &format!("the restore entry does not identify the log that it continues; {ADVICE}"))
             }
         }
     }
@@ -253,7 +253,7 @@ impl Record<'_> {
         for (leaf, hash) in std::mem::take(&mut window.waiting).iter().zip(hashes) {
             let at = (leaf.header.index - window.from) as usize;
             if window.leaves[at].replace(hash).is_some() {
-                self.wrong(&place(&leaf.header), &format!("there is another entry with this index; {ADVICE}"));
+                self.wrong(&place(&leaf.header), &format!("another entry has the same index; {ADVICE}"));
             }
         }
     }
@@ -273,7 +273,7 @@ impl Record<'_> {
             let place = leaf.map_or_else(|| format!("entry {index}"), |leaf| place(&leaf.header));
             self.wrong(
                 &place,
-                &format!("what is stored is not what was recorded: it was changed afterwards; {ADVICE}"),
+                &format!("the stored entry does not match its hash: it was changed afterwards; {ADVICE}"),
             );
         }
         Ok(())

@@ -33,7 +33,7 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
     let is_ours = !manifest.release.is_empty();
     if is_ours {
         wrong.extend(sums::check(folder, &manifest.sums)?);
-        report.signed.push(format!("SHA-256 of {}, which speaks of all files: {}", sums::NAME, manifest.sums));
+        report.signed.push(format!("SHA-256 of {}, which covers all files: {}", sums::NAME, manifest.sums));
     }
     let people = People::open(folder)?;
     if let Some(people) = people.as_ref().filter(|_| wrong.is_empty()) {
@@ -41,12 +41,12 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
         named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
         let is_other = manifest.is_whole() && directory.people(Some(&named)) != *people;
         if is_other || people.newest() != manifest.people {
-            wrong.push(format!("{NAME} does not say what the lines say of people"));
+            wrong.push(format!("{NAME} does not match the user data in the entries"));
         } else if !manifest.is_whole() {
-            let what = "the names of people, and who was in rooms that are not here as a whole, are the cluster's word, and not proved";
+            let what = "user names, and the members of partially exported rooms, are reported by the cluster and not proved";
             report.unchecked.push(what.to_owned());
             if manifest.numbers.is_some() || !manifest.remarks.is_empty() {
-                let what = "numbers, notes and tags are those of whoever exported it, and not proved";
+                let what = "production numbers, notes and tags were added by the exporter and are not proved";
                 report.unchecked.push(what.to_owned());
             }
         }
@@ -56,15 +56,16 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
     }
     if manifest.release != RELEASE && ["eml", "html", "rsmf"].iter().any(|name| folder.join(name).exists()) {
         let what =
-            "e-mails, pages and RSMF are of another release and were not compared with the lines: rely on the lines";
+            "the e-mail, HTML and RSMF files were written by another release and were not checked; rely on the JSON \
+             Lines files";
         report.unchecked.push(what.to_owned());
     }
     if !is_ours && folder.join("files").exists() {
         report
             .unchecked
-            .push("files that are there are those of their messages; whether some are missing is not known".to_owned());
+            .push("the attached files match their messages, but missing files cannot be detected".to_owned());
     }
-    report.wrong.extend(wrong.into_iter().map(|what| format!("{what}: have the export sent again")));
+    report.wrong.extend(wrong.into_iter().map(|what| format!("{what}; request the export again")));
     Ok(())
 }
 
@@ -75,7 +76,8 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
         let place = format!("{shard}.jsonl, seq {} of room {}", differs.seq, differs.room);
         match differs.due {
             Expected::Text if manifest.has_whole_rooms() => report.wrong.push(format!(
-                "{place}: its text is missing, and no entry says that it was erased: it was taken out. Have the export sent again"
+                "{place}: the text is missing, but no entry records an erasure: it was removed. Request the export \
+                 again"
             )),
             Expected::Text => gone += 1,
             // Earlier releases went on with an export, and left lines as they were.
@@ -83,7 +85,7 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
             Expected::State { due, .. } => {
                 let by = |seq| if seq > 0 { format!(" by {seq}") } else { String::new() };
                 report.wrong.push(format!(
-                    "{place}: it says that it is {}{}, and by the other lines it is {}{}: have the export sent again",
+                    "{place}: marked as {}{}, but the other entries show that it is {}{}; request the export again",
                     differs.stated.state,
                     by(differs.stated.changed_by),
                     due.state,
@@ -93,11 +95,11 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
         }
     }
     if gone > 0 {
-        let what = "texts are missing, and said to be erased. This choice does not hold the entries that would show it";
-        report.unchecked.push(format!("shard {shard}: {gone} {what}: ask for the whole rooms"));
+        let what = "texts are missing and marked as erased, but this partial export does not contain the erasure entries";
+        report.unchecked.push(format!("shard {shard}: {gone} {what}; request an export of the complete rooms"));
     }
     if earlier > 0 {
-        let what = "lines do not say yet that their entries were changed: lines further down do";
+        let what = "lines have an outdated `state`; later lines record the changes";
         report.unchecked.push(format!("shard {shard}: {earlier} {what}"));
     }
     Ok(())

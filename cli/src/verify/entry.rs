@@ -68,14 +68,14 @@ fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>
         type Value = BTreeMap<String, String>;
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("texts by their names")
+            f.write_str("a map of strings")
         }
 
         fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
             let mut values = BTreeMap::new();
             while let Some((name, text)) = map.next_entry::<String, String>()? {
                 if values.insert(name, text).is_some() {
-                    return Err(A::Error::custom("a part of its `content` is there twice"));
+                    return Err(A::Error::custom("`content` has a duplicate field"));
                 }
             }
             Ok(values)
@@ -102,15 +102,15 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     let line: Line<'_> = serde_json::from_slice(line).map_err(|error| match error.to_string() {
         told if told.starts_with("unknown field") => {
             let field = told.split(',').next().unwrap_or_default();
-            format!("it has an {field}: that was put in, or the export is of a later release")
+            format!("{field}: it was inserted, or the export is from a later release")
         }
-        told => format!("it can't be read ({told})"),
+        told => format!("cannot parse the line ({told})"),
     })?;
     let number =
-        line.kind_number.ok_or("it has no `kind_number`: it was exported by an earlier release, without proofs")?;
-    let kind = Kind::from_number(number).ok_or("its kind is of a later release: verify it with that")?;
+        line.kind_number.ok_or("`kind_number` is missing: the export is from an earlier release, without proofs")?;
+    let kind = Kind::from_number(number).ok_or("the entry's kind is from a later release; verify with that release")?;
     if kind.name() != line.kind {
-        return Err(format!("its kind is written {:?}, and was {:?}", line.kind, kind.name()));
+        return Err(format!("`kind` is {:?}, but `kind_number` means {:?}", line.kind, kind.name()));
     }
     let shard: ShardId = id("shard", line.shard)?;
     let (time_us, actor, request) = (time(line.time)?, id("actor", line.actor)?, id("request_id", line.request_id)?);
@@ -129,7 +129,7 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
             visibility,
         )?,
         refused: line.refused.map(refused).transpose()?,
-        node: line.node.map(|node| node.parse().map_err(|_| "its `node` is no id".to_owned())).transpose()?,
+        node: line.node.map(|node| node.parse().map_err(|_| "`node` is not a valid id".to_owned())).transpose()?,
         subject_shard: line.subject_shard.map(|shard| id("subject_shard", shard)).transpose()?,
         epoch: line.epoch,
         ..Header::new(shard, line.index, time_us, kind, actor, request)
@@ -137,27 +137,27 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     let is_black = !line.blackened.is_empty();
     let can_be = kind.is_written() || matches!(kind, Kind::Edit | Kind::Redaction);
     if is_black && !(can_be && line.commitment.is_some()) {
-        return Err("it says that a part of it is blackened, which does not fit to what it is".to_owned());
+        return Err("the entry is marked as masked, which is invalid for this entry".to_owned());
     }
     // One of them is hashed. People would read the others.
     let told = [!line.content.is_empty() && !is_black, line.content_hex.is_some(), line.commitment.is_some()];
     if told.into_iter().filter(|told| *told).count() > 1 {
-        return Err("beside what was recorded it has a content that was not: it was put in".to_owned());
+        return Err("the entry has extra content that its hash does not cover: it was inserted".to_owned());
     }
     if !fits(line.state, line.commitment.is_some() && !is_black, &header) {
-        return Err(format!("its `state` is {:?}, which does not fit to what it is", line.state));
+        return Err(format!("`state` is {:?}, which is invalid for this entry", line.state));
     }
     let content = match line.content_hex {
-        Some(hex) => HEXLOWER.decode(hex.as_bytes()).map_err(|_| "its `content_hex` is none")?.into(),
+        Some(hex) => HEXLOWER.decode(hex.as_bytes()).map_err(|_| "`content_hex` is not valid hexadecimal")?.into(),
         None => {
             let content = Content::of_named(line.content.iter().map(|(name, text)| (&**name, &**text)));
-            content.ok_or("its content has a field that this program does not know")?.encode()
+            content.ok_or("`content` has an unknown field")?.encode()
         }
     };
     let body = match (line.salt, line.commitment) {
         (Some(salt), None) => Body::Kept { salt: Salt(hash("salt", salt)?), content: Sealed::clear(content) },
         (None, Some(commitment)) => Body::Erased(Commitment(hash("commitment", commitment)?)),
-        _ => return Err("it has neither a `salt` nor a `commitment`".to_owned()),
+        _ => return Err("expected exactly one of `salt` and `commitment`".to_owned()),
     };
     Ok(ParsedEntry { header, body, leaf: hash("leaf", line.leaf)?, blackened: line.blackened })
 }
@@ -180,7 +180,7 @@ fn refused(refused: Refused<'_>) -> Result<RefusedCount, String> {
     let name = Refusal::from_number(refused.reason_number)
         .map_or_else(|| refused.reason_number.to_string(), |known| known.reason().to_owned());
     if name != refused.reason {
-        return Err(format!("it was refused as {name}, and {:?} is written", refused.reason));
+        return Err(format!("the recorded refusal is {name}, but the line states {:?}", refused.reason));
     }
     Ok(RefusedCount {
         action: refused.action_number,
@@ -192,12 +192,12 @@ fn refused(refused: Refused<'_>) -> Result<RefusedCount, String> {
 }
 
 fn id<T: std::str::FromStr>(field: &str, text: &str) -> Result<T, String> {
-    text.parse().map_err(|_| format!("its `{field}` is no id"))
+    text.parse().map_err(|_| format!("`{field}` is not a valid id"))
 }
 
 fn hash(field: &str, text: &str) -> Result<[u8; 32], String> {
     let mut hash = [0; 32];
-    let wrong = || format!("its `{field}` is no hash");
+    let wrong = || format!("`{field}` is not a valid hash");
     if text.len() != 64 {
         return Err(wrong());
     }
@@ -209,7 +209,7 @@ fn hash(field: &str, text: &str) -> Result<[u8; 32], String> {
 fn time(text: &str) -> Result<i64, String> {
     let number = text.strip_suffix(" us").and_then(|number| number.parse().ok());
     let time = || DateTime::parse_from_rfc3339(text).ok().map(|time| time.timestamp_micros());
-    number.or_else(time).ok_or_else(|| format!("{text:?} is no time"))
+    number.or_else(time).ok_or_else(|| format!("{text:?} is not a valid time"))
 }
 
 fn named<T: Copy>(
@@ -220,5 +220,5 @@ fn named<T: Copy>(
 ) -> Result<Option<T>, String> {
     let Some(text) = text else { return Ok(None) };
     let found = all.iter().copied().find(|value| name(*value) == text);
-    found.map(Some).ok_or_else(|| format!("{text:?} is no {field}"))
+    found.map(Some).ok_or_else(|| format!("{text:?} is not a valid {field}"))
 }

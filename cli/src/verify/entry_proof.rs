@@ -23,27 +23,29 @@ pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
 /// Checks a proof file. `line` names a file with the entry's line, for proofs that do not hold it.
 pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> Result<Exit> {
     let shown = path.display();
-    let text = fs::read_to_string(path).with_context(|| format!("reading {shown}"))?;
+    let text = fs::read_to_string(path).with_context(|| format!("cannot read {shown}"))?;
     let proof = TlogProof::parse(&text).map_err(|error| {
         Failure::usage(format!(
-            "{shown} is no file of `hansard audit proof` ({error}), and no folder that can be checked"
+            "{shown} is neither a verifiable directory nor a file from `hansard audit proof` ({error})"
         ))
     })?;
     let extra = proof.extra.clone().unwrap_or_default();
     let (held, keys) = extra.split_once('\n').unwrap_or((&extra, ""));
     let told = match line {
-        Some(line) => fs::read_to_string(line).with_context(|| format!("reading {}", line.display()))?,
+        Some(line) => fs::read_to_string(line).with_context(|| format!("cannot read {}", line.display()))?,
         None => held.to_owned(),
     };
     if told.trim().is_empty() {
         let what =
-            "does not hold the entry that it proves: name the line that `hansard audit proof` printed with --line FILE";
+            "does not contain the entry that it proves; pass the line that `hansard audit proof` printed with --line \
+             FILE";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     let wrong = |what: String| Failure::refused(format!("{shown} does not prove this entry: {what}"));
     let ParsedEntry { header, body, blackened, .. } = entry::read(told.trim_end().as_bytes()).map_err(wrong)?;
     if !blackened.is_empty() {
-        let what = "passages of its line are blackened, so that nothing proves the rest: name the line that `hansard audit proof` printed";
+        let what = "the line has masked passages, so its text cannot be proved; use the line that `hansard audit proof` \
+             printed";
         return Err(wrong(what.to_owned()).into());
     }
     let leaf = leaf_hashes([(header, &body)].into_iter())[0];
@@ -51,7 +53,7 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
     let Some((note, checkpoint)) =
         found.filter(|(_, checkpoint)| (checkpoint.origin.shard, proof.index) == (header.shard, header.index))
     else {
-        return Err(wrong("it is not in the record that was signed, or was changed afterwards".to_owned()).into());
+        return Err(wrong("it is not in the signed audit log, or was changed afterwards".to_owned()).into());
     };
 
     // The list of voters is only the claim of the proof's author. There are at least as many voters as signatures.
@@ -61,22 +63,23 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
     let signers: Vec<&Verifier> = candidates.iter().filter(|key| note.is_signed_by(key)).collect();
     if candidates.is_empty() {
         let what =
-            "does not say what it was signed with: name the keys, which `hansard audit keys` prints, with --known FILE";
+            "does not contain its signing keys; pass the output of `hansard audit keys` with --known FILE";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     if signers.len() <= most / 2 {
-        let with = if history.has_keys() { "keys that you know" } else { "their keys" };
-        return Err(wrong(format!("{} of {most} nodes have signed with {with}", signers.len())).into());
+        let with = if history.has_keys() { "trusted keys" } else { "their keys" };
+        return Err(wrong(format!("only {} of {most} nodes have signed with {with}", signers.len())).into());
     }
     print::line(told.trim_end())?;
     print::line(if history.has_keys() {
-        "signed with these keys, which you know"
+        "signed with these trusted keys"
     } else {
-        "signed with these keys, which you did not name: compare them, or name those that you know with --known"
+        "signed with these unverified keys; compare them with keys that you trust, or pass those with --known"
     })?;
     signers.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
     print::line(&format!(
-        "{shown} proves this entry: {}, of {}, in the record of {} entries that {} of {most} nodes have signed. What became of it later it does not show",
+        "{shown} proves this entry: {}, dated {}, in an audit log of {} entries signed by {} of {most} nodes. The \
+         proof does not show later edits or deletions",
         place(&header),
         render::utc_time(header.time_us),
         checkpoint.size,

@@ -55,20 +55,20 @@ struct Export<'a> {
 pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Result<Report> {
     let manifest = Manifest::read(folder)?;
     if !manifest.complete {
-        bail!("{} is not complete: run the export again with the same folder", folder.display());
+        bail!("{} is incomplete; run the export again with the same --folder", folder.display());
     }
     let read_to = manifest.shards.iter().map(|(shard, part)| Ok((shard.parse()?, part.read_to)));
     let read_to: BTreeMap<ShardId, u64> =
-        read_to.collect::<Result<_>>().context("manifest.json names what is no shard")?;
+        read_to.collect::<Result<_>>().context("manifest.json contains an invalid shard id")?;
     let choice = chosen(&manifest);
     let mut report =
         Report { records: manifest.shards.len(), rooms: manifest.last_seqs.len(), choice, ..Report::default() };
     match manifest.clone().counted(folder, &read_to) {
         Ok(counted) if counted == manifest => {}
         Ok(_) => {
-            report.wrong.push("manifest.json does not say what the files hold: have the export sent again".to_owned())
+            report.wrong.push("manifest.json does not match the files; request the export again".to_owned())
         }
-        Err(error) => report.wrong.push(format!("{error:#}: have the export sent again")),
+        Err(error) => report.wrong.push(format!("{error:#}; request the export again")),
     }
     let cluster = manifest.cluster.parse()?;
     let (ledger, directory) = (Ledger::default(), Directory::default());
@@ -86,7 +86,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
         export.compare_with_trusted(read, due_us)?;
     }
     for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
-        export.report.wrong.push(format!("the record of shard {shard} is missing: have the export sent again"));
+        export.report.wrong.push(format!("the audit log of shard {shard} is missing; request the export again"));
     }
     check_cluster_ids(&mut export.report, known, &clusters);
     let Export { manifest, directory, mut report, .. } = export;
@@ -100,7 +100,7 @@ fn chosen(manifest: &Manifest) -> Option<String> {
     if let Some(collection) = &manifest.collection {
         Some(format!("the collection {collection:?}"))
     } else if let Some(person) = &manifest.person {
-        Some(format!("what one person ({}{person}) did, what was done to them, and their direct talks", named(person)))
+        Some(format!("actions by or affecting one user ({}{person}), and their direct messages", named(person)))
     } else if !manifest.rooms.is_empty() {
         let rooms: Vec<&str> = manifest.rooms.iter().map(String::as_str).collect();
         Some(format!("the rooms {}", rooms.join(", ")))
@@ -131,7 +131,7 @@ impl Export<'_> {
         let mut visit = |parsed: &ParsedEntry| {
             if !parsed.blackened.is_empty() {
                 if !may {
-                    return Err("a part of its text was taken out, which is done in collections alone".to_owned());
+                    return Err("part of the text is masked, which is allowed only in collection exports".to_owned());
                 }
                 blackened.push(format!("{}: {}", place(&parsed.header), parsed.blackened.join(", ")));
             }
@@ -160,12 +160,13 @@ impl Export<'_> {
         self.report.signed.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
         match &signed {
             None if checked.entries > 0 => self.report.wrong.push(format!(
-                "no checkpoint proves the record of shard {shard}: have it exported again, from a cluster whose nodes sign"
+                "no checkpoint proves the audit log of shard {shard}; request a new export from a cluster whose \
+                 nodes sign checkpoints"
             )),
             None => {}
             Some((_, checkpoint)) if checkpoint.origin.shard != shard => {
                 let other = checkpoint.origin.shard;
-                let what = format!("the checkpoint of shard {shard} is that of shard {other}: it was put in");
+                let what = format!("the checkpoint of shard {shard} belongs to shard {other}: it was replaced");
                 self.report.wrong.push(what);
             }
             Some((note, checkpoint)) => self.check_signatures(note, checkpoint, checked.last_us),
@@ -185,15 +186,15 @@ impl Export<'_> {
         }
         let path = proofs::checkpoint_file(self.folder, shard);
         if !path.exists() {
-            self.report.wrong.push(format!("proof/{shard}.checkpoint is missing: have the export sent again"));
+            self.report.wrong.push(format!("proof/{shard}.checkpoint is missing; request the export again"));
             return Ok(None);
         }
-        let note = Note::parse(&fs::read_to_string(&path).with_context(|| format!("reading {}", path.display()))?);
+        let note = Note::parse(&fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?);
         let read = note.and_then(|note| Ok((Checkpoint::parse(&note.text)?, note)));
         match read {
             Ok((checkpoint, note)) => Ok(Some((note, checkpoint))),
             Err(error) => {
-                self.report.wrong.push(format!("proof/{shard}.checkpoint: {error}: have the export sent again"));
+                self.report.wrong.push(format!("proof/{shard}.checkpoint: {error}; request the export again"));
                 Ok(None)
             }
         }
@@ -217,7 +218,7 @@ impl Export<'_> {
                 let names: Vec<String> = by.into_iter().map(|node| self.ledger.name(node)).collect();
                 // Of a choice the last entry says nothing of the record's end.
                 let until = last_us.filter(|_| self.manifest.is_whole());
-                let until = until.map_or_else(String::new, |until| format!(" until {}", render::utc_time(until)));
+                let until = until.map_or_else(String::new, |until| format!(" up to {}", render::utc_time(until)));
                 let told = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
                 self.report.signed.push(told);
             }
@@ -277,8 +278,8 @@ impl Export<'_> {
                 }
                 None => {
                     is_told = true;
-                    let what = format!("what you know of shard {shard} has {} entries", before.size);
-                    self.report.unchecked.push(format!("{what}: this choice can't be compared with it"));
+                    let what = format!("the known checkpoint of shard {shard} has {} entries", before.size);
+                    self.report.unchecked.push(format!("{what}: this partial export cannot be compared with it"));
                 }
             }
         }
@@ -293,7 +294,7 @@ impl Export<'_> {
         if newest.is_some_and(|newest| newest.size <= end) {
             return;
         }
-        let missing = format!("{} entries that you know are not here", known - end);
+        let missing = format!("{} known entries are missing", known - end);
         if newest.is_some_and(|newest| newest.time_us <= due_us) {
             self.report.wrong.push(ends_early(origin.shard, end, &missing));
         } else {
@@ -330,14 +331,14 @@ fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
     if !path.exists() {
         return Ok(Vec::new());
     }
-    Ok(fs::read(&path).with_context(|| format!("reading {}", path.display()))?.as_chunks().0.to_vec())
+    Ok(fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?.as_chunks().0.to_vec())
 }
 
 /// What is wrong with the chosen entries of the cluster's own record: they must be among those that its checkpoint proves.
 fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>> {
     let mut visit = |parsed: &ParsedEntry| match proved.get(&parsed.header.index) {
         Some(leaf) if *leaf == parsed.leaf => Ok(()),
-        _ => Err("no checkpoint proves it".to_owned()),
+        _ => Err("no checkpoint proves this entry".to_owned()),
     };
     let (shard, checkpoint) = (ShardId::META, None);
     let expected =
@@ -352,7 +353,7 @@ fn learn(ledger: &mut Ledger, directory: &mut Directory, parsed: &ParsedEntry) -
     }
     let is_told = Ledger::is_told_by(parsed.header.kind);
     let Body::Kept { content, .. } = &parsed.body else {
-        let what = "it says who votes and signs, and its content was taken out";
+        let what = "this entry defines voters or signing keys, but its content was removed";
         return if is_told { Err(what.to_owned()) } else { Ok(()) };
     };
     if is_told {

@@ -13,7 +13,7 @@ pub(crate) async fn run(common: &WorkerArgs) -> Result<Exit> {
     let (record, _) = common.connect()?;
     let keys = read_ledger(&record).await?.keys();
     if keys.is_empty() {
-        let what = "no node has said yet what it signs with: the cluster must be at feature level 2 (`hansard cluster upgrade`)";
+        let what = "no node has published a signing key yet; this requires feature level 2 (`hansard cluster upgrade`)";
         return Err(Failure::refused(what).into());
     }
     keys.iter().try_for_each(|key| print::line(&key.to_string()))?;

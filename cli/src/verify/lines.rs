@@ -66,7 +66,7 @@ struct Pass<'a, 'b> {
 pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
     let path = expected.path.clone();
     let mut file =
-        BufReader::with_capacity(1 << 20, File::open(&path).with_context(|| format!("opening {}", path.display()))?);
+        BufReader::with_capacity(1 << 20, File::open(&path).with_context(|| format!("cannot open {}", path.display()))?);
     let fill = std::mem::take(&mut expected.fill).into_iter();
     let mut pass = Pass {
         expected: &mut expected,
@@ -79,7 +79,7 @@ pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
     let (mut lines, mut text, mut first) = (Vec::new(), Vec::new(), 1);
     loop {
         text.clear();
-        let ended = file.read_until(b'\n', &mut text).with_context(|| format!("reading {}", path.display()))? == 0;
+        let ended = file.read_until(b'\n', &mut text).with_context(|| format!("cannot read {}", path.display()))? == 0;
         if !ended {
             lines.push(entry::read(&text));
         }
@@ -108,7 +108,7 @@ impl Pass<'_, '_> {
             match line {
                 Ok(parsed) => all.push(parsed),
                 Err(what) => {
-                    self.wrong(&format!("line {number}"), &format!("{what}. Have the export sent again"));
+                    self.wrong(&format!("line {number}"), &format!("{what}. Request the export again"));
                     return false;
                 }
             }
@@ -130,22 +130,22 @@ impl Pass<'_, '_> {
     fn fault_of(&mut self, parsed: &ParsedEntry, leaf: &Hash) -> Option<String> {
         let header = &parsed.header;
         if header.shard != self.expected.shard {
-            return Some(format!("it is of the record of shard {}: it was put in here", header.shard));
+            return Some(format!("the entry belongs to shard {}: it was inserted here", header.shard));
         }
         if header.index < self.next {
-            return Some(format!("entry {} or a later one was to come: entries were swapped or doubled", self.next));
+            return Some(format!("expected entry {} or later: entries were reordered or duplicated", self.next));
         }
         if *leaf != parsed.leaf {
-            return Some("what it says is not what was recorded: it was changed afterwards".to_owned());
+            return Some("the entry does not match its hash: it was changed afterwards".to_owned());
         }
         if header.time_us <= self.last_us {
-            return Some("it is older than the entry before it".to_owned());
+            return Some("the entry is older than the previous entry".to_owned());
         }
         if let Some((room, seq)) = header.room.zip(header.seq).filter(|_| self.expected.whole_rooms) {
             let next = self.rooms.entry(room).or_insert(1);
             if !header.follows(*next - 1) {
                 return Some(format!(
-                    "seq {next} of its room was to come: {} entries are missing",
+                    "expected seq {next} of the room: {} entries are missing",
                     seq.abs_diff(*next)
                 ));
             }
@@ -161,7 +161,7 @@ impl Pass<'_, '_> {
                 stated.size <= header.index && (self.tree.size() != stated.size || self.tree.root() == stated.root)
             };
             let Some(statement) = statement.filter(fits) else {
-                let what = "it says that the record goes on from other entries than those before it: what was restored is not what it was";
+                let what = "the restore entry does not match the entries before it: the restored history was altered";
                 return Some(what.to_owned());
             };
             self.checked.restored.push(statement);
@@ -194,14 +194,14 @@ impl Pass<'_, '_> {
         if self.next > size {
             self.wrong(
                 &format!("entry {}", self.next - 1),
-                "the nodes have signed fewer entries: it was added afterwards",
+                "the entry is beyond the signed checkpoint: it was added afterwards",
             );
             return self.checked;
         }
         let tree = std::mem::replace(&mut self.tree, SparseTree::new(Vec::new().into_iter()));
         if tree.finish(size) != Some(checkpoint.root) {
-            let what = "they are not what the nodes have signed: entries were left out at the end, or changed together with their hashes. \
-                        Have the export sent again, and compare both";
+            let what = "these entries do not match the signed checkpoint: entries were removed from the end, or changed \
+                 together with their hashes. Request the export again, and compare the two";
             self.wrong(&format!("entries up to {size}"), what);
         }
         self.checked

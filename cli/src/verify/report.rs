@@ -53,8 +53,9 @@ impl Report {
         if self.wrong.is_empty() {
             if !self.unnamed_keys.is_empty() {
                 print::line(
-                    "signed with these keys, which you did not name. Whoever wrote all of it anew could sign with others: compare them with those of \
-                     `hansard audit keys` that came to you by a way that you trust, or name that file with --known",
+                    "signed with these unverified keys. A forger could rewrite everything and sign it with other \
+                     keys. Compare them with a trusted copy of the output of `hansard audit keys`, or pass that file \
+                     with --known",
                 )?;
                 self.unnamed_keys.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
             }
@@ -65,7 +66,7 @@ impl Report {
         if self.wrong.len() > SHOWN {
             said += &format!("\n  and {} more", self.wrong.len() - SHOWN);
         }
-        Err(Failure::refused(format!("{what} is not what was recorded:\n  {said}")).into())
+        Err(Failure::refused(format!("{what} failed verification:\n  {said}")).into())
     }
 
     /// What is proved of texts with blackened passages, and of which.
@@ -73,8 +74,9 @@ impl Report {
         if self.blackened.is_empty() {
             return Vec::new();
         }
-        let what = "passages are blackened in these entries. Who wrote them and when, and the hash of the whole text, are proved; the rest of the text and \
-                    the ground are the word of whoever exported it. To whom the whole text is shown, `hansard audit proof` proves it by the same `leaf`";
+        let what = "these entries have masked passages. Their authors, times and full-text hashes are proved. The remaining \
+             text and the legal ground come from the exporter, and are not proved. To prove the full text, use \
+             `hansard audit proof` and compare the `leaf` value";
         let entries = self.blackened.iter().map(|entry| format!("  {entry}"));
         [what.to_owned()].into_iter().chain(entries).collect()
     }
@@ -82,22 +84,22 @@ impl Report {
     /// The closing sentence of a check without findings: what was verified, and up to when.
     pub(super) fn verdict(&self) -> String {
         let Self { entries, records, rooms, choice, until_us, blackened, .. } = self;
-        let until = until_us.map_or_else(String::new, |until_us| format!(", until {}", render::utc_time(until_us)));
-        let counted = format!("{entries} entries of {rooms} rooms in {records} records{until}");
+        let until = until_us.map_or_else(String::new, |until_us| format!(", up to {}", render::utc_time(until_us)));
+        let counted = format!("{entries} entries from {rooms} rooms in {records} shards{until}");
         let losses: String = self.losses.iter().map(|loss| format!(". After a failover, {loss}")).collect();
         match choice {
             None if !losses.is_empty() => format!("is unaltered, but may be incomplete: {counted}{losses}"),
-            None => format!("is whole: {counted}"),
+            None => format!("is complete and verified: {counted}"),
             Some(choice) => {
                 let but = match blackened.len() {
                     0 => String::new(),
                     count => {
-                        format!(", but for what is left of {count} texts with blackened passages, which nothing proves")
+                        format!(", except for the remaining text of {count} masked entries")
                     }
                 };
                 format!(
-                    "is a choice, and not everything: {choice}; {counted}. What is there was recorded so{but}. That nothing else was said, changed or \
-                     deleted it does not show{losses}"
+                    "is a partial export: {choice}; {counted}. The included entries are verified{but}. This does not \
+                     prove that no other messages, edits or deletions exist{losses}"
                 )
             }
         }

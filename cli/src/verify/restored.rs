@@ -29,8 +29,8 @@ pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     let until =
         DateTime::from_timestamp_micros(*until_us).map_or_else(|| until_us.to_string(), |time| time.to_rfc3339());
     format!(
-        "shard {shard} was restored: it goes on from {size} entries of cluster {cluster}, from {source}; nothing is missing until {until}; by \
-         {one} and {other}"
+        "shard {shard} was restored from {source} by {one} and {other}: it continues from {size} entries of cluster \
+         {cluster}; nothing is missing up to {until}"
     )
 }
 
@@ -62,6 +62,6 @@ pub(super) fn ending<'a>(
 /// What a restore or a rescue has lost of an earlier checkpoint, if anything.
 pub(super) fn lost(statement: &Statement, before: &Checkpoint) -> Option<String> {
     let lost = before.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
-    let by = if statement.lost_voters().is_some() { "rescue" } else { "restore" };
-    Some(format!("the last {lost} of {} entries that you know were lost by the {by}", before.size))
+    let by = if statement.lost_voters().is_some() { "failover" } else { "restore" };
+    Some(format!("the last {lost} of {} known entries were lost in the {by}", before.size))
 }

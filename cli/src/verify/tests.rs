@@ -140,7 +140,7 @@ fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
         lines.push(last[..40].to_owned());
         lines
     });
-    assert!(cut.contains("line 4") && cut.contains("sent again"), "{cut}");
+    assert!(cut.contains("line 4") && cut.contains("Request the export again"), "{cut}");
     let time = tampered(&|lines| lines.into_iter().map(|line| line.replace("000003Z", "000009Z")).collect());
     assert!(time.contains("line 4"), "{time}");
 }
@@ -181,9 +181,9 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
         (1..=3).for_each(|node| known.history.trust(signer(CLUSTER, node).verifier()));
         wrong(folder.path(), &known)
     };
-    assert!(complete(&[(ShardId::META, 4), (SHARD, 4)]).contains("no checkpoint proves the record of shard 01"));
+    assert!(complete(&[(ShardId::META, 4), (SHARD, 4)]).contains("no checkpoint proves the audit log of shard 01"));
     assert!(
-        complete(&[(ShardId::META, 4)]).contains("the record of shard 01010101010101010101010101010101 is missing")
+        complete(&[(ShardId::META, 4)]).contains("the audit log of shard 01010101010101010101010101010101 is missing")
     );
 }
 
@@ -197,7 +197,7 @@ fn an_export_whose_end_is_gone_is_not_what_was_signed() {
     let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
     complete(begun, folder.path(), &[(ShardId::META, 4), (SHARD, 3)]);
     let found = wrong(folder.path(), &TrustedState::default());
-    assert!(found.contains("entries were left out at the end"), "{found}");
+    assert!(found.contains("entries were removed from the end"), "{found}");
 }
 
 // Promise tampering-is-found: A history that was written anew, hashes and signatures included, is found out by whoever
@@ -213,7 +213,7 @@ fn a_history_that_was_written_anew_and_signed_is_found_out_by_an_earlier_checkpo
     export(other.path(), CLUSTER, &["one", "never said", "three", "four"]);
     assert_eq!(wrong(other.path(), &TrustedState::default()), "", "all of its hashes are right");
     let found = wrong(other.path(), &known);
-    assert!(found.contains("entries 0 to 2") && found.contains("written anew"), "{found}");
+    assert!(found.contains("entries 0 to 2") && found.contains("was rewritten"), "{found}");
 }
 
 // Promise tampering-is-found.
@@ -234,7 +234,7 @@ fn strangers_keys_and_strangers_checkpoints_are_named() {
     assert_eq!(with(&[1, 2, 3]), "");
     assert!(
         with(&[3, 7])
-            .contains("0 of the 3 nodes that keep this record have signed the checkpoint with a key that you know")
+            .contains("0 of the 3 nodes that store this audit log have signed the checkpoint with a known key")
     );
 }
 
@@ -282,12 +282,12 @@ fn a_restored_record_goes_on_from_what_was_known_and_says_what_is_gone() {
     };
     let shorter = report(&TEXTS[..2]);
     assert!(shorter.wrong.is_empty(), "{:?}", shorter.wrong);
-    assert!(shorter.signed.iter().any(|line| line.contains("goes on from 3 entries") && line.contains("Bob Jones")));
+    assert!(shorter.signed.iter().any(|line| line.contains("continues from 3 entries") && line.contains("Bob Jones")));
     let longer = report(&TEXTS);
     assert!(longer.wrong.is_empty(), "{:?}", longer.wrong);
-    assert!(longer.signed.iter().any(|line| line.contains("the last 1 of 4 entries")), "{:?}", longer.signed);
+    assert!(longer.signed.iter().any(|line| line.contains("the last 1 of 4 known entries")), "{:?}", longer.signed);
     let another = report(&["one", "never said"]);
-    assert!(another.wrong.concat().contains("written anew"), "{:?}", another.wrong);
+    assert!(another.wrong.concat().contains("was rewritten"), "{:?}", another.wrong);
 }
 
 /// What an export's checkpoints say, without its keys.
@@ -331,6 +331,6 @@ fn a_rescue_says_what_it_gave_up_and_hides_nothing_that_came_after_it() {
     rescued(other.path(), "never said");
     let report = checked(now.path(), &checkpoints(office.path()));
     assert!(report.wrong.is_empty(), "{:?}", report.wrong);
-    assert!(report.signed.concat().contains("the last 2 of 4 entries that you know were lost by the rescue"));
-    assert!(wrong(other.path(), &checkpoints(now.path())).contains("written anew"));
+    assert!(report.signed.concat().contains("the last 2 of 4 known entries were lost in the failover"));
+    assert!(wrong(other.path(), &checkpoints(now.path())).contains("was rewritten"));
 }

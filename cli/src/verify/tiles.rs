@@ -14,7 +14,7 @@ use super::trusted::{TrustedState, check_cluster_ids};
 /// Folders below the one that is named: of clusters, and in them of shards.
 const DEPTH: usize = 3;
 /// What is to be done about a tile that is wrong.
-const ADVICE: &str = "let the witness write this record anew into another folder, and compare both";
+const ADVICE: &str = "run the witness again with a new directory, and compare the two";
 
 /// Checks all logs of a folder; none if there are none.
 pub(super) fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
@@ -40,7 +40,7 @@ fn find(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
     if depth == DEPTH || !path.is_dir() {
         return Ok(());
     }
-    let folders = fs::read_dir(path).with_context(|| format!("reading {}", path.display()))?;
+    let folders = fs::read_dir(path).with_context(|| format!("cannot read {}", path.display()))?;
     let mut folders = folders.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
     folders.sort();
     folders.iter().try_for_each(|folder| find(folder, depth + 1, logs))
@@ -49,7 +49,7 @@ fn find(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
 /// Checks a log; says of which cluster it is.
 fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<ClusterId> {
     let read = |name: &str| {
-        fs::read_to_string(log.join(name)).with_context(|| format!("reading {}", log.join(name).display()))
+        fs::read_to_string(log.join(name)).with_context(|| format!("cannot read {}", log.join(name).display()))
     };
     let note = Note::parse(&read("checkpoint")?).with_context(|| format!("{}", log.display()))?;
     let checkpoint = Checkpoint::parse(&note.text).with_context(|| format!("{}", log.display()))?;
@@ -63,11 +63,11 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
     let counts = |key: &&Verifier| (!known.history.has_keys() || known.history.knows(key)) && note.is_signed_by(key);
     let signed = keys.iter().filter(counts).count();
     if signed <= keys.len() / 2 {
-        let with = if known.history.has_keys() { " with keys that you know" } else { "" };
+        let with = if known.history.has_keys() { " with trusted keys" } else { "" };
         wrong(
             "the checkpoint",
             &format!(
-                "{signed} of {} nodes have signed it{with}: it is forged, or the keys are others by now",
+                "only {signed} of {} nodes have signed it{with}: it is forged, or the keys have changed",
                 keys.len()
             ),
         );
@@ -76,13 +76,13 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
     for index in 0..size.div_ceil(256) {
         let tile = Tile { level: 0, index, width: (size - index * 256).min(256) };
         let (Some(hashes), Some(bundle)) = (part(log, tile, Tile::path)?, part(log, tile, Tile::entries_path)?) else {
-            wrong(&format!("entries from {} on", index * 256), &format!("their tile or bundle is missing; {ADVICE}"));
+            wrong(&format!("entries from {} onwards", index * 256), &format!("their tile or bundle is missing; {ADVICE}"));
             return Ok(origin.cluster);
         };
         let (hashes, _) = hashes.as_chunks::<32>();
         let mut leaves: Vec<Hash> = hashes.iter().take(tile.width as usize).copied().collect();
         if let Some(at) = differs(&leaves, &bundle) {
-            wrong(&format!("entry {}", index * 256 + at), &format!("it is not what its hash was made of; {ADVICE}"));
+            wrong(&format!("entry {}", index * 256 + at), &format!("the entry does not match its hash; {ADVICE}"));
         }
         if let Some(before) =
             before.filter(|before| (tree.size() + 1..=tree.size() + tile.width).contains(&before.size))
@@ -91,7 +91,7 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             tree.extend(&mut leaves);
             if tree.root() != before.root {
                 let what =
-                    "they are others than those that were signed at an earlier time: the history was written anew";
+                    "these entries differ from those signed earlier: the history was rewritten";
                 wrong(&format!("entries 0 to {}", before.size - 1), what);
             }
             leaves = later;
@@ -99,12 +99,12 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
         tree.extend(&mut leaves);
     }
     if tree.root() != checkpoint.root {
-        wrong(&format!("entries up to {size}"), &format!("they are not what the nodes have signed; {ADVICE}"));
+        wrong(&format!("entries up to {size}"), &format!("these entries do not match the signed checkpoint; {ADVICE}"));
     }
     if let Some(before) = before.filter(|before| before.size > size) {
-        let what = "you know more of it: it is of an earlier time, or its end was cut off";
+        let what = "this copy is outdated or truncated";
         report.unchecked.push(format!(
-            "shard {}: {size} entries, and {} that {what}",
+            "shard {}: {size} entries, {} fewer than in --known: {what}",
             origin.shard,
             before.size - size
         ));
@@ -119,7 +119,7 @@ pub(super) fn part(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<
     for tile in [tile, Tile { width: 256, ..tile }] {
         let file = log.join(path(&tile));
         if file.is_file() {
-            return fs::read(&file).map(Some).with_context(|| format!("reading {}", file.display()));
+            return fs::read(&file).map(Some).with_context(|| format!("cannot read {}", file.display()));
         }
     }
     Ok(None)

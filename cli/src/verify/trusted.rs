@@ -88,9 +88,9 @@ pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clust
     if let Some(other) =
         first.filter(|first| !clusters.contains(first) && !others.any(|known| clusters.contains(&known)))
     {
-        let advice = "name those of this cluster with --known, or ask why it has another name";
+        let advice = "pass this cluster's checkpoints with --known, or ask the operators why its id changed";
         report.wrong.push(format!(
-            "the checkpoints that you know are of cluster {other}, and this is cluster {}: {advice}",
+            "the known checkpoints are from cluster {other}, but this is cluster {}: {advice}",
             clusters[0]
         ));
     }
@@ -109,7 +109,8 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
         }
         if found.history == History::default() {
             let what =
-                "holds no checkpoint and no key: name a witness's folder, an export, or a file of `hansard audit keys`";
+                "contains no checkpoint or key; pass a witness directory, an export, or a file from `hansard audit \
+                 keys`";
             return Err(Failure::usage(format!("{} {what}", path.display())).into());
         }
         known.merge(found);
@@ -137,7 +138,7 @@ fn folder(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
     if path.join("checkpoint").is_file() {
         known.copies.extend(RecordCopy::of_witness(path)?);
     }
-    for entry in fs::read_dir(path).with_context(|| format!("reading {}", path.display()))? {
+    for entry in fs::read_dir(path).with_context(|| format!("cannot read {}", path.display()))? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if path.is_dir() {
@@ -155,10 +156,10 @@ fn folder(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
 fn file(path: &Path, known: &mut TrustedState) -> Result<()> {
     let wrong = || {
         let what =
-            "is no checkpoint, no list of keys, no file of `hansard audit watch` and no history of a witness's room";
+            "is not a checkpoint, a list of keys, a file from `hansard audit watch` or the history of a witness room";
         format!("{} {what}", path.display())
     };
-    let reading = || format!("reading {}", path.display());
+    let reading = || format!("cannot read {}", path.display());
     if fs::metadata(path).with_context(reading)?.len() <= MOST {
         let text = fs::read_to_string(path).with_context(wrong)?;
         if !text.starts_with('{') {

@@ -37,14 +37,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// `audit watch`
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
-    /// Where it keeps what it has seen, on a machine that the cluster's administrators can't write to. Started again with the same file it goes
-    /// on there, and finds out a history that was written anew meanwhile.
+    /// The state file. Keep it on a machine that the cluster's administrators cannot write to. After a restart,
+    /// verification resumes from this file and detects a history that was rewritten in the meantime.
     #[arg(long, value_name = "FILE")]
     state: PathBuf,
-    /// Check what is there by now, and end.
+    /// Verify the current entries and exit.
     #[arg(long)]
     once: bool,
-    /// The name under which the cluster keeps how far it is; those that run at the same time need different ones.
+    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
     #[arg(long, default_value = "watch")]
     name: String,
     #[command(flatten)]
@@ -148,7 +148,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     }
     write(&args.state, &watch)?;
     let entries: u64 = locked(&watch.seen).values().map(|seen| seen.tree.size()).sum();
-    print::line(&format!("{entries} entries of {} records fit to what the nodes have signed", ends.len()))?;
+    print::line(&format!("{entries} entries in {} shards match the signed checkpoints", ends.len()))?;
     if args.once {
         return Ok(Exit::Ok);
     }
@@ -193,12 +193,12 @@ impl Worker for Watch {
                 seen.said = Newest { size: entry.header.index + 1, time_us: entry.header.time_us };
             }
             if entry.header.time_us <= std::mem::replace(&mut seen.last_us, entry.header.time_us) {
-                return Err(wrong("it is older than the entry before it".to_owned()));
+                return Err(wrong("the entry is older than the previous entry".to_owned()));
             }
             if let Some((room, seq)) = entry.header.room.zip(entry.header.seq) {
                 let next = seen.rooms.insert(room, seq + 1).unwrap_or(seq);
                 if !entry.header.follows(next - 1) {
-                    return Err(wrong(format!("seq {next} of its room was to come: entries are missing")));
+                    return Err(wrong(format!("expected seq {next} of the room: entries are missing")));
                 }
             }
             if shard == ShardId::META && Ledger::is_told_by(entry.header.kind) {
@@ -246,7 +246,7 @@ async fn poll_checkpoint(
     let (begun, since) = (Instant::now(), SystemClock.now_us() / 1_000_000);
     let silent = || {
         let since = render::local_time(since);
-        format!("shard {shard} has shown no checkpoint that can be verified since {since}")
+        format!("shard {shard} has provided no verifiable checkpoint since {since}")
     };
     loop {
         match look().await {
@@ -282,7 +282,8 @@ async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64
         };
         let proof = consistency_proof(record, shard, old.1, new.1).await?;
         if !is_consistent((&old.0, old.1), (&new.0, new.1), &proof) {
-            let what = "what the nodes have signed is not what they tell: keep this file and all checkpoints, and have whoever runs the cluster explain it";
+            let what = "the entries that the nodes returned do not match their signed checkpoint. Keep the state file and \
+                 all checkpoints, and ask the cluster's operators to explain";
             return Err(Failure::refused(format!("shard {shard}, entries 0 to {}: {what}", old.1)).into());
         }
     }
@@ -312,7 +313,7 @@ pub(crate) async fn consistency_proof(record: &Record, shard: ShardId, old: u64,
             parts.iter().map(|at| hansard_record::Run { height: at.height, first: at.index, count: 1 }).collect();
         let hashes = record.tree(shard, &runs).await?;
         let told = |at| parts.iter().zip(&hashes).find(|(part, _)| **part == at).map(|(_, hash)| *hash);
-        proof.push(hansard_evidence::range_hash(range, |at| told(at).context("a node told too few hashes"))?);
+        proof.push(hansard_evidence::range_hash(range, |at| told(at).context("a node returned too few hashes"))?);
     }
     Ok(proof)
 }
@@ -332,9 +333,9 @@ impl Tree {
     }
 
     fn read(&self) -> Result<Frontier> {
-        let node = |node: &String| HEXLOWER.decode(node.as_bytes())?.try_into().ok().context("a hash has 32 bytes");
+        let node = |node: &String| HEXLOWER.decode(node.as_bytes())?.try_into().ok().context("expected a 32-byte hash");
         let nodes = self.nodes.iter().map(node).collect::<Result<Vec<Hash>>>()?;
-        anyhow::ensure!(nodes.len() == self.size.count_ones() as usize, "its tree is none");
+        anyhow::ensure!(nodes.len() == self.size.count_ones() as usize, "the saved hash tree is invalid");
         Ok(Frontier::from_parts(self.size, nodes))
     }
 }
@@ -345,7 +346,7 @@ fn read(path: &Path) -> Result<State> {
             serde_json::from_slice(&text).with_context(|| format!("{} was not written by this command", path.display()))
         }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(State::default()),
-        Err(error) => Err(error).with_context(|| format!("reading {}", path.display())),
+        Err(error) => Err(error).with_context(|| format!("cannot read {}", path.display())),
     }
 }
 
@@ -354,7 +355,7 @@ fn write(path: &Path, watch: &Watch) -> Result<()> {
     let state = State { history: locked(&watch.history).clone(), trees };
     let fresh = path.with_extension("new");
     let written = fs::write(&fresh, serde_json::to_vec(&state)?).and_then(|()| fs::rename(&fresh, path));
-    written.with_context(|| format!("writing {}", path.display()))
+    written.with_context(|| format!("cannot write {}", path.display()))
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! `hansard worker digest`: sends e-mails to people who are away. A node can host it, too.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,18 +8,18 @@ use anyhow::{Context, Result};
 use clap::Args;
 use hansard_digest::{Counters, Digest};
 use hansard_record::{Record, RecordConfig};
-use hansard_runtime::{Metrics, SystemClock, config};
+use hansard_runtime::{Metrics, SystemClock};
 
 use super::{RESTART_DELAY, process};
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::digest::{DigestSettings, digest_config};
-use crate::settings::table::{Flags, Table};
+use crate::settings::table::Flags;
 
 /// `hansard worker digest`
 #[derive(Debug, Args)]
 pub(crate) struct DigestArgs {
-    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, smtp_url.
+    /// A TOML settings file. Its keys are the flag names with underscores, such as smtp_url.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     #[command(flatten)]
@@ -49,9 +48,7 @@ pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
 /// supplies the connection to the cluster.
 pub(crate) fn for_node(file: &Path, name: &str, record: Record, counters: Counters) -> Result<Digest> {
     // The environment and the flags are the node's.
-    let (keys, nothing) = (DigestSettings::keys(), BTreeMap::<String, String>::new());
-    let settings: DigestSettings =
-        config::load(&keys, Some(file), std::iter::empty(), &[], &nothing).context("bad configuration")?;
+    let settings: DigestSettings = settings::load_file(file)?;
     let name = format!("{}@{name}", settings.name);
     Digest::new(digest_config(&settings, name), record, Arc::new(SystemClock), counters)
         .with_context(|| format!("bad configuration: {}", file.display()))
@@ -62,7 +59,7 @@ pub(crate) async fn host(digest: Digest) {
     loop {
         match digest.run().await {
             Ok(never) => match never {},
-            Err(error) => tracing::error!(%error, "nobody is written to; it begins again"),
+            Err(error) => tracing::error!(%error, "digest worker failed; restarting"),
         }
         tokio::time::sleep(RESTART_DELAY).await;
     }

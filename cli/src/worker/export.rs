@@ -34,32 +34,32 @@ const MAX_PASSES: usize = 5;
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// Where it is written; one folder for each export.
+    /// The output directory. Use a separate one for each export.
     #[arg(long, value_name = "DIR")]
     folder: PathBuf,
-    /// Only these rooms, by their ids, separated by commas [default: the whole record].
+    /// Export only the rooms with these comma-separated ids [default: the entire audit log].
     #[arg(long, value_delimiter = ',', value_name = "ROOM,...")]
     rooms: Vec<RoomId>,
-    /// Only what this person did, what was done to them, and their direct talks, by the person's id: all that is kept of somebody, to be handed to
-    /// them.
+    /// Export the data of the user with this id, for a data subject access request: their actions, actions affecting
+    /// them, and their direct messages.
     #[arg(long, value_name = "PERSON", conflicts_with = "live")]
     person: Option<PersonId>,
-    /// Formats to write besides the lines, separated by commas, each into a folder of its own.
+    /// Comma-separated formats to write in addition to JSON Lines. Each gets its own subdirectory.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "jsonl", conflicts_with = "live")]
     format: Vec<FormatName>,
-    /// Write the files of messages, too, from where they are kept, as routers have it: a directory, or s3://BUCKET/PREFIX.
+    /// Also export attached files from the routers' file store: a directory, or s3://BUCKET/PREFIX.
     #[arg(long, value_name = "PLACE", conflicts_with = "live")]
     files: Option<String>,
-    /// Go on with what is said from now on, until it is stopped.
+    /// Keep exporting new entries until stopped.
     #[arg(long)]
     live: bool,
-    /// The name under which the cluster keeps how far it is; exports that run at the same time need different ones.
+    /// The name under which the cluster stores this export's progress. Concurrent exports need different names.
     #[arg(long, default_value = "export")]
     name: String,
-    /// The number of the case that it is for: `hansard audit log --case` shows it.
+    /// The case number, under which `hansard audit log --case` lists this export.
     #[arg(long, default_value = "", value_name = "CASE")]
     case: String,
-    /// Why it is exported, for records officers, who see each export in `hansard audit log`.
+    /// The reason for the export, shown to records officers in `hansard audit log`.
     #[arg(long, default_value = "", value_name = "WHY")]
     reason: String,
     #[command(flatten)]
@@ -123,14 +123,14 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
             if args.live {
                 return Ok(Exit::Ok);
             }
-            bail!("stopped by {signal} before all was there: run it again with the same folder to go on");
+            bail!("the export was interrupted by {signal}; run it again with the same --folder to resume");
         }
     };
     let manifest = block_in_place(|| manifest.finish(&args.folder, &proved))?;
     let lines: u64 = manifest.shards.values().map(|part| part.lines).sum();
-    print::line(&format!("{lines} entries of {} rooms are in {}", manifest.last_seqs.len(), args.folder.display()))?;
+    print::line(&format!("exported {lines} entries from {} rooms to {}", manifest.last_seqs.len(), args.folder.display()))?;
     if let Some((written, left_out)) = files {
-        print::line(&format!("{written} files are there, {left_out} are left out"))?;
+        print::line(&format!("exported {written} files, omitted {left_out}"))?;
     }
     Ok(Exit::Ok)
 }
@@ -143,7 +143,7 @@ async fn note(record: &Record, worker: &str, (case, reason, what): (String, Stri
     match record.note_export(&ExportNote { request, worker: worker.to_owned(), case, reason, what }).await {
         Err(RecordError::Refused { why, .. }) => {
             eprintln!(
-                "note: `hansard audit log` will not show this export, as the nodes are of an earlier release: {why}"
+                "note: `hansard audit log` will not show this export, because the nodes run an earlier release: {why}"
             );
             Ok(String::new())
         }
@@ -163,7 +163,7 @@ async fn read_to_end(
         let ends = proofs::ends(record).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let entries: u64 = read_to.values().sum();
-        let how_far = || format!("{} of {entries} entries are read", worker.read().min(entries));
+        let how_far = || format!("read {} of {entries} entries", worker.read().min(entries));
         with_progress(hansard_record::run_to(record, worker.clone(), &read_to), how_far).await?;
         let settle = || {
             let shards = read_to.keys().filter(|shard| whole_rooms && **shard != ShardId::META);
@@ -175,12 +175,12 @@ async fn read_to_end(
         }
         if left == 0 {
             eprintln!(
-                "note: {gone} texts are missing, and no entry says that they were erased: `hansard audit verify` names them"
+                "note: {gone} texts are missing without a recorded erasure; `hansard audit verify` lists them"
             );
             return Ok(ends);
         }
     }
-    unreachable!("the last time ends it")
+    unreachable!("the last pass returns")
 }
 
 /// Writes the names of the people whom the export's lines and member lists mention.
@@ -207,7 +207,7 @@ async fn attach(
     read_to: &BTreeMap<ShardId, u64>,
 ) -> Result<(BTreeMap<ShardId, Present>, (u64, u64))> {
     let (written, mut left_out, mut present) = (AtomicU64::new(0), 0, BTreeMap::new());
-    let how_far = || format!("{} files are written", written.load(Ordering::Relaxed));
+    let how_far = || format!("wrote {} files", written.load(Ordering::Relaxed));
     for (shard, end) in read_to.iter().filter(|(shard, _)| **shard != ShardId::META) {
         let (there, lacking) =
             with_progress(attachments::write(record, store, folder, (*shard, *end), &written), how_far).await?;
@@ -226,7 +226,7 @@ pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
             anyhow::Ok(hansard_record::run(&record, worker, Until::Stopped).await?)
         };
         if let Err(error) = once.await {
-            tracing::error!(worker = name, error = format!("{error:#}"), "a worker has ended, and begins again");
+            tracing::error!(worker = name, error = format!("{error:#}"), "export worker failed; restarting");
         }
         tokio::time::sleep(RESTART_DELAY).await;
     }

@@ -38,7 +38,8 @@ impl FileKeeper {
             None | Some("") => false,
             Some(NO_SCANNER) => true,
             Some(other) => {
-                bail!("bad configuration: scan is {other:?}; write none, or leave it out and run hansard worker scan")
+                bail!("bad configuration: invalid scan value {other:?}; use `none`, or omit it and run `hansard worker \
+                     scan`")
             }
         };
         Ok(Self { name, files: Files::open(place).context("bad configuration: files")?, unscanned })
@@ -70,7 +71,7 @@ impl FileKeeper {
 }
 
 fn failed(error: FilesError) -> RecordError {
-    RecordError::Work(format!("the store of files fails: {error}"))
+    RecordError::Work(format!("file store error: {error}"))
 }
 
 /// A [`FileKeeper`] with the record that it follows.
@@ -109,7 +110,7 @@ async fn keep(record: Record, keeper: FileKeeper) -> Result<()> {
                     SWEEP
                 }
                 Err(error) => {
-                    tracing::warn!(error = format!("{error:#}"), "files that are in no message stay for now");
+                    tracing::warn!(error = format!("{error:#}"), "cannot delete unsent uploads; will retry");
                     let doubled = (retry * 2).min(SWEEP);
                     std::mem::replace(&mut retry, doubled)
                 }
@@ -139,7 +140,7 @@ pub(crate) async fn host(record: Record, keeper: FileKeeper) {
     loop {
         let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
         if let Err(error) = keep(record.clone(), again).await {
-            tracing::error!(worker = keeper.name, error = format!("{error:#}"), "the keeper of files begins again");
+            tracing::error!(worker = keeper.name, error = format!("{error:#}"), "files worker failed; restarting");
         }
         tokio::time::sleep(RESTART_DELAY).await;
     }

@@ -32,44 +32,50 @@ use crate::settings::worker::WorkerArgs;
 /// What workers can be asked for.
 #[derive(Debug, Subcommand)]
 pub(crate) enum WorkerCommand {
-    /// Write the record of all rooms, or of chosen ones, as JSON Lines into a folder.
+    /// Export the audit log, or selected rooms, to a directory as JSON Lines.
     ///
-    /// What was said up to now is there when it ends with 0, and manifest.json says what that is; else it says what is missing. Run it again
-    /// with the same folder to go on, or to add what was said since.
+    /// Exit status 0 means that the export contains everything acknowledged before it started, as listed in
+    /// manifest.json. Otherwise, the command reports what is missing. Run it again with the same --folder to resume or
+    /// to add newer entries.
     Export(Box<ExportArgs>),
-    /// Keep the records' hashes and checkpoints in a place that the cluster's administrators can't change, in the public formats of C2SP.
+    /// Copy the audit log's hashes and checkpoints to storage that the cluster's administrators cannot change.
     ///
-    /// It has no texts. What it once had signed can't be written anew later without that somebody finds out: `hansard audit verify --known`.
+    /// The copy uses the public C2SP formats and contains no message text. Pass it to `hansard audit verify --known` to
+    /// detect a later rewrite of the history.
     Witness(Box<WitnessArgs>),
-    /// Take backups on a schedule, and delete old ones, until it is stopped.
+    /// Take backups on a schedule and delete expired ones.
+    ///
+    /// WARNING: backups are not encrypted, even if the cluster is. Restrict access to the backup store.
     Backup(Box<ScheduleArgs>),
-    /// Write e-mails to people who are away for long: how much waits for them, and where, never what.
+    /// Send e-mail digests of unread messages to inactive users.
     ///
-    /// Once for each absence, until it is stopped; see docs/digest.md.
+    /// A digest shows how many messages are unread and where, but never their text. A user receives one digest per
+    /// absence. See docs/digest.md.
     Digest(Box<DigestArgs>),
-    /// Notify phones and desktops that have no page open, by Web Push, until it is stopped.
+    /// Send Web Push notifications to devices on which the web client is closed.
     ///
-    /// Push services learn neither names nor rooms nor texts; see docs/push.md.
+    /// Push services receive no names, rooms or message text. See docs/push.md.
     Push(Box<PushArgs>),
-    /// Keep an index of what was said, and answer what people search for, until it is stopped.
+    /// Maintain a search index and answer search queries.
     ///
-    /// `hansard node --search-folder` runs the same beside a node.
+    /// To run this worker inside a node, use `hansard node --search-folder`.
     Search(Box<SearchArgs>),
-    /// Keep the store of files as the record has it: delete what was erased, and what was never sent.
+    /// Delete erased files and unsent uploads from the file store.
     ///
-    /// `hansard node --files` runs the same beside a node.
+    /// To run this worker inside a node, use `hansard node --files`.
     Files(Box<FilesArgs>),
-    /// Have a virus scanner look into files, which nobody can open before, until it is stopped.
+    /// Scan attached files for viruses. Users cannot open a file until it is scanned.
     ///
-    /// `hansard node --scan` runs the same beside a node; see docs/files.md.
+    /// To run this worker inside a node, use `hansard node --scan`. See docs/files.md.
     Scan(Box<ScanArgs>),
-    /// Tell how much was said in a month, by office, department, where and hour: without names, and never of fewer than ten people.
+    /// Report a month's anonymous message counts by office, department, conversation type and hour.
     ///
-    /// It is off until two people let it be counted, by `hansard audit scope give --figures-alone`; see docs/works-council.md.
+    /// Every count covers at least ten users. Requires an approved scope from `hansard audit scope give
+    /// --figures-alone`. See docs/works-council.md.
     Figures(Box<FiguresArgs>),
-    /// Show how far all workers have come.
+    /// Show each worker's progress through the audit log.
     Cursors(Box<WorkerArgs>),
-    /// Forget a worker that is to come no more, so that nobody waits for it.
+    /// Delete a retired worker's saved progress, so that it is no longer reported as stalled.
     Forget {
         /// The worker's name.
         name: String,
@@ -80,10 +86,10 @@ pub(crate) enum WorkerCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct SearchArgs {
-    /// Where the index is kept; a folder of its own, on a fast disk. It is made anew whenever it is lost.
+    /// The index directory. Use a dedicated directory on a fast disk. A lost index is rebuilt automatically.
     #[arg(long, value_name = "DIR")]
     folder: PathBuf,
-    /// The name under which the cluster keeps how far it is; indexes that run at the same time need different ones.
+    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
     #[arg(long, default_value = "search")]
     name: String,
     #[command(flatten)]
@@ -92,13 +98,13 @@ pub(crate) struct SearchArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct FilesArgs {
-    /// Where files are kept, as routers have it: a directory, or s3://BUCKET/PREFIX.
+    /// The routers' file store: a directory, or s3://BUCKET/PREFIX.
     #[arg(long, env = "HANSARD_FILES", value_name = "PLACE")]
     files: String,
-    /// `none`: no virus scanner looks into files, and each can be opened at once. Else they wait for a scanner's verdict.
+    /// Set to `none` to make files available without a virus scan. By default, files wait for `hansard worker scan`.
     #[arg(long, value_name = "SCANNER")]
     scan: Option<String>,
-    /// The name under which the cluster keeps how far it is; those that run at the same time need different ones.
+    /// The name under which the cluster stores this worker's progress. Concurrent workers need different names.
     #[arg(long, default_value = "files")]
     name: String,
     #[command(flatten)]
@@ -145,7 +151,7 @@ async fn forget(record: &Record, name: &str) -> Result<Exit> {
     let known: Vec<_> = cursors.into_iter().filter(|cursor| cursor.worker == name).collect();
     if known.is_empty() {
         return Err(
-            Failure::not_found(format!("there is no worker {name:?}; `hansard worker cursors` lists them")).into()
+            Failure::not_found(format!("worker {name:?} not found; see `hansard worker cursors`")).into()
         );
     }
     for cursor in known {

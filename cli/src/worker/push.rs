@@ -1,6 +1,5 @@
 //! `hansard worker push`: notifies browsers that have no page open. A node can host it, too.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,18 +8,18 @@ use anyhow::{Context, Result};
 use clap::Args;
 use hansard_push::{Counters, Push};
 use hansard_record::{Record, RecordConfig};
-use hansard_runtime::{Metrics, SystemClock, config};
+use hansard_runtime::{Metrics, SystemClock};
 
 use super::{RESTART_DELAY, process};
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::push::{PushSettings, push_config};
-use crate::settings::table::{Flags, Table};
+use crate::settings::table::Flags;
 
 /// `hansard worker push`
 #[derive(Debug, Args)]
 pub(crate) struct PushArgs {
-    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, vapid_key.
+    /// A TOML settings file. Its keys are the flag names with underscores, such as vapid_key.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     #[command(flatten)]
@@ -49,9 +48,7 @@ pub(crate) async fn run(args: PushArgs) -> Result<Exit> {
 /// supplies the connection to the cluster.
 pub(crate) fn for_node(file: &Path, record: Record, counters: Counters) -> Result<Push> {
     // The environment and the flags are the node's.
-    let (keys, nothing) = (PushSettings::keys(), BTreeMap::<String, String>::new());
-    let settings: PushSettings =
-        config::load(&keys, Some(file), std::iter::empty(), &[], &nothing).context("bad configuration")?;
+    let settings: PushSettings = settings::load_file(file)?;
     Push::new(push_config(&settings), record, Arc::new(SystemClock), counters)
         .with_context(|| format!("bad configuration: {}", file.display()))
 }
@@ -61,7 +58,7 @@ pub(crate) async fn host(push: Push) {
     loop {
         match push.run().await {
             Ok(never) => match never {},
-            Err(error) => tracing::error!(%error, "no pushes are sent; it begins again"),
+            Err(error) => tracing::error!(%error, "push worker failed; restarting"),
         }
         tokio::time::sleep(RESTART_DELAY).await;
     }

@@ -25,7 +25,7 @@ use crate::settings::table::Flags;
 /// `hansard worker scan`
 #[derive(Debug, Args)]
 pub(crate) struct ScanArgs {
-    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, scanner.
+    /// A TOML settings file. Its keys are the flag names with underscores, such as files_max_bytes.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
     #[command(flatten)]
@@ -93,7 +93,7 @@ pub(crate) fn for_node(
         return Ok(None);
     }
     let Some((place, record)) = place else {
-        bail!("bad configuration: scan is set, and files is not: say where files are kept");
+        bail!("bad configuration: scan requires files; set files to the routers' file store");
     };
     build(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
 }
@@ -103,7 +103,7 @@ pub(crate) async fn host(scan: Scan) {
     loop {
         match scan.run().await {
             Ok(never) => match never {},
-            Err(error) => tracing::error!(%error, "files are not scanned, and wait; it begins again"),
+            Err(error) => tracing::error!(%error, "scan worker failed; restarting"),
         }
         tokio::time::sleep(RESTART_DELAY).await;
     }

@@ -25,7 +25,7 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, name: &str,
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
         if let Err(error) = hansard_search::run(record.clone(), &name, &folder, Arc::new(SystemClock)).await {
-            tracing::error!(worker = name, %error, "the search index has ended, and begins again");
+            tracing::error!(worker = name, %error, "search worker failed; restarting");
         }
         tokio::time::sleep(RESTART_DELAY).await;
     }

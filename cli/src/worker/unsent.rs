@@ -56,7 +56,7 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
         return Ok(());
     }
     // By a clock that is ahead a file would go whose message is just being sent.
-    let surely_us = messages.surely_us().await?.context("the cluster does not say yet what time it is")?;
+    let surely_us = messages.surely_us().await?.context("the trusted cluster time is not available yet")?;
     let now_s = now_s.min(surely_us / 1_000_000);
     let (unsent, in_vain) = (files.abandoned(now_s - UNSENT_S).await?, files.abandoned(now_s - REFUSED_S).await?);
     // Held files are read before messages, so that a file that is released meanwhile shows in one of the two.

@@ -33,7 +33,7 @@ pub(super) struct Offices {
 impl Offices {
     /// Starts to forward between the offices of `plan`.
     pub(super) async fn start(layout: &Layout, plan: &Plan, tokens: &BTreeMap<String, String>) -> Result<Arc<Self>> {
-        let lines = Lines::start(plan).await.context("cannot forward between the offices")?;
+        let lines = Lines::start(plan).await.context("cannot set up the links between the offices")?;
         if let Some(office) = burnt(layout)? {
             lines.cut(office);
         }
@@ -46,7 +46,7 @@ impl Offices {
         let office = self.standing(office)?;
         let (mut traffic, flag) = (self.traffic.lock().await, self.layout.flag());
         if self.lines.outages().isolated.contains(office) {
-            bail!("{office} is cut off already; end that with: hansard dev join {office}{flag}");
+            bail!("{office} is already isolated; reconnect it with: hansard dev join {office}{flag}");
         }
         let sides = [office, setup::other_than(office)];
         let hints = self.inject(&mut traffic, sides, quiet, || self.lines.cut(office)).await?;
@@ -95,7 +95,7 @@ impl Offices {
             return Ok(repair);
         }
         let speakers = talk::gather(&self.setup, sides).await;
-        let speakers = speakers.context("nothing was cut: the demo users cannot connect (--quiet skips them)")?;
+        let speakers = speakers.context("no link was blocked, because the demo users cannot connect (--quiet skips them)")?;
         fault();
         *traffic = Some(Talk::start(sides, speakers));
         Ok(format!("Demo users send messages on both sides: see `hansard dev`, or a browser.\n{repair}"))
@@ -107,7 +107,7 @@ impl Offices {
         let mut traffic = self.traffic.lock().await;
         let was_isolated = self.lines.outages().isolated.contains(office);
         if !self.lines.join(office) {
-            bail!("{office} is not cut off, and none of its links was cut with --from");
+            bail!("{office} is not isolated, and none of its links was blocked with --from");
         }
         let repaired =
             if was_isolated { format!("{office} is back") } else { format!("{office}'s links are repaired") };
@@ -126,7 +126,7 @@ impl Offices {
     pub(super) fn burn(&self, office: &str) -> Result<&'static str> {
         let office = self.standing(office)?;
         if let Some(first) = burnt(&self.layout)? {
-            bail!("{first} has burnt already, and a cluster of three offices survives the loss of one");
+            bail!("{first} is already destroyed, and a cluster of three offices survives the loss of only one");
         }
         files::write(&self.layout.offices(), office.as_bytes())?;
         self.lines.cut(office);
@@ -141,7 +141,7 @@ impl Offices {
     fn standing(&self, name: &str) -> Result<&'static str> {
         let office = setup::office(name)?;
         if burnt(&self.layout)? == Some(office) {
-            bail!("{office} has burnt; remove {} to begin anew", self.layout.data().display());
+            bail!("{office} is destroyed; delete {} to start with a new cluster", self.layout.data().display());
         }
         Ok(office)
     }
@@ -159,10 +159,10 @@ pub(super) fn settle(layout: &Layout, wanted: bool) -> Result<()> {
     let data = layout.data().display();
     match (layout.offices().exists(), wanted) {
         (true, false) => {
-            bail!("the cluster in {data} has offices: add --offices, or name another directory with --data")
+            bail!("the cluster in {data} has offices: add --offices, or choose another directory with --data")
         }
         (false, true) if layout.ports().exists() => {
-            bail!("the cluster in {data} was made without --offices: name another directory with --data")
+            bail!("the cluster in {data} was created without --offices: choose another directory with --data")
         }
         (false, true) => files::write(&layout.offices(), b""),
         _ => Ok(()),

@@ -40,7 +40,7 @@ const LOOK_PAUSE: Duration = Duration::from_millis(300);
 
 /// The office of this name.
 pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
-    let unknown = || Failure::not_found(format!("there is no office {name:?}; there are {}", OFFICES.join(", ")));
+    let unknown = || Failure::not_found(format!("unknown office {name:?}; the offices are {}", OFFICES.join(", ")));
     Ok(OFFICES.into_iter().find(|office| *office == name).ok_or_else(unknown)?)
 }
 
@@ -89,7 +89,7 @@ impl DemoSetup {
                 Ok(Box::new(stream) as Box<dyn Io>)
             })
         })));
-        Client::connect(config).await.with_context(|| format!("{person} gets no session in {office}"))
+        Client::connect(config).await.with_context(|| format!("cannot connect as {person} in {office}"))
     }
 
     /// Returns once the cluster serves, each office leads its shards, and people and rooms are there. Each step may be
@@ -137,7 +137,7 @@ impl DemoSetup {
         if new.is_empty() {
             return Ok(());
         }
-        screen::quote("The offices get their shards …");
+        screen::quote("Assigning shards to the offices …");
         let second = self.connect(OPERATORS[1], OFFICES[0]).await?;
         // `meta` is among the shards of a status.
         let shards = status.shards.len().saturating_sub(2) / OFFICES.len();
@@ -149,11 +149,11 @@ impl DemoSetup {
                 alone: Some(prost_types::Duration { seconds: LEASE_S, nanos: 0 }),
                 ..Office::default()
             };
-            let asked = first.set_office(office).await.with_context(|| format!("{site} is not set"))?;
+            let asked = first.set_office(office).await.with_context(|| format!("cannot configure office {site}"))?;
             second
                 .confirm_act(&asked.act.unwrap_or_default().id)
                 .await
-                .with_context(|| format!("{site} is not set"))?;
+                .with_context(|| format!("cannot configure office {site}"))?;
         }
         Ok(())
     }
@@ -173,7 +173,7 @@ impl DemoSetup {
             let members = members.iter().map(|person| sessions[person].clone()).collect();
             making.push(async move { anyhow::Ok((name, make_room(number, name, home, members).await?)) });
         }
-        Ok(try_join_all(making).await.context("the rooms are not made")?.into_iter().collect())
+        Ok(try_join_all(making).await.context("cannot create the demo rooms")?.into_iter().collect())
     }
 }
 
@@ -205,7 +205,7 @@ async fn wait_for(operator: &Client, done: impl Fn(&GetClusterStatusResponse) ->
         match operator.cluster_status().await {
             Ok(status) if done(&status) => return status,
             Ok(_) => {}
-            Err(error) => tracing::debug!(%error, "no status yet"),
+            Err(error) => tracing::debug!(%error, "cluster status not available yet"),
         }
         sleep(LOOK_PAUSE).await;
     }

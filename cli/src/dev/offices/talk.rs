@@ -29,7 +29,7 @@ const STALENESS: Duration = Duration::from_secs(5);
 const PAGE: i32 = 1_000;
 
 const PHRASES: [&str; 5] =
-    ["Is the line down?", "We can still talk here.", "The build is green.", "Lunch, anybody?", "I'll review it now."];
+    ["Is the network down?", "We can still chat here.", "The build is green.", "Lunch, anybody?", "I'll review it now."];
 
 /// Somebody who writes into one room.
 pub(super) struct Speaker {
@@ -44,13 +44,13 @@ pub(super) struct Speaker {
 
 /// Connects the demo users. On each side two write in their office's room, and one of them also in the company's room.
 pub(super) async fn gather(setup: &DemoSetup, [office, other]: [&'static str; 2]) -> Result<Vec<Speaker>> {
-    let rooms = setup.rooms().context("the cluster does not serve yet")?;
+    let rooms = setup.rooms().context("the cluster is not ready yet")?;
     let parts = [(office, other), (other, office)].into_iter().flat_map(|(office, other)| {
         let [first, second] = people_of(office);
         [(first, office), (second, office), (first, COMPANY_ROOM)].map(|(person, room)| (person, office, other, room))
     });
     try_join_all(parts.map(async |(person, office, other, room)| {
-        let room_id = rooms.get(room).with_context(|| format!("there is no room {room}"))?.clone();
+        let room_id = rooms.get(room).with_context(|| format!("room {room} not found"))?.clone();
         Ok(Speaker { person, office, other, room, room_id, client: setup.connect(person, office).await? })
     }))
     .await

@@ -48,7 +48,7 @@ impl Tally {
 
 impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} lost, {} doubled, {} reordered", self.lost, self.doubled, self.reordered)
+        write!(f, "{} lost, {} duplicated, {} reordered", self.lost, self.doubled, self.reordered)
     }
 }
 

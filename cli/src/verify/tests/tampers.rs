@@ -84,7 +84,7 @@ type Tamper = (&'static str, &'static dyn Fn(&Path), &'static str);
 
 /// Without anything that is known from elsewhere.
 const TAMPERS: &[Tamper] = &[
-    ("a line is dropped", &|at| line_of(at, "goodbye", |_| String::new()), "left out at the end"),
+    ("a line is dropped", &|at| line_of(at, "goodbye", |_| String::new()), "removed from the end"),
     (
         "two lines are swapped",
         &|at| {
@@ -130,19 +130,19 @@ const TAMPERS: &[Tamper] = &[
         &|at| {
             line_of(at, PRICE, |line| line.replace("\"content\":{", "\"content\":{\"text\":\"never\","));
         },
-        "twice",
+        "duplicate field",
     ),
     (
         "a kind is changed in words",
         &|at| line_of(at, PRICE, |line| line.replace("\"kind\":\"message\"", "\"kind\":\"topic\"")),
-        "its kind is written",
+        "but `kind_number` means",
     ),
     (
         "the reason of a refusal is changed in words",
         &|at| {
             line_of(at, "HELD_FOR_REVIEW", |line| line.replace("HELD_FOR_REVIEW", "RATE_LIMITED"));
         },
-        "it was refused as",
+        "the recorded refusal is",
     ),
     ("a room is left out, and it is everything", &|at| line_of(at, &OTHER_ROOM.to_string(), |_| String::new()), ""),
     (
@@ -151,7 +151,7 @@ const TAMPERS: &[Tamper] = &[
             hide(at, "the bad one", "erased");
             made_anew(at);
         },
-        "no entry says that it was erased",
+        "no entry records an erasure",
     ),
     (
         "a text is passed off as blackened",
@@ -160,9 +160,9 @@ const TAMPERS: &[Tamper] = &[
             blacken(at, 3, "I never offered");
             made_anew(at);
         },
-        "which is done in collections alone",
+        "allowed only in collection exports",
     ),
-    ("a text is passed off as withheld", &|at| hide(at, PRICE, "withheld"), "which does not fit"),
+    ("a text is passed off as withheld", &|at| hide(at, PRICE, "withheld"), "which is invalid for this entry"),
     (
         "a state is changed",
         &|at| {
@@ -171,7 +171,7 @@ const TAMPERS: &[Tamper] = &[
             });
             made_anew(at);
         },
-        "by the other lines it is redacted by 7",
+        "the other entries show that it is redacted by 7",
     ),
     (
         "a field is added to a line",
@@ -260,7 +260,7 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
     let report = checked(&whole, &TrustedState::default());
     assert_eq!(report.wrong, [""; 0]);
     assert!(
-        report.verdict().starts_with("is whole: 21 entries of 2 rooms in 2 records, until 2026-09-21"),
+        report.verdict().starts_with("is complete and verified: 21 entries from 2 rooms in 2 shards, up to 2026-09-21"),
         "{}",
         report.verdict()
     );
@@ -319,19 +319,19 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     assert!(found.iter().all(|(alone, _)| alone.is_empty()), "{found:?}");
     let [same, old, other, other_and_old, old_part] = found.map(|(_, knowing)| knowing);
     assert_eq!(same, "");
-    assert!(other.contains("written anew") && other_and_old.contains("written anew"), "{other}\n{other_and_old}");
-    let missing = "5 entries that you know are not here, from entry 8, seq 7";
+    assert!(other.contains("was rewritten") && other_and_old.contains("was rewritten"), "{other}\n{other_and_old}");
+    let missing = "5 known entries are missing, starting with entry 8, seq 7";
     assert!(old_part.contains(&format!("ends after 8 entries: {missing}")), "{old_part}");
     assert_eq!(reads(&all, std::slice::from_ref(&known)), [true, true, false, false, false]);
 
     // One of before ends before what is known, and is told so. It is wrong if it is to have more.
     assert_eq!(old, "");
     let later = checked(&earlier, &knowing).unchecked.concat();
-    assert!(later.contains("you know of a later state") && later.contains(missing), "{later}");
+    assert!(later.contains("--known has a later state") && later.contains(missing), "{later}");
     let until = |at: usize| Some(sample::talk(PRICE, ALL)[at].header.time_us);
     let found = |until| exports::check(&earlier, &knowing, until).unwrap().wrong.concat();
     assert_eq!(found(until(EARLIER - 1)), "");
-    assert!(found(until(EARLIER)).contains("1 entries that you know are not here"));
+    assert!(found(until(EARLIER)).contains("1 known entries are missing"));
 
     // Of a watcher's file only numbers and the newest time are known.
     let watched = |folder: &Path| {
@@ -377,7 +377,7 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
         sample::export(&folder, chosen, &talk, &OWN, wants);
         let (alone, known) = (checked(&folder, &TrustedState::default()), checked(&folder, &knowing));
         assert_eq!(alone.wrong, [""; 0], "{name}");
-        assert!(alone.verdict().starts_with("is a choice, and not everything"), "{name}: {}", alone.verdict());
+        assert!(alone.verdict().starts_with("is a partial export"), "{name}: {}", alone.verdict());
         (folder, known.wrong.join("\n"))
     };
     let in_room = |entry: &RecordEntry| entry.header.room == Some(ROOM);
@@ -385,7 +385,7 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     let (one, found) = made("room", room(), &in_room);
     assert_eq!(found, "");
     let (two, found) = made("cut", room(), &|entry| in_room(entry) && entry.header.index < 11);
-    assert!(found.contains("2 entries that you know are not here") && found.contains("left out"), "{found}");
+    assert!(found.contains("2 known entries are missing") && found.contains("omitted"), "{found}");
     let collection = || Manifest { collection: Some("The price".into()), ..everything() };
     let of_price =
         |entry: &RecordEntry| in_room(entry) && (entry.header.seq == Some(3) || entry.header.target == Some(3));
@@ -404,7 +404,7 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     made_anew(&folder);
     let report = checked(&folder, &knowing);
     assert_eq!(report.wrong, [""; 0]);
-    assert!(report.verdict().contains("what is left of 1 texts with blackened passages"), "{}", report.verdict());
+    assert!(report.verdict().contains("the remaining text of 1 masked entries"), "{}", report.verdict());
     assert!(report.kept_back().concat().contains(&format!("seq 3 of room {ROOM}: privilege")), "{report:?}");
     assert_eq!(reads(&[folder.clone(), whole.clone()], &[]), [true; 2]);
     let page = fs::read_to_string(folder.join("html/index.html")).unwrap();
@@ -417,5 +417,5 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     sample::export(&folder, collection(), &unedited, &OWN, &|entry| in_room(entry) && entry.header.seq == Some(3));
     assert_eq!(wrong(&folder, &TrustedState::default()), "");
     let found = wrong(&folder, &knowing);
-    assert!(found.contains("from entry 5, seq 5 of room"), "{found}");
+    assert!(found.contains("starting with entry 5, seq 5 of room"), "{found}");
 }

@@ -32,16 +32,17 @@ const WORKER: &str = "export";
 /// `worker figures`
 #[derive(Debug, Args)]
 pub(crate) struct FiguresArgs {
-    /// Which month, by UTC, such as 2026-03. It has to be over: of a month that goes on one could tell who has just written.
+    /// The month in UTC, such as 2026-03. It must have ended, because changing counts could reveal who just sent a
+    /// message.
     #[arg(long, value_parser = month, value_name = "MONTH")]
     month: Month,
-    /// The number of the case for which two people have let it be counted, by `hansard audit scope give --figures-alone`.
+    /// The number of a case with an approved scope from `hansard audit scope give --figures-alone`.
     #[arg(long, value_name = "CASE")]
     case: String,
-    /// What for. `hansard audit log` shows it.
+    /// The reason for the report, shown in `hansard audit log`.
     #[arg(long, value_name = "WHY")]
     reason: String,
-    /// Write it for spreadsheets, with commas.
+    /// Print CSV.
     #[arg(long)]
     csv: bool,
     #[command(flatten)]
@@ -60,7 +61,7 @@ fn month(text: &str) -> Result<Month, String> {
     let next = first.and_then(|first| first.checked_add_months(Months::new(1)));
     let begins = |day: NaiveDate| Some(day.and_hms_opt(0, 0, 0)?.and_utc().timestamp_micros());
     let month = first.zip(next).and_then(|(first, next)| Some((begins(first)?, begins(next)?)));
-    let (from_us, until_us) = month.ok_or_else(|| format!("{text:?} is no month: write it like 2026-03"))?;
+    let (from_us, until_us) = month.ok_or_else(|| format!("invalid month {text:?}; use a format such as 2026-03"))?;
     Ok(Month { from_us, until_us })
 }
 
@@ -99,12 +100,12 @@ impl MonthTally<'_> {
     fn place(&self, room: RoomId, writer: PersonId, own: &Attributes) -> &'static str {
         let Some(pair) = self.talks.get(&room) else { return "rooms" };
         let other = pair.iter().find(|one| **one != writer).and_then(|other| self.directory.account(*other));
-        let Some((_, other)) = other else { return "direct talks" };
+        let Some((_, other)) = other else { return "direct messages" };
         let is_same = |of| own.text(of) == other.text(of);
         match other.number(Attribute::Zone) == Some(Zone::Outside as i64) {
-            true => "direct talks with people from outside",
-            false if is_same(Attribute::Office) && is_same(Attribute::Department) => "direct talks in the department",
-            false => "direct talks with others",
+            true => "direct messages with external users",
+            false if is_same(Attribute::Office) && is_same(Attribute::Department) => "direct messages in the department",
+            false => "direct messages with others",
         }
     }
 
@@ -132,7 +133,7 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what };
     record.note_figures(&note, month.from_us..month.until_us).await?;
     let read = std::cell::Cell::new(0);
-    let counts = with_progress(count(&record, month, &read), || format!("{} entries are read", read.get())).await?;
+    let counts = with_progress(count(&record, month, &read), || format!("read {} entries", read.get())).await?;
     let rows = parts(&counts).into_iter().map(|part| {
         let counted = [part.messages.to_string(), format!("{} or more", part.people)];
         part.dimensions.into_iter().chain(counted).collect::<Vec<String>>()
@@ -145,7 +146,8 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
             .try_for_each(|line| print::line(&line))?;
     } else if rows.is_empty() {
         print::line(
-            "nothing may be told: fewer than ten people have written in this month, or one of them most of it",
+            "no anonymous statistics are available: fewer than ten users sent messages in this month, or one user \
+             sent most of them",
         )?;
     } else {
         render::table(&head, rows)?;
@@ -224,7 +226,7 @@ mod tests {
         let mut found: Vec<_> =
             counted.counts().into_iter().map(|counts| (counts.dimensions.join(" "), counts.messages)).collect();
         found.sort();
-        let wanted = [("Boston  rooms 19", 2), ("Pune  direct talks with others 05", 1)];
+        let wanted = [("Boston  rooms 19", 2), ("Pune  direct messages with others 05", 1)];
         assert_eq!(found, wanted.map(|(dimensions, messages)| (dimensions.to_owned(), messages)));
     }
 }

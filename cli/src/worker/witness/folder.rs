@@ -54,7 +54,7 @@ impl Folder {
 
     async fn read(&self, name: &str) -> Result<Option<String>> {
         match self.0.read(name).await {
-            Ok(bytes) => Ok(Some(String::from_utf8(bytes.into()).with_context(|| format!("{name} is no text"))?)),
+            Ok(bytes) => Ok(Some(String::from_utf8(bytes.into()).with_context(|| format!("{name} is not valid UTF-8"))?)),
             Err(ObjectsError::Missing(_)) => Ok(None),
             Err(error) => Err(error.into()),
         }
@@ -73,7 +73,7 @@ async fn entries(record: &Record, shard: ShardId, first: u64, leaves: &[Hash]) -
         entries.truncate(rest.len());
         let (now, later) = rest.split_at(entries.len());
         if leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body))) != now {
-            let what = format!("shard {shard}, entries from {first} on: they are not what their hashes were made of");
+            let what = format!("shard {shard}, entries from {first} onwards: the entries do not match their hashes");
             return Err(Failure::refused(what).into());
         }
         entries.iter().for_each(|entry| push_entry(&mut bundle, &entry.header, &entry.body.commitment()));

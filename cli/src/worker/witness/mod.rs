@@ -32,22 +32,23 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// `worker witness`
 #[derive(Debug, Args)]
 pub(crate) struct WitnessArgs {
-    /// Where it is written: a folder, or a bucket such as s3://BUCKET/PREFIX?region=eu-central-1, best one that lets nobody delete.
+    /// The destination: a directory, or a bucket such as s3://BUCKET/PREFIX?region=eu-central-1. Prefer a bucket that
+    /// forbids deletion.
     #[arg(long, value_name = "DIR|URL", required_unless_present = "room", conflicts_with = "room")]
     folder: Option<Location>,
-    /// Or a room of another cluster, by its id or name, into which it posts checkpoints: one where nobody else writes. How to come there, --router
-    /// and --token say.
+    /// Post checkpoints to this room (id or name) in another cluster instead. Use a room in which no one else posts.
+    /// --router and --token give access to that cluster.
     #[arg(long, value_name = "ROOM")]
     room: Option<String>,
-    /// Seconds between two rounds [default: 10; with --room 3600].
+    /// The interval between updates, in seconds [default: 10, or 3600 with --room].
     #[arg(long, value_name = "SECONDS")]
     every: Option<u64>,
-    /// Write what is there by now, and end.
+    /// Copy the current state and exit.
     #[arg(long)]
     once: bool,
     #[command(flatten)]
     common: WorkerArgs,
-    #[command(flatten, next_help_heading = "The other cluster")]
+    #[command(flatten, next_help_heading = "Destination cluster")]
     other: ConnectArgs,
 }
 
@@ -74,7 +75,7 @@ pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
             }
             if args.once {
                 let entries: u64 = kept.values().sum();
-                print::line(&format!("{entries} entries of {} records are witnessed in {named}", kept.len()))?;
+                print::line(&format!("witnessed {entries} entries from {} shards in {named}", kept.len()))?;
                 return Ok(Exit::Ok);
             }
             tokio::time::sleep(every).await;
@@ -87,7 +88,7 @@ pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
 }
 
 fn refused(error: &Refused) -> anyhow::Error {
-    Failure::refused(format!("{error}. Nothing of it was taken over")).into()
+    Failure::refused(format!("{error}. The checkpoint was rejected")).into()
 }
 
 /// Where a witness keeps what it has accepted.
@@ -153,7 +154,7 @@ impl Witness {
         let Checkpoint { origin, size, .. } = Checkpoint::parse(&Note::parse(note)?.text)?;
         if origin.shard != shard {
             let what =
-                format!("shard {shard} shows the checkpoint of shard {}. Nothing of it was taken over", origin.shard);
+                format!("shard {shard} returned the checkpoint of shard {}. The checkpoint was rejected", origin.shard);
             return Err(Failure::refused(what).into());
         }
         let mut history = self.destination.known(&origin).await?;

@@ -38,9 +38,9 @@ impl Silences {
                 %shard,
                 entries,
                 covered,
-                "the shard shows no checkpoint of its newest entries, so they are not witnessed: most of its nodes must sign"
+                "the latest entries are not witnessed: no checkpoint signed by a majority of the shard's nodes"
             ),
-            Some(News::SpeaksAgain) => tracing::info!(%shard, covered, "the shard shows new checkpoints again"),
+            Some(News::SpeaksAgain) => tracing::info!(%shard, covered, "shard is providing new checkpoints again"),
             None => {}
         }
     }

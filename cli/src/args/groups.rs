@@ -1,0 +1,63 @@
+//! Lists the top-level commands under headings by audience. clap itself has only one heading for subcommands.
+
+use clap::Command;
+
+/// Each heading with its commands, separated by spaces, in the order in which help shows them.
+pub(super) const GROUPS: [(&str, &str); 6] = [
+    (
+        "For users (sending)",
+        "send reply quote forward edit redact react pin scheduled confirm confirmations call",
+    ),
+    (
+        "For users (reading)",
+        "history tail search unread read mark-unread inbox mentions thread threads pins reactions file save saved",
+    ),
+    ("For users (rooms and colleagues)", "room dm directory contact group avatar emoji"),
+    ("For administrators and compliance staff", "people token operator policy audit"),
+    ("For cluster operators", "node router worker cluster backup recover recover-office key debug"),
+    ("For developers", "dev load proto completions"),
+];
+
+/// Replaces the flat list of commands in the top-level help.
+pub(super) fn apply(root: Command) -> Command {
+    let (header, literal) = (*root.get_styles().get_header(), *root.get_styles().get_literal());
+    let width = root.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
+    let mut lines = vec!["{about-with-newline}\n{usage-heading} {usage}".to_owned()];
+    for (heading, names) in GROUPS {
+        lines.push(format!("\n{header}{heading}:{header:#}"));
+        for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
+            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            lines.push(format!("  {literal}{:width$}{literal:#}  {about}", command.get_name()));
+        }
+    }
+    lines.push("\nRun `hansard help COMMAND` for details and examples.".to_owned());
+    lines.push(format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}"));
+    root.help_template(lines.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::command;
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let root = command();
+        let mut commands: Vec<&str> = root.get_subcommands().map(Command::get_name).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
+        commands.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, commands);
+    }
+
+    #[test]
+    fn help_lists_each_command_under_its_heading() {
+        let help = command().render_help().to_string();
+        for (heading, names) in GROUPS {
+            let section = help.split("\n\n").find(|section| section.starts_with(heading)).expect(heading);
+            let listed: Vec<&str> = section.lines().skip(1).filter_map(|line| line.split_whitespace().next()).collect();
+            assert_eq!(listed.join(" "), names);
+        }
+        assert!(help.contains("--version") && help.contains("Exit codes:"), "{help}");
+    }
+}
