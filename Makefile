@@ -1,6 +1,6 @@
-# `make up` runs Hansard, `make test` tests it. Both need a Rust toolchain and nothing else: what else is missing is installed.
+# `make up` runs Hansard, and `make test` tests it. Both need a Rust toolchain, and install the other dependencies.
 #
-#   make ROCKSDB=bundled up     builds RocksDB from source, where the distribution has none; `make dist` always does
+#   make ROCKSDB=bundled up     builds RocksDB from source, for systems without a package; `make dist` always does
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -10,92 +10,95 @@ export ROCKSDB ?= system
 ENV := source scripts/env.sh
 PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
 
-.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade packages lint terms gen web fmt env
+.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade packages lint terms gen docs web fmt env
 
-help: ## What can be made
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
+help: ## List the targets
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
-deps: ## Install the system packages that the build needs and that are missing
+deps: ## Install missing build dependencies
 	@scripts/deps.sh build
 
-deps-test: ## Install what the tests need beyond that: packages as root, and tools into ~/.cache/hansard-tools; then `make test` needs neither root nor the network
+deps-test: ## Install test dependencies, so that `make test` needs neither root nor network access
 	@scripts/deps.sh build test
 	@scripts/tools.sh all >/dev/null
 
-deps-faults: ## Install what `make faults` needs beyond that
+deps-faults: ## Install the dependencies of `make faults`
 	@scripts/deps.sh build test faults
 
-build: deps ## Build the one binary, hansard
+build: deps ## Build target/release/hansard for local use
 	@scripts/cargo.sh build --bin hansard
 
 dist: export ROCKSDB = bundled
-dist: deps ## Build what ships, RocksDB with it, optimised as a whole, into target/dist/hansard; takes half an hour
+dist: deps ## Build the optimised production binary, target/dist/hansard (about 30 minutes)
 	@$(ENV) && cargo build --profile dist --locked -p hansard-cli
 
-up: build ## Build, and run a cluster of 3 nodes and 2 routers under ./data until Ctrl-C
+up: build ## Build and run a local cluster of 3 nodes and 2 routers in ./data; Ctrl-C stops it
 	@$(ENV) && exec "$(PROGRAMS)/hansard" dev --data ./data
 
-test: deps-test ## Run the unit, simulation, cluster and browser tests, as any user; WITH="lint faults" adds those stages
+test: deps-test ## Run the unit, simulation, cluster and browser tests | WITH="lint faults" adds those stages
 	@$(ENV) && exec scripts/suites.py make test $(WITH)
 
-faults: deps-faults deps-test ## Run the fault tests that CI runs, as root
+faults: deps-faults deps-test ## Run the fault tests of CI (needs root)
 	@$(ENV) && exec scripts/suites.py make faults
 
-nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record it in tests/nightly.tsv: PART=name or all, SEED=
+nightly: deps-faults deps-test ## Run a failed nightly part, or else the oldest, and record the result in tests/nightly.tsv | PART=name or all, SEED=number
 	@$(ENV) && exec scripts/suites.py nightly '$(PART)' '$(SEED)'
 
-bench: dist ## Measure what docs/performance.md quotes, on a quiet machine: TURNS=3, SECONDS_EACH=10, LARGE=1, BESIDE='a command that runs another system'
+bench: dist ## Run the manual's benchmarks (needs an idle machine) | TURNS=3, SECONDS_EACH=10, LARGE=1, BESIDE='command that benchmarks another system'
 	@scripts/deps.sh bench
 	@$(ENV) && exec scripts/bench.py "$${CARGO_TARGET_DIR:-target}/dist/hansard"
 
-instructions: deps-test ## Count the instructions of the hot paths, and compare them with those on record: WRITE=1 takes them over
+instructions: deps-test ## Compare the instruction counts of the hot paths with the recorded counts | WRITE=1 records the new counts
 	@$(ENV) && scripts/instructions.sh $(if $(WRITE),--write)
 
-properties: deps ## Run the property tests with other cases than every build: CASES=20000, SEED=
+properties: deps ## Run the property tests with new random cases | CASES=20000, SEED=number
 	@$(ENV) && CASES=$(CASES) SEED=$(SEED) scripts/properties.sh
 
-fuzz: deps ## Feed every reader with mutated inputs: SECONDS=60, SEED=, TARGET=name; INPUT=hex or FIRST=number replay
+fuzz: deps ## Fuzz every parser | SECONDS=60, SEED=number, TARGET=name; INPUT=hex or FIRST=number replays an input
 	@$(ENV) && scripts/cargo.sh build --bin hansard-fuzz && exec "$(PROGRAMS)/hansard-fuzz" \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
 
-sim: deps ## Simulate the whole stack under faults: SEEDS=50 seeds, from FIRST=0 on (FIRST=1000000000: offices); or SEED=7 replays one and prints its trace; TRACE=file keeps all of it; LIMITS=1 adds old disks and clocks far ahead, which are found out within known limits
+sim: deps ## Simulate the whole stack under faults | SEEDS=50 seeds, starting at FIRST=0; FIRST=1000000000 simulates offices | SEED=7 replays one seed and prints its trace; TRACE=file saves the full trace | LIMITS=1 adds stale disks and large clock jumps, whose detection has known limits
 	@$(ENV) && scripts/cargo.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$(PROGRAMS)/hansard-sim" \
 		$(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),50) --first $(or $(FIRST),0))
 
-seeded-bugs: deps ## Plant bugs, one after the other, and print which invariant of the simulation catches each, and by which seed
+seeded-bugs: deps ## Plant known bugs one at a time, and print the invariant and seed that catch each
 	@$(ENV) && scripts/cargo.sh build --features hansard-sim/seeded-bugs --bin hansard-sim && exec \
 		"$(PROGRAMS)/hansard-sim" --bugs $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
 
-failpoints: deps ## Crash, fail and delay real processes at every durable step and every ack: SEED=1, ONLY= some points or scenes
+failpoints: deps ## Crash, fail and delay real processes at every durable write and every ack | SEED=1, ONLY=fail points or scenarios
 	@$(ENV) && scripts/failpoints.sh
 
-chaos: deps-faults ## Real processes under real faults, as root: MINUTES=3, SEED=, RATE=400 messages/s, DRILLS=5 kills of a leader before, ONLY= and ALLOW_SKIP= kinds; CAMPAIGN= one kind or offices, COUNT= times; HANSARD= another build, as target/dist/hansard
+chaos: deps-faults ## Run real processes under injected faults (needs root) | MINUTES=3, SEED=number, RATE=400 messages/s, DRILLS=5 leader kills before the run | ONLY=fault kinds, ALLOW_SKIP=fault kinds, CAMPAIGN=one kind or offices, COUNT=repeats | HANSARD=another binary, such as target/dist/hansard
 	@$(ENV) && scripts/cargo.sh build --bin hansard --bin hansard-chaos && \
 		"$(PROGRAMS)/hansard-chaos" run --hansard "$${HANSARD:-$(PROGRAMS)/hansard}" --minutes $(or $(MINUTES),3) $(if $(DRILLS),--drills $(DRILLS))
 
-upgrade: deps ## Upgrade a cluster of an earlier release, and go back, while people talk: RELEASED=its program, or that as .zst
+upgrade: deps ## Test a rolling upgrade and a rollback under load | RELEASED=binary of the earlier release, optionally as .zst
 	@$(ENV) && scripts/upgrade.sh $(RELEASED)
 
-packages: $(if $(HANSARD),,dist) ## Make the Debian package and the container image, and try both on a bare Debian, as root: HANSARD=program that was built, else `make dist` is first; INSTALL=1 tries `cargo install` from git too
+packages: $(if $(HANSARD),,dist) ## Build the Debian package and container image, and test both on a bare Debian (needs root) | HANSARD=existing binary skips `make dist`; INSTALL=1 also tests `cargo install` from git
 	@$(ENV) && scripts/deps.sh packages && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages
 
-lint: deps-test ## Check formatting, types, lints, licences, manifests and the built web client
+lint: deps-test ## Check formatting, types, lints, licences, manifests, the manual and the built web client
 	@$(ENV) && exec scripts/suites.py make lint
 
 terms: deps ## Record the counts of non-standard terms after they have fallen
 	@$(ENV) && scripts/cargo.sh build --bin xtask && "$(PROGRAMS)/xtask" terms
 
-gen: deps ## Generate anew the code of the .proto files, the tables of docs/protocol-reference.md, docs/settings.md, and the Helm chart
+gen: deps ## Regenerate the protobuf code, the reference pages of the manual, and the Helm chart
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --test generated --test protocol_doc
 	@$(ENV) && HANSARD_GEN=1 scripts/cargo.sh test --bin hansard up_to_date
 	@deploy/helm/render.sh
 
-web: ## Build the web client anew into web/dist
+docs: ## Render the manual as a searchable site into target/docs
+	@$(ENV) && scripts/docs.sh
+
+web: ## Rebuild the web client into web/dist
 	@web/run.sh build
 
-fmt: ## Format
+fmt: ## Format the Rust code
 	@cargo fmt --all
 
-env: ## Print the settings for plain cargo in a shell of your own: eval "$(make -s env)"
+env: ## Print the environment for running cargo directly: eval "$(make -s env)"
 	@$(ENV) && scripts/print-env.sh

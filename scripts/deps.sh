@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs the system packages that are missing, and says so; without any it needs no root. What for: `build`, `test`, `faults`, `bench`, `packages`, or several.
+# Installs missing system packages. It needs root only if a package is missing.
+# Usage: scripts/deps.sh build|test|faults|bench|packages…
 set -euo pipefail
 
 packages=()
@@ -23,18 +24,18 @@ for purpose in "$@"; do
         want c++ g++
         want make make
         # Reads RocksDB's header at build time.
-        # Not libclang-cpp, which comes with the compiler alone.
+        # The pattern excludes libclang-cpp, which is installed with the compiler.
         want_any libclang-dev /usr/lib/llvm-*/lib/libclang{,-[0-9]*}.so /usr/lib/*/libclang{,-[0-9]*}.so
         [ "${ROCKSDB:-system}" = bundled ] || want_any librocksdb-dev /usr/include/rocksdb/c.h
         ;;
     test)
-        # What is no package of Debian's, and what must not be installed, scripts/tools.sh gets.
+        # scripts/tools.sh downloads the tools that Debian lacks, and those that must not be installed system-wide.
         want npm npm
         want python3 python3
         want curl curl
         python3 -c 'import ensurepip, venv' 2>/dev/null || packages+=(python3-venv)
         want /bin/kill procps
-        # What the web client is tested in, and the letters of its pictures.
+        # Browsers for the web client's tests, and fonts for its screenshots.
         want chromium chromium
         want firefox-esr firefox-esr
         want WebKitWebDriver webkit2gtk-driver
@@ -42,17 +43,17 @@ for purpose in "$@"; do
         want /usr/share/fonts/opentype/inter/Inter-Regular.otf fonts-inter
         want /usr/share/fonts/truetype/dejavu/DejaVuSansMono.ttf fonts-dejavu-core
         want /usr/share/fonts/truetype/noto/NotoColorEmoji.ttf fonts-noto-color-emoji
-        # What counts instructions.
+        # Counts instructions.
         want valgrind valgrind
-        # What earlier releases have stored is kept packed.
+        # Unpacks the test data of earlier releases.
         want zstd zstd
-        # What takes a week in the product.
+        # Shifts the clock in tests that would otherwise wait for a week.
         want_any libfaketime /usr/lib/*/faketime/libfaketimeMT.so.1
-        # scripts/tools.sh unpacks some packages as an ordinary user, who can't fetch the lists of packages.
+        # scripts/tools.sh unpacks some packages as an ordinary user, who can't fetch the package lists.
         ! command -v apt-cache >/dev/null || apt-cache show prometheus slapd samba-ad-dc clamav-daemon c-icap >/dev/null 2>&1 || lists=missing
         ;;
     faults)
-        # What chaos bends the machine with.
+        # Fault injection for the chaos tests.
         want ip iproute2
         want nft nftables
         want strace strace
@@ -60,7 +61,7 @@ for purpose in "$@"; do
         want mount mount
         want nsenter util-linux
         want_any libfaketime /usr/lib/*/faketime/libfaketimeMT.so.1
-        # Who plays Kubernetes.
+        # For the Kubernetes emulation.
         want npm npm
         want python3 python3
         python3 -c 'import ensurepip, venv' 2>/dev/null || packages+=(python3-venv)
@@ -69,31 +70,31 @@ for purpose in "$@"; do
         want python3 python3
         ;;
     *)
-        echo "scripts/deps.sh: no such purpose: $purpose" >&2
+        echo "scripts/deps.sh: unknown package group: $purpose" >&2
         exit 2
         ;;
     esac
 done
 
 command -v cargo >/dev/null || {
-    echo "deps: there is no Rust toolchain; get one from https://rustup.rs" >&2
+    echo "deps: no Rust toolchain found; install one from https://rustup.rs" >&2
     exit 1
 }
 [ ${#packages[@]} -gt 0 ] || [ -n "$lists" ] || exit 0
 
 if ! command -v apt-get >/dev/null; then
-    echo "deps: missing: ${packages[*]} (names of Debian packages); install their like with your package manager" >&2
+    echo "deps: missing: ${packages[*]} (names of Debian packages); install their equivalents with your package manager" >&2
     exit 1
 fi
 root=()
 if [ "$(id -u)" != 0 ]; then
     command -v sudo >/dev/null || {
-        echo "deps: missing: ${packages[*]:-the lists of packages}; as root: make deps-test" >&2
+        echo "deps: missing: ${packages[*]:-the package lists}; run as root: make deps-test" >&2
         exit 1
     }
     root=(sudo)
 fi
-echo "deps: installing ${packages[*]:-the lists of packages}"
+echo "deps: installing ${packages[*]:-the package lists}"
 export DEBIAN_FRONTEND=noninteractive
 "${root[@]}" apt-get -qq update
 [ ${#packages[@]} -gt 0 ] || exit 0
