@@ -1,9 +1,10 @@
-//! Tidiness is a test: what reviewers would otherwise have to remember, checked over the whole tree.
+//! Checks the conventions of the source tree, so that reviewers do not have to remember them.
 //!
-//! `cargo run --release -p xtask` prints what it finds; `cargo test --release -p xtask` fails on it.
+//! `cargo run --release -p xtask` prints the findings; `cargo test --release -p xtask` fails if there are any.
 //! `cargo run --release -p xtask -- promises` lists the promises with their tests.
 
 pub mod checks;
 pub mod finding;
+pub mod markdown;
 pub mod source;
 pub mod tree;

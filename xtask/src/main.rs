@@ -1,5 +1,5 @@
-//! Prints what is untidy, one finding a line, and fails if there is anything. With the argument `promises` it lists
-//! each promise with its tests instead. With `terms` it records the term counts that have fallen.
+//! Prints one finding per line, and fails if there are any. `xtask promises` lists each promise with its tests instead.
+//! `xtask terms` records the term counts that have fallen.
 
 use std::{
     env, fs,

@@ -1,7 +1,7 @@
-//! A rough reading of Rust source: enough for tidiness, no parser.
+//! A rough scanner for Rust source. The checks do not need a full parser.
 
-/// Lines of code with their number from 1, what follows `//` cut off. A `//` inside a string cuts too much, which can hide
-/// a finding but never makes one up.
+/// Returns each line with its number, from 1, without the text after `//`. A `//` inside a string removes too much,
+/// which can hide a finding but never causes a false one.
 pub fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let lines = text.lines().enumerate();
     lines.map(|(index, line)| (index + 1, line.split("//").next().unwrap_or_default()))
@@ -12,25 +12,16 @@ pub fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 pub struct Token<'a> {
     /// From 1.
     pub line: usize,
-    /// As it stands in the source.
+    /// The source text.
     pub text: &'a str,
 }
 
-/// The tokens of a file, without comments, strings and characters.
-pub fn tokens(mut rest: &str) -> Vec<Token<'_>> {
-    let is_part = |c: char| c.is_alphanumeric() || c == '_';
+/// Returns the tokens of a file, without comments, strings and characters.
+pub fn tokens(source: &str) -> Vec<Token<'_>> {
     let mut tokens = vec![];
     let mut line = 1;
-    while let Some(first) = rest.chars().next() {
-        let skipped = skipped_length(rest);
-        let length = skipped.unwrap_or_else(|| match first {
-            ':' if rest.starts_with("::") => 2,
-            first if is_part(first) => rest.find(|c| !is_part(c)).unwrap_or(rest.len()),
-            first => first.len_utf8(),
-        });
-        let text;
-        (text, rest) = rest.split_at(length);
-        if skipped.is_none() && !first.is_whitespace() {
+    for text in lexemes(source) {
+        if skipped_length(text).is_none() && !text.starts_with(char::is_whitespace) {
             tokens.push(Token { line, text });
         }
         line += text.matches('\n').count();
@@ -38,7 +29,30 @@ pub fn tokens(mut rest: &str) -> Vec<Token<'_>> {
     tokens
 }
 
-/// The length of the comment, string or quoted quote with which a text begins, if it does.
+/// Separates a file into its string literals and the remaining source.
+pub fn split_literals(source: &str) -> (Vec<&str>, String) {
+    let (literals, rest): (Vec<_>, Vec<_>) =
+        lexemes(source).partition(|text| text.starts_with(['"', 'r', 'b']) && text.contains('"'));
+    (literals, rest.concat())
+}
+
+/// Splits a file into tokens, comments, strings and whitespace.
+fn lexemes(mut rest: &str) -> impl Iterator<Item = &str> {
+    let is_part = |c: char| c.is_alphanumeric() || c == '_';
+    std::iter::from_fn(move || {
+        let first = rest.chars().next()?;
+        let length = skipped_length(rest).unwrap_or_else(|| match first {
+            ':' if rest.starts_with("::") => 2,
+            first if is_part(first) => rest.find(|c| !is_part(c)).unwrap_or(rest.len()),
+            first => first.len_utf8(),
+        });
+        let text;
+        (text, rest) = rest.split_at(length);
+        Some(text)
+    })
+}
+
+/// Returns the length of the comment, string or quote character literal at the start of `text`, if there is one.
 fn skipped_length(text: &str) -> Option<usize> {
     if text.starts_with("//") {
         return Some(text.find('\n').unwrap_or(text.len()));
@@ -60,7 +74,7 @@ fn skipped_length(text: &str) -> Option<usize> {
     Some(end + 2)
 }
 
-/// Whether `word` stands in `line` with no identifier character on either side.
+/// Whether `word` occurs in `line` with no identifier character on either side.
 pub fn has_word(line: &str, word: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
     line.match_indices(word).any(|(at, _)| {
@@ -77,7 +91,7 @@ pub fn test_modules(text: &str) -> impl Iterator<Item = &str> {
     tests.filter_map(|(_, line)| line.trim().strip_suffix(';')?.rsplit_once("mod ").map(|(_, name)| name))
 }
 
-/// A file without its inline test module, which by custom stands last.
+/// A file without its inline test module, which comes last by convention.
 pub fn without_tests(text: &str) -> &str {
     let start = text.find("#[cfg(test)]\nmod tests {");
     start.map_or(text, |start| &text[..start])

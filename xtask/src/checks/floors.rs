@@ -89,7 +89,7 @@ const EVERY_TEST: &[&str] = &["patience"];
 
 /// Third parties that only some crates may depend on (by the start of the name), and why.
 const RESERVED: [(&str, &[&str], &str); 3] = [
-    ("rocksdb", &["storage"], "storage is the sole user of rocksdb, so that the engine stays exchangeable"),
+    ("rocksdb", &["storage"], "only storage may use rocksdb, so that the engine can be replaced"),
     ("openraft", &["node"], "node is the sole user of openraft, whose alphas break APIs"),
     ("anyhow", &["cli", "loadtest", "xtask"], "libraries have typed errors (thiserror)"),
 ];
@@ -119,7 +119,7 @@ fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
     let folder = folder.rsplit('/').next().unwrap_or(folder);
     let listed = FLOORS.iter().find(|(name, _)| *name == folder).map(|(_, lower)| *lower);
     let Some(lower) = is_test.then_some(TESTS).or(listed) else {
-        return vec![Finding::file(path, "this crate has no floor: give it one in xtask/src/checks/floors.rs")];
+        return vec![Finding::file(path, "this crate has no layer: assign one in xtask/src/checks/floors.rs")];
     };
     let normal = names(manifest, "dependencies");
     let tests = names(manifest, "dev-dependencies");
@@ -129,7 +129,7 @@ fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
             && !lower.contains(&ours)
             && (normal.contains(name) || !EVERY_TEST.contains(&ours))
         {
-            let what = format!("{folder} must not depend on {ours}: it is not on a lower floor");
+            let what = format!("{folder} must not depend on {ours}: it is not in a lower layer");
             findings.push(Finding::file(path, what));
         }
         for (start, users, why) in RESERVED {
@@ -141,7 +141,8 @@ fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
     }
     for (_, allowed) in PURE.iter().filter(|(name, _)| *name == folder) {
         let foreign = normal.iter().filter(|name| !name.starts_with("hansard-") && !allowed.contains(&name.as_str()));
-        findings.extend(foreign.map(|name| Finding::file(path, format!("{folder} is pure and does without {name}"))));
+        findings
+            .extend(foreign.map(|name| Finding::file(path, format!("{folder} is pure and must not depend on {name}"))));
     }
     findings
 }
@@ -164,7 +165,7 @@ mod tests {
     #[test]
     fn refuses_a_higher_floor_in_tests_too() {
         let found = found("router", "[dev-dependencies]\nhansard-node.workspace = true");
-        assert_eq!(found, ["router must not depend on node: it is not on a lower floor"]);
+        assert_eq!(found, ["router must not depend on node: it is not in a lower layer"]);
     }
 
     #[test]
@@ -177,7 +178,7 @@ mod tests {
 
     #[test]
     fn keeps_the_pure_crates_pure() {
-        assert_eq!(found("domain", "[dependencies]\nserde = \"1\""), ["domain is pure and does without serde"]);
+        assert_eq!(found("domain", "[dependencies]\nserde = \"1\""), ["domain is pure and must not depend on serde"]);
         assert_eq!(found("domain", "[dependencies]\nbytes = \"1\"\n[dev-dependencies]\nproptest = \"1\""), [""; 0]);
     }
 
@@ -189,6 +190,6 @@ mod tests {
 
     #[test]
     fn every_crate_has_a_floor() {
-        assert!(found("attic", "[package]\nname = \"attic\"")[0].contains("no floor"));
+        assert!(found("attic", "[package]\nname = \"attic\"")[0].contains("no layer"));
     }
 }

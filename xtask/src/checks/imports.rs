@@ -29,7 +29,7 @@ const FORBIDDEN: [(&str, &[&str], &str); 8] = [
             "f32",
             "f64",
         ],
-        "replicas must come to the same state from the same log",
+        "replicas must reach the same state from the same log",
     ),
     (
         "compliance/policy/src/",
@@ -41,7 +41,7 @@ const FORBIDDEN: [(&str, &[&str], &str); 8] = [
     ("router/base/src/", STATEFUL, "routers are stateless"),
     ("router/identity/src/", STATEFUL, "routers are stateless"),
     ("router/session/src/", STATEFUL, "routers are stateless"),
-    ("storage/src/", &["openraft", "tonic", "hansard_proto"], "storage knows tables of bytes only"),
+    ("storage/src/", &["openraft", "tonic", "hansard_proto"], "storage handles only tables of bytes"),
 ];
 
 /// Checks the sources of the crates above, tests left out.
@@ -56,7 +56,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
             for (line, code) in code_lines(without_tests(text)) {
                 let named = words.iter().filter(|word| has_word(code, word));
                 findings
-                    .extend(named.map(|word| Finding::at(path, line, format!("`{word}` has no place here: {why}"))));
+                    .extend(named.map(|word| Finding::at(path, line, format!("`{word}` is not allowed here: {why}"))));
             }
         }
     }

@@ -102,7 +102,7 @@ impl<'a> Crate<'a> {
         let unlisted = self.modules.iter().filter(|module| self.floor_of(module).is_none());
         let stale = self.floors.iter().filter(|floor| !self.modules.contains(&floor.as_str()));
         let mut findings: Vec<_> = unlisted
-            .map(|module| Finding::file(manifest, format!("give `{module}` a place in `floors`")))
+            .map(|module| Finding::file(manifest, format!("add `{module}` to `floors`")))
             .chain(stale.map(|floor| Finding::file(manifest, format!("there is no module `{floor}`"))))
             .collect();
         for file in &self.files {
@@ -118,7 +118,7 @@ impl<'a> Crate<'a> {
         for Token { line, text: name } in file.names_from_root() {
             let module = if self.modules.contains(&name) { name } else { self.re_exports.get(name).unwrap_or(&name) };
             if self.floor_of(module).is_some_and(|floor| floor > own) {
-                let what = format!("`{}` imports from `{module}`, which is on a higher floor", file.module);
+                let what = format!("`{}` imports from `{module}`, which is in a higher layer", file.module);
                 findings.push(Finding::at(file.path, line, what));
             }
         }
@@ -199,7 +199,7 @@ mod tests {
 
     const MANIFEST: &str = "[package.metadata]\nfloors = ['low', 'high']";
     const ROOT: &str = "mod high;\npub mod low;\npub use high::{Roof, Tile as Slate};\n#[cfg(test)]\nmod kit;";
-    const UPWARDS: &str = "`low` imports from `high`, which is on a higher floor";
+    const UPWARDS: &str = "`low` imports from `high`, which is in a higher layer";
 
     fn found(path: &str, text: &str) -> Vec<String> {
         let path = format!("node/src/{path}");
@@ -244,7 +244,7 @@ mod tests {
     fn the_list_has_exactly_the_modules() {
         assert_eq!(
             found("lib.rs", "mod low;\nmod attic;"),
-            ["give `attic` a place in `floors`", "there is no module `high`"]
+            ["add `attic` to `floors`", "there is no module `high`"]
         );
         assert_eq!(check(&Tree::of(&[("node/Cargo.toml", ""), ("storage/Cargo.toml", "")])).len(), 1);
     }

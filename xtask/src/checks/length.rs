@@ -14,8 +14,9 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     let own = files.filter(|(path, _)| !["/src/gen/", "/golden/", "web/dist/"].iter().any(|made| path.contains(made)));
     own.filter_map(|(path, text)| {
         let lines = text.lines().count();
-        (lines > MAX_LINES)
-            .then(|| Finding::file(path, format!("{lines} lines, of at most {MAX_LINES}: split it by idea")))
+        (lines > MAX_LINES).then(|| {
+            Finding::file(path, format!("{lines} lines exceed the limit of {MAX_LINES}: split the file by topic"))
+        })
     })
     .collect()
 }

@@ -15,10 +15,13 @@ const BANNED: [(&[&str], &str); 4] = [
         ],
         "name what it holds, such as `PermitCache` or `PendingUpdates`",
     ),
-    (&["answer", "look", "place", "soft", "word", "words"], "say of what, such as `ProposalOutcome` or `LogPosition`"),
+    (
+        &["answer", "look", "place", "soft", "word", "words"],
+        "be more specific, such as `ProposalOutcome` or `LogPosition`",
+    ),
     (
         &["asker", "company", "desk", "era", "heirs", "judge", "kinship", "looker", "shelf"],
-        "use the term of the field, not a picture of it: `MentionResolver`, `BatchContext`",
+        "use a standard term, not a metaphor: `MentionResolver`, `BatchContext`",
     ),
     (&["alone", "besides", "telling", "watchful"], "name its job, such as `peer_probe`"),
 ];

@@ -12,7 +12,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     }
     let all = tree.with_extension("rs").map(|(path, _)| path);
     all.filter(|path| !reached.contains(*path))
-        .map(|path| Finding::file(path, "no `mod` leads here, so nothing compiles it"))
+        .map(|path| Finding::file(path, "no `mod` declares this file, so it is never compiled"))
         .collect()
 }
 

@@ -1,7 +1,7 @@
 //! Every promise has a test, and tests name only promises that exist.
 //!
-//! `docs/promises.md` lists the promises, each as an item that begins with its id in backticks. A test says which one
-//! it holds in a plain comment above it: `Promise ID: SENTENCE`, or `Promise ID.` where its name says enough.
+//! `docs/contribute/promises.md` has one list item per promise, starting with its id in backticks. A test names its
+//! promise in a plain comment: `Promise ID: SENTENCE`, or `Promise ID.` if the test's name is enough.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,7 +10,7 @@ use std::{
 
 use crate::{finding::Finding, tree::Tree};
 
-const PAGE: &str = "docs/promises.md";
+const PAGE: &str = "docs/contribute/promises.md";
 
 /// The kinds of files that hold tests, by extension, and what begins a plain comment in each.
 const COMMENT_MARKS: [(&str, &str); 6] =
@@ -81,7 +81,7 @@ fn collect(tree: &Tree) -> (Vec<Promise<'_>>, Vec<Tag<'_>>) {
     (promises, tags_by_id.into_values().flatten().collect())
 }
 
-/// The items of the page, without their tests. An item goes on over the indented lines below it.
+/// The items of the page, without their tests. An item continues over the indented lines below it.
 fn promises(page: &str) -> Vec<Promise<'_>> {
     let mut promises = vec![];
     let mut lines = page.lines().zip(1..).peekable();
@@ -96,7 +96,7 @@ fn promises(page: &str) -> Vec<Promise<'_>> {
     promises
 }
 
-/// The comments of a file that name a promise. A sentence goes on until the comment ends or the next tag begins.
+/// The comments of a file that name a promise. A sentence continues until the comment ends or the next tag begins.
 fn tags<'a>(path: &'a str, text: &'a str) -> Vec<Tag<'a>> {
     let extension = path.rsplit('.').next().unwrap_or_default();
     let Some(&(_, mark)) = COMMENT_MARKS.iter().find(|(kind, _)| *kind == extension) else { return vec![] };
@@ -163,21 +163,24 @@ mod tests {
     fn refuses_a_promise_without_a_test() {
         assert_eq!(
             findings(TWO_PROMISES, "a.rs", "// Promise durable.\nfn a() {}"),
-            ["docs/promises.md:5: `ordered` has no test: write `// Promise ordered.` above one"]
+            ["docs/contribute/promises.md:5: `ordered` has no test: write `// Promise ordered.` above one"]
         );
     }
 
     #[test]
     fn refuses_an_unknown_promise() {
         let text = "// Promise durable.\n// Promise ordered.\n// Promise Durable: It is kept.\nfn a() {}";
-        assert_eq!(findings(TWO_PROMISES, "a.rs", text), ["a.rs:3: there is no promise `Durable` in docs/promises.md"]);
+        assert_eq!(
+            findings(TWO_PROMISES, "a.rs", text),
+            ["a.rs:3: there is no promise `Durable` in docs/contribute/promises.md"]
+        );
     }
 
     #[test]
     fn refuses_an_id_that_is_used_twice() {
         assert_eq!(
             findings("- `durable`: One.\n- `durable`: Two.", "a.rs", "// Promise durable."),
-            ["docs/promises.md:2: `durable` is the id of an earlier promise: choose another"]
+            ["docs/contribute/promises.md:2: `durable` is the id of an earlier promise: choose another"]
         );
     }
 

@@ -2,7 +2,7 @@
 
 use crate::{finding::Finding, tree::Tree};
 
-/// As many lines as a person sees before scrolling.
+/// The number of lines that a reader sees without scrolling.
 const SCREEN: usize = 50;
 
 /// Checks the README.

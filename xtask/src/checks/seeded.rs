@@ -20,14 +20,18 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     for (path, text) in tree.files.iter().filter(|(path, _)| path.ends_with("Cargo.toml")) {
         for (index, line) in text.lines().enumerate() {
             if NAMED.iter().any(|name| line.contains(name)) && !ALLOWED.contains(&(path, line.trim())) {
-                let what = "only tests may ask for planted bugs and fail points, as xtask/src/checks/seeded.rs lists";
+                let what =
+                    "only the tests listed in xtask/src/checks/seeded.rs may enable planted bugs and fail points";
                 findings.push(Finding::at(path, index + 1, what));
             }
         }
     }
     let (path, words) = SHIPS;
     if tree.get(path).is_some_and(|text| !text.contains(words)) {
-        findings.push(Finding::file(path, format!("`{words}` is missing: what ships must not hold planted bugs")));
+        findings.push(Finding::file(
+            path,
+            format!("`{words}` is missing: production builds must not contain planted bugs"),
+        ));
     }
     findings
 }

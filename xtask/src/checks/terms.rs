@@ -1,34 +1,48 @@
-//! Counts non-standard terms in each part of the tree. A count may only fall, so that new text uses the standard terms.
+//! Keeps non-standard terms out of the tree.
+//!
+//! Markdown and the web client's strings may contain none. Other text has recorded counts, which may only fall.
 
 use std::collections::BTreeMap;
 
-use crate::{finding::Finding, tree::Tree};
+use crate::{finding::Finding, markdown, source, tree::Tree};
 
 /// The word list. Each line has the forms of a term, a tab, and what to write instead.
 const TERMS: &str = "xtask/terms.tsv";
 /// The allowed counts. Each line has an area, a term and a count.
 pub const COUNTS: &str = "xtask/term-counts.tsv";
 const EXTENSIONS: [&str; 12] = ["md", "rs", "proto", "ts", "tsx", "mjs", "ftl", "py", "sh", "toml", "yaml", "css"];
-/// Paths of generated files, of German text, and of the page that explains the old terms.
-const EXEMPT: [&str; 5] = ["/gen/", "web/dist/", "deploy/helm/hansard/files/", "/de.ftl", "docs/glossary.md"];
+/// Paths of generated files and of German text.
+const EXEMPT: [&str; 4] = ["/gen/", "web/dist/", "deploy/helm/hansard/files/", "/de.ftl"];
 
-/// Counts by area and term. An area is a top-level folder, or `manual` for all Markdown.
-type Counts<'a> = BTreeMap<(&'a str, &'a str), usize>;
+/// The area of all Markdown.
+const MANUAL: &str = "manual";
+/// The area of the web client's strings.
+const INTERFACE: &str = "interface";
+/// The area of Rust string literals outside tests. Its recorded counts are for sentences that stored formats freeze.
+const MESSAGES: &str = "messages";
+
+/// An area and a term. Comments, tests and scripts belong to the area named after their top-level folder.
+type Key<'a> = (&'a str, &'a str);
 
 /// Reports every count that differs from the recorded one.
 pub fn check(tree: &Tree) -> Vec<Finding> {
-    let (found, allowed) = (count(tree), recorded(tree));
+    let (found, allowed) = (occurrences(tree), recorded(tree));
     let advice: BTreeMap<_, _> = terms(tree).map(|(forms, instead)| (forms[0], instead)).collect();
     let mut findings = vec![];
-    for (key @ (area, term), count) in &found {
-        let limit = allowed.get(key).unwrap_or(&0);
-        if count > limit {
-            let what =
-                format!("the count of \"{term}\" in {area} rose from {limit} to {count}; write: {}", advice[term]);
+    for (&(area, term), places) in &found {
+        let (count, limit, instead) = (places.len(), *allowed.get(&(area, term)).unwrap_or(&0), advice[term]);
+        if count > limit && limit > 0 {
+            let what = format!("the count of \"{term}\" in {area} rose from {limit} to {count}; write: {instead}");
             findings.push(Finding::file(COUNTS, what));
         }
+        // Where few occurrences are allowed, a list of all of them leads to the new one.
+        if count > limit && (limit == 0 || area == MESSAGES) {
+            for Occurrence { path, form } in places {
+                findings.push(Finding::file(path, format!("non-standard term \"{form}\"; write: {instead}")));
+            }
+        }
     }
-    if allowed.iter().any(|(key, limit)| found.get(key).unwrap_or(&0) < limit) {
+    if allowed.iter().any(|(key, limit)| found.get(key).map_or(0, Vec::len) < *limit) {
         findings.push(Finding::file(COUNTS, "some counts have fallen; record that with `make terms`"));
     }
     findings
@@ -37,10 +51,10 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
 /// Returns the new content of [`COUNTS`]. It never raises a count.
 pub fn lowered(tree: &Tree) -> String {
     let allowed = recorded(tree);
-    let row = |(key @ (area, term), count): ((&str, &str), usize)| {
-        Some(format!("{area}\t{term}\t{}\n", count.min(*allowed.get(&key)?)))
+    let row = |(key @ (area, term), places): (Key<'_>, Vec<_>)| {
+        Some(format!("{area}\t{term}\t{}\n", places.len().min(*allowed.get(&key)?)))
     };
-    count(tree).into_iter().filter_map(row).collect()
+    occurrences(tree).into_iter().filter_map(row).collect()
 }
 
 fn terms(tree: &Tree) -> impl Iterator<Item = (Vec<&str>, &str)> {
@@ -48,13 +62,20 @@ fn terms(tree: &Tree) -> impl Iterator<Item = (Vec<&str>, &str)> {
     rows.map(|(forms, instead)| (forms.split(", ").collect(), instead))
 }
 
-fn recorded(tree: &Tree) -> Counts<'_> {
+/// Returns the allowed counts. Rows for the manual and the interface are ignored, so that their limit is always 0.
+fn recorded(tree: &Tree) -> BTreeMap<Key<'_>, usize> {
     let rows = tree.get(COUNTS).unwrap_or_default().lines().map(|line| line.split('\t'));
-    rows.filter_map(|mut cells| Some(((cells.next()?, cells.next()?), cells.next()?.parse().ok()?))).collect()
+    let counts = rows.filter_map(|mut cells| Some(((cells.next()?, cells.next()?), cells.next()?.parse().ok()?)));
+    counts.filter(|((area, _), _)| ![MANUAL, INTERFACE].contains(area)).collect()
 }
 
-fn count(tree: &Tree) -> Counts<'_> {
-    // Each form as words, with its term, by its first word.
+struct Occurrence<'a> {
+    path: &'a str,
+    form: String,
+}
+
+fn occurrences(tree: &Tree) -> BTreeMap<Key<'_>, Vec<Occurrence<'_>>> {
+    // Maps the first word of each form to the form's words and its term.
     let mut index: BTreeMap<&str, Vec<(Vec<&str>, &str)>> = BTreeMap::new();
     for (forms, _) in terms(tree) {
         for form in &forms {
@@ -62,38 +83,79 @@ fn count(tree: &Tree) -> Counts<'_> {
             index.entry(words[0]).or_default().push((words, forms[0]));
         }
     }
-    let mut counts = Counts::new();
+    let test_modules = test_modules(tree);
+    let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
     let files = EXTENSIONS.iter().flat_map(|extension| tree.with_extension(extension));
     for (path, text) in files.filter(|(path, _)| !EXEMPT.iter().any(|exempt| path.contains(exempt))) {
-        let area = if path.ends_with(".md") { "manual" } else { path.split('/').next().unwrap_or(path) };
-        let prose = prose(path, text).to_lowercase();
-        let words: Vec<&str> = prose.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).collect();
-        for (at, word) in words.iter().enumerate() {
-            for (_, term) in index.get(word).into_iter().flatten().filter(|(form, _)| words[at..].starts_with(form)) {
-                *counts.entry((area, term)).or_default() += 1;
+        let is_test =
+            path.split('/').any(|part| part == "tests") || test_modules.iter().any(|module| path.starts_with(module));
+        for (area, passage) in passages(path, text, is_test) {
+            let passage = passage.to_lowercase();
+            let words = words(&passage);
+            for (at, word) in words.iter().enumerate() {
+                let forms = index.get(word).into_iter().flatten();
+                for (form, term) in forms.filter(|(form, _)| words[at..].starts_with(form)) {
+                    found.entry((area, *term)).or_default().push(Occurrence { path, form: form.join(" ") });
+                }
             }
         }
     }
-    counts
+    found
 }
 
-/// Returns the text that counts. Code spans and uses of existing names do not, because public names cannot change.
-fn prose(path: &str, text: &str) -> String {
-    let is_document = path.ends_with(".md") || path.ends_with(".ftl");
-    let mut in_block = false;
-    let mut parts = vec![];
-    for line in text.lines() {
-        in_block ^= is_document && line.trim_start().starts_with("```");
-        if in_block {
-            continue;
+/// Returns the file and the folder of each module that is compiled only for tests.
+fn test_modules(tree: &Tree) -> Vec<String> {
+    let mut paths = vec![];
+    for (path, text) in tree.with_extension("rs") {
+        let suffixes = ["/mod.rs", "/lib.rs", "/main.rs", ".rs"];
+        let folder = suffixes.iter().find_map(|suffix| path.strip_suffix(suffix)).unwrap_or(path);
+        for name in source::test_modules(text) {
+            paths.extend([format!("{folder}/{name}.rs"), format!("{folder}/{name}/")]);
         }
-        let sentences = if is_document { vec![line] } else { sentences_in_code(line) };
-        let outside_spans = sentences.into_iter().flat_map(|sentence| sentence.split('`').step_by(2));
-        // A link's target is a name too.
-        let words = outside_spans.flat_map(str::split_whitespace).filter_map(|word| word.split("](").next());
-        parts.extend(words.filter(|word| !word.contains('/')));
     }
-    parts.join(" ")
+    paths
+}
+
+/// Returns the prose of a file, by area. Code spans and identifiers are left out, because public names cannot change.
+fn passages<'a>(path: &'a str, text: &str, is_test: bool) -> Vec<(&'a str, String)> {
+    let folder = path.split('/').next().unwrap_or(path);
+    match path.rsplit('.').next() {
+        Some("md") => vec![(MANUAL, markdown::without_code(text))],
+        Some("ftl") => text.lines().map(|line| (INTERFACE, message_prose(fluent_value(line)))).collect(),
+        Some("rs") if !is_test => {
+            let (product, tests) = text.split_at(source::without_tests(text).len());
+            let (literals, code) = source::split_literals(product);
+            let messages = literals.into_iter().filter(|literal| literal.contains(' '));
+            let messages = messages.map(|message| (MESSAGES, message_prose(message)));
+            messages.chain([(folder, code_prose(&(code + tests)))]).collect()
+        }
+        _ => vec![(folder, code_prose(text))],
+    }
+}
+
+/// Splits prose into words, without link targets and paths.
+fn words(prose: &str) -> Vec<&str> {
+    let chunks = prose.split_whitespace().filter_map(|chunk| chunk.split("](").next());
+    let words = chunks.filter(|chunk| !chunk.contains('/')).flat_map(|chunk| chunk.split(|c: char| !c.is_alphabetic()));
+    words.filter(|word| !word.is_empty()).collect()
+}
+
+/// Returns a line of a Fluent file without its message id or variant key.
+fn fluent_value(line: &str) -> &str {
+    line.split_once(['=', ']']).filter(|(key, _)| !key.trim().contains(' ')).map_or(line, |(_, value)| value)
+}
+
+/// Returns a message without its placeholders, code spans, variables and snake_case names.
+fn message_prose(message: &str) -> String {
+    let parts: Vec<_> = message.split('{').map(|part| part.split_once('}').map_or(part, |(_, after)| after)).collect();
+    let prose = markdown::without_code(&parts.join(" value ").replace("\\n", " "));
+    let words = prose.split_whitespace().map(|word| if word.contains(['_', '$']) { "name" } else { word });
+    words.collect::<Vec<_>>().join(" ")
+}
+
+fn code_prose(code: &str) -> String {
+    let sentences = code.lines().flat_map(sentences_in_code);
+    sentences.flat_map(|sentence| sentence.split('`').step_by(2)).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns a line's comment, its strings of several words, and the name of a Rust function that it declares.
@@ -116,7 +178,7 @@ mod tests {
     }
 
     fn total(path: &str, text: &str) -> usize {
-        count(&tree("", path, text)).values().sum()
+        occurrences(&tree("", path, text)).values().map(Vec::len).sum()
     }
 
     #[test]
@@ -132,16 +194,55 @@ mod tests {
     }
 
     #[test]
+    fn manual_and_interface_allow_no_term_even_if_recorded() {
+        for (path, text) in [("a.md", "It frobs."), ("web/en.ftl", "title = Frobs")] {
+            let tree = tree("manual\tfrob\t1\ninterface\tfrob\t1\n", path, text);
+            assert_eq!(check(&tree), [Finding::file(path, "non-standard term \"frobs\"; write: fix")]);
+            assert_eq!(lowered(&tree), "");
+        }
+    }
+
+    #[test]
+    fn message_ids_and_placeholders_do_not_count() {
+        assert_eq!(total("web/en.ftl", "frob-title = { $frob ->\n   *[frob] Fix { $frob }\n}"), 0);
+        assert_eq!(total("a/b.rs", "fail(\"invalid frob_seconds {frob}: run `frob`\")"), 0);
+    }
+
+    #[test]
+    fn wrapped_and_raw_literals_count() {
+        assert_eq!(total("a/b.rs", "f(\"it is frobbed \\\n    up\\nfrob\", r#\"a \"b\"\nfrob\"#)"), 3);
+    }
+
+    #[test]
+    fn a_message_cannot_use_the_allowance_for_comments() {
+        let code = "fail(\"cannot frob\")";
+        assert_eq!(check(&tree("cli\tfrob\t1\n", "cli/a.rs", code))[0].path, "cli/a.rs");
+        assert_eq!(check(&tree("messages\tfrob\t1\n", "cli/a.rs", code)), []);
+    }
+
+    #[test]
+    fn literals_in_tests_are_not_messages() {
+        let tree = Tree::of(&[
+            (TERMS, "frob\tfix\n"),
+            (COUNTS, "cli\tfrob\t3\n"),
+            ("cli/src/lib.rs", "#[cfg(test)]\nmod fake;\n#[cfg(test)]\nmod tests {\n\"a frob\" }"),
+            ("cli/src/fake.rs", "\"a frob\""),
+            ("cli/tests/a.rs", "\"a frob\""),
+        ]);
+        assert_eq!(check(&tree), []);
+    }
+
+    #[test]
     fn a_higher_count_fails_and_cannot_be_recorded() {
-        let tree = tree("manual\tfrob\t1\n", "a.md", "frob frob");
-        assert_eq!(check(&tree)[0].what, "the count of \"frob\" in manual rose from 1 to 2; write: fix");
-        assert_eq!(lowered(&tree), "manual\tfrob\t1\n");
+        let tree = tree("cli\tfrob\t1\n", "cli/a.rs", "// frob frob");
+        assert_eq!(check(&tree)[0].what, "the count of \"frob\" in cli rose from 1 to 2; write: fix");
+        assert_eq!(lowered(&tree), "cli\tfrob\t1\n");
     }
 
     #[test]
     fn a_lower_count_must_be_recorded() {
-        let fallen = tree("manual\tfrob\t2\nnode\tfrob\t1\n", "a.md", "frob");
+        let fallen = tree("cli\tfrob\t2\nnode\tfrob\t1\n", "cli/a.rs", "// frob");
         assert_eq!(check(&fallen).len(), 1);
-        assert_eq!(check(&tree(&lowered(&fallen), "a.md", "frob")), []);
+        assert_eq!(check(&tree(&lowered(&fallen), "cli/a.rs", "// frob")), []);
     }
 }

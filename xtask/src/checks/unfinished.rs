@@ -6,10 +6,10 @@ use crate::{finding::Finding, tree::Tree};
 const WORDS: [(&str, &str); 6] = [
     (concat!("to", "do!"), "finish it or leave it out"),
     (concat!("unimple", "mented!"), "finish it or leave it out"),
-    (concat!("TO", "DO"), "do it, or say in the docs what is absent on purpose"),
+    (concat!("TO", "DO"), "implement it, or document the omission in the manual"),
     (concat!("FIX", "ME"), "fix it"),
     (concat!("db", "g!"), "use tracing"),
-    (concat!("#[ign", "ore"), "a test that does not run shows nothing: mend it or remove it"),
+    (concat!("#[ign", "ore"), "an ignored test proves nothing: fix it or remove it"),
 ];
 
 /// Extensions of what is searched.
