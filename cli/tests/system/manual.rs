@@ -1,4 +1,4 @@
-//! Every command of docs/operations.md does what it says, in the order in which it stands there.
+//! Runs the commands of the README, the first tutorial and the operations guides, in their documented order.
 
 use std::{os::unix::fs::symlink, path::Path, process::Command};
 
@@ -8,7 +8,22 @@ use crate::harness::{Cluster, eventually};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
-/// What is typed in the page's console blocks.
+/// The operations guides, in `docs/operate`. They share one cluster, so the pages that stop it come last.
+const OPERATIONS_PAGES: &[&str] = &[
+    "first-cluster.md",
+    "sizing.md",
+    "certificates.md",
+    "monitoring.md",
+    "upgrade.md",
+    "move-shards.md",
+    "account-abuse.md",
+    "troubleshooting.md",
+    "backup.md",
+    "restore.md",
+    "recover.md",
+];
+
+/// Returns the commands in a page's console blocks.
 pub fn commands(page: &str) -> Vec<String> {
     let mut inside = false;
     let mut found = vec![];
@@ -45,6 +60,43 @@ async fn place_on_the_first(cluster: &Cluster, shard: &str) {
     }
 }
 
+/// Runs a page's `sh` blocks in one shell, as a reader would paste them, and returns the output of the last command.
+/// The test's own cluster takes the place of the `make` commands.
+fn paste(page: &str) -> String {
+    let page = std::fs::read_to_string(Path::new(ROOT).join(page)).unwrap();
+    let blocks = page.split("```sh\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
+    let lines: Vec<&str> = blocks.flat_map(str::lines).filter(|line| !line.starts_with("make ")).collect();
+    let script = format!("{} >last-output", lines.join("\n"));
+
+    let cluster = Cluster::start(&[]);
+    cluster.wait_applied();
+    let data = cluster.data();
+    let checkout = data.parent().unwrap();
+    std::fs::create_dir_all(checkout.join("target/release")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_hansard"), checkout.join("target/release/hansard")).unwrap();
+    let mut shell = Command::new("sh");
+    shell.args(["-exc", &script]).current_dir(checkout).env_clear().env("PATH", "/usr/bin:/bin");
+    let output = shell.output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    std::fs::read_to_string(checkout.join("last-output")).unwrap()
+}
+
+// Promise manual-works.
+#[test]
+fn readme_quick_start_delivers_a_message() {
+    let history = paste("README.md");
+    assert!(history.contains("hello, Denver"), "{history}");
+}
+
+// Promise manual-works.
+#[test]
+fn first_tutorial_keeps_each_message_once_and_in_order() {
+    let history = paste("docs/start/tutorial.md");
+    let sent = ["hello, Denver", "sent while node2 is down"];
+    let shown: Vec<_> = history.lines().filter_map(|line| sent.into_iter().find(|&text| line.contains(text))).collect();
+    assert_eq!(shown, sent, "{history}");
+}
+
 // Promise manual-works.
 #[tokio::test]
 async fn every_command_of_the_operations_manual_works() {
@@ -65,18 +117,25 @@ async fn every_command_of_the_operations_manual_works() {
         ("/var/lib/hansard/node", data),
         ("/var/lib/hansard/left-node1", left),
         ("/etc/hansard/", folder.clone()),
+        ("/usr/share/hansard/", "deploy/k8s/".to_owned()),
         ("/srv/", folder),
     ];
     let programs = Path::new(env!("CARGO_BIN_EXE_hansard")).parent().unwrap().display();
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap());
-    let page = std::fs::read_to_string(Path::new(ROOT).join("docs/operations.md")).unwrap();
-    let commands = commands(&page);
-    assert!(commands.len() >= 10, "{commands:?}");
-    // Whom the page cuts off was here before.
+    let commands = OPERATIONS_PAGES.iter().flat_map(|page| {
+        let found = commands(&std::fs::read_to_string(Path::new(ROOT).join("docs/operate").join(page)).unwrap());
+        assert!(!found.is_empty(), "{page} has no commands");
+        found
+    });
+    // The user that a guide suspends must exist.
     cluster.run("ann", 0, &["room", "list"]);
     for typed in commands {
         if let Some(words) = typed.strip_prefix("hansard cluster move ") {
             place_on_the_first(&cluster, words.split(' ').next().unwrap()).await;
+        }
+        // Two guides create the certificates, and each starts without any.
+        if typed.contains("make-secrets.sh ") && place("certificates").exists() {
+            std::fs::remove_dir_all(place("certificates")).unwrap();
         }
         // There is no systemd where tests run, and the node is one of this cluster's.
         if typed.starts_with("sudo systemctl stop ") {
