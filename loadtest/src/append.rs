@@ -79,8 +79,8 @@ pub(crate) async fn run(args: AppendArgs) -> Result<bool> {
 }
 
 async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
-    let clients = target.connect_many(args.publishers).await.context("while the publishers connected")?;
-    let rooms = create_rooms(&clients, args.rooms).await.context("while the rooms were created")?;
+    let clients = target.connect_many(args.publishers).await.context("cannot connect the publishers")?;
+    let rooms = create_rooms(&clients, args.rooms).await.context("cannot create the rooms")?;
     let preloaded = preload::store(args, &clients).await?;
     let interval = args.rate.map(|rate| Duration::from_secs_f64(f64::from(args.publishers) / f64::from(rate)));
     let readers = Readers::start(target, &clients[0], args.readers, &rooms).await?;
@@ -110,7 +110,7 @@ async fn measure(args: &AppendArgs, target: &Target) -> Result<Report> {
     let costs = target.meter.sample().await.since(&before);
 
     let reading = Instant::now();
-    let findings = read_back(&publishers, &rooms, &load).await.context("while the rooms were read back")?;
+    let findings = read_back(&publishers, &rooms, &load).await.context("cannot read the rooms back")?;
     let mut report = Report::new("append", &args.common);
     report.add("rooms", args.rooms);
     report.add("publishers", args.publishers);
@@ -144,7 +144,7 @@ fn judge(report: &mut Report, tally: &Tally, findings: Findings) {
     report.add("foreign", tally.foreign);
     report.add("first_error", &tally.first_error);
     if findings.broken() {
-        report.fail(format!("messages are not where they were acked to be: {findings:?}"));
+        report.fail(format!("acked messages are missing or out of place: {findings:?}"));
     }
     if tally.refused > 0 {
         report.fail(format!(
@@ -154,10 +154,10 @@ fn judge(report: &mut Report, tally: &Tally, findings: Findings) {
         ));
     }
     if tally.foreign > 0 {
-        report.fail(format!("{} messages are there that nobody sent", tally.foreign));
+        report.fail(format!("{} stored messages were never sent", tally.foreign));
     }
     if tally.acked == 0 {
-        report.fail("nothing was acked");
+        report.fail("no message was acked");
     }
 }
 

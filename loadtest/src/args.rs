@@ -7,7 +7,7 @@ use clap::{Args, Subcommand, ValueEnum, value_parser};
 /// How the report is printed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Output {
-    /// For people.
+    /// Human-readable tables.
     #[default]
     Table,
     /// One JSON object.
@@ -17,85 +17,85 @@ pub enum Output {
 /// The load tests.
 #[derive(Debug, Subcommand)]
 pub enum LoadCommand {
-    /// Many publishers send to many rooms; everything acked is read back and compared.
+    /// Measure write throughput and latency, then verify every acked message.
     Append(AppendArgs),
-    /// One room with many followers: how long a message takes to reach them all.
+    /// Measure delivery latency in one room with many followers.
     Fanout(FanoutArgs),
-    /// Many idle sessions: what each costs.
+    /// Measure the CPU and memory cost of idle sessions.
     Connect(ConnectArgs),
-    /// Nodes are killed one after the other while people talk: how long each room is silent.
+    /// Kill nodes one at a time under load, and measure how long rooms are unavailable. Requires --dev.
     Failover(FailoverArgs),
-    /// Rooms full of messages: pages of them are read forwards and backwards, and each is checked.
+    /// Measure history reads in both directions, and verify every page.
     History(HistoryArgs),
-    /// A node loses its disk while people talk: how fast its successor catches up, and what that costs them.
+    /// Wipe a node under load, and measure catch-up time and its effect on latency. Requires --dev.
     Recovery(RecoveryArgs),
-    /// Rooms full of words: how long searches take, and how large the index is.
+    /// Measure search latency and index size.
     Search(SearchArgs),
-    /// Simulated people by a scenario, up to millions, with every delivery checked.
+    /// Simulate up to millions of users from a scenario, and verify every delivery.
     Users(Box<crate::users::UsersArgs>),
-    /// Print a ready scenario of `load users`, to start one's own from; without a name, list them.
+    /// List the built-in scenarios for `load users`, or print one to use as a template.
     Scenario(crate::users::ScenarioArgs),
-    /// Play a share of the people of a `load users --listen` on another machine.
+    /// Run a load generator for a `load users --listen` controller on another machine.
     Worker(crate::users::WorkerArgs),
-    /// Make the HTML report of a run of simulated people anew, from its JSON.
+    /// Generate an HTML report from the JSON results of `load users`.
     Report(crate::results::ReportArgs),
 }
 
 /// What every load test takes.
 #[derive(Clone, Debug, Args)]
 pub struct Common {
-    /// Start a cluster of processes for this test and stop it afterwards.
+    /// Start a temporary local cluster for this test, and stop it afterwards.
     #[arg(long)]
     pub dev: bool,
-    /// With --dev: how many nodes.
+    /// With --dev: number of nodes.
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=9))]
     pub nodes: u16,
-    /// With --dev: how many routers.
+    /// With --dev: number of routers.
     #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..=8))]
     pub routers: u16,
-    /// With --dev: how many shards.
+    /// With --dev: number of shards.
     #[arg(long, default_value_t = 12, value_parser = value_parser!(u16).range(1..=256))]
     pub shards: u16,
-    /// With --dev: the directory under which a fresh data directory is made; on a real disk.
+    /// With --dev: parent of the temporary data directory. Must be on a disk, not in memory.
     #[arg(long, default_value = "./data/load", value_name = "DIR")]
     pub data: PathBuf,
-    /// With --dev: keep the data directory.
+    /// With --dev: keep the data directory after the test.
     #[arg(long)]
     pub keep: bool,
-    /// Without --dev: the ready file of a running `hansard dev`, whose processes are measured too.
+    /// Without --dev: ready file of a running `hansard dev`. The test also measures that cluster's processes.
     #[arg(long, value_name = "FILE")]
     pub ready_file: Option<PathBuf>,
-    /// Without --dev: routers of the cluster to load, separated by commas.
+    /// Without --dev: comma-separated router addresses. Test messages stay in that cluster's audit log.
     #[arg(long, env = "HANSARD_ROUTER", value_delimiter = ',', value_name = "URL")]
     pub router: Vec<String>,
-    /// Without --dev: the token that says who sends.
+    /// Without --dev: access token of the user who sends the messages.
     #[arg(long, env = "HANSARD_TOKEN", hide_env_values = true)]
     pub token: Option<String>,
-    /// Without --dev: a PEM file of the authorities to trust for https:// routers.
+    /// Without --dev: PEM file with the CA certificates to trust for https:// routers.
     #[arg(long, env = "HANSARD_CA", value_name = "FILE")]
     pub ca: Option<PathBuf>,
     /// With --dev: have an index for searches, which costs some CPU for each message.
     #[arg(skip)]
     pub search: bool,
-    /// How long to measure, seconds.
+    /// Measurement time, in seconds.
     #[arg(long, default_value_t = 10, value_parser = value_parser!(u64).range(1..=3_600))]
     pub seconds: u64,
-    /// How long to run before measuring, seconds.
+    /// Warm-up time before the measurement, in seconds.
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u64).range(0..=600))]
     pub warmup: u64,
-    /// Makes the payloads repeatable.
+    /// Random seed for the message payloads.
     #[arg(long, default_value_t = 1)]
     pub seed: u64,
-    /// How to print the report.
+    /// Output format.
     #[arg(long, value_enum, default_value_t)]
     pub output: Output,
-    /// Fail (exit code 99) when the 99th percentile of the latency is higher, milliseconds.
+    /// Exit with status 99 if the p99 latency exceeds this many milliseconds.
     #[arg(long, value_name = "MS")]
     pub max_p99_ms: Option<f64>,
-    /// Fail when a message (or delivery, or connection) costs the servers more CPU, microseconds.
+    /// Exit with status 99 if server CPU time per message, delivery or connection exceeds this many microseconds.
     #[arg(long, value_name = "US")]
     pub max_server_cpu_us: Option<f64>,
-    /// Fail when fewer messages (or deliveries, or connections) a second get through.
+    /// Exit with status 99 if the rate of messages, deliveries or connections per second is below this value.
     #[arg(long, value_name = "N")]
     pub min_rate: Option<f64>,
 }
@@ -106,28 +106,28 @@ pub struct AppendArgs {
     /// Where, and for how long.
     #[command(flatten)]
     pub common: Common,
-    /// How many rooms.
+    /// Number of rooms.
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=100_000))]
     pub rooms: u32,
-    /// How many sessions send.
+    /// Number of sending sessions.
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=10_000))]
     pub publishers: u32,
-    /// How many messages each has under way.
+    /// Number of messages in flight per publisher.
     #[arg(long, default_value_t = 32, value_parser = value_parser!(u32).range(1..=256))]
     pub inflight: u32,
-    /// How long each text is, bytes.
+    /// Message size, in bytes.
     #[arg(long, default_value_t = 200, value_parser = value_parser!(u32).range(32..=16_384))]
     pub bytes: u32,
-    /// Open loop: messages a second of all publishers together. Not given: closed loop, as fast as acks come.
+    /// Total messages per second (open loop). By default, publishers send as fast as acks arrive (closed loop).
     #[arg(long, value_parser = value_parser!(u32).range(1..=10_000_000))]
     pub rate: Option<u32>,
-    /// Of ten people more in each room so many percent mark as read what they see; not more than 4,096 rooms then.
+    /// Percentage of ten additional users per room who mark messages as read. Supports at most 4,096 rooms.
     #[arg(long, default_value_t = 0, value_parser = value_parser!(u32).range(0..=100), value_name = "PERCENT")]
     pub readers: u32,
-    /// Make so many rooms before, in which nobody talks while it is measured.
+    /// Number of idle rooms to create before the test.
     #[arg(long, default_value_t = 0, value_parser = value_parser!(u32).range(0..=10_000_000), value_name = "N")]
     pub preload_rooms: u32,
-    /// Store so many messages before, shared out among those rooms, or 64 rooms of their own.
+    /// Number of messages to store before the test, spread over the preloaded rooms or else over 64 extra rooms.
     #[arg(long, default_value_t = 0, value_parser = value_parser!(u64).range(0..=1_000_000_000), value_name = "N")]
     pub preload_messages: u64,
 }
@@ -138,13 +138,13 @@ pub struct FanoutArgs {
     /// Where, and for how long.
     #[command(flatten)]
     pub common: Common,
-    /// How many sessions follow the room.
+    /// Number of sessions that follow the room.
     #[arg(long, default_value_t = 1_000, value_parser = value_parser!(u32).range(1..=100_000))]
     pub followers: u32,
-    /// Messages a second.
+    /// Messages per second.
     #[arg(long, default_value_t = 10, value_parser = value_parser!(u32).range(1..=100_000))]
     pub rate: u32,
-    /// How long each text is, bytes.
+    /// Message size, in bytes.
     #[arg(long, default_value_t = 200, value_parser = value_parser!(u32).range(32..=16_384))]
     pub bytes: u32,
 }
@@ -155,10 +155,10 @@ pub struct ConnectArgs {
     /// Where, and for how long the sessions stand idle.
     #[command(flatten)]
     pub common: Common,
-    /// How many sessions.
+    /// Number of sessions.
     #[arg(long, default_value_t = 1_000, value_parser = value_parser!(u32).range(1..=200_000))]
     pub sessions: u32,
-    /// How many connect at once.
+    /// Number of concurrent connection attempts.
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=4_096))]
     pub at_once: u32,
 }
@@ -169,16 +169,16 @@ pub struct FailoverArgs {
     /// Where; only --dev will do.
     #[command(flatten)]
     pub common: Common,
-    /// How many rooms, each with one sender.
+    /// Number of rooms, each with one sender.
     #[arg(long, default_value_t = 48, value_parser = value_parser!(u32).range(1..=1_000))]
     pub rooms: u32,
-    /// How many times a node is killed; the nodes take turns.
+    /// Total number of node kills. The test rotates through the nodes.
     #[arg(long, default_value_t = 12, value_parser = value_parser!(u32).range(1..=1_000))]
     pub kills: u32,
-    /// Stop the nodes in order (SIGTERM), as for an upgrade, instead of killing them.
+    /// Stop nodes gracefully with SIGTERM, as in an upgrade, instead of killing them.
     #[arg(long)]
     pub drain: bool,
-    /// Between an ack and the sender's next message, milliseconds.
+    /// Pause between an ack and the sender's next message, in milliseconds.
     #[arg(long, default_value_t = 50, value_parser = value_parser!(u64).range(0..=10_000), value_name = "MS")]
     pub pause_ms: u64,
 }
@@ -189,19 +189,19 @@ pub struct HistoryArgs {
     /// Where, and for how long.
     #[command(flatten)]
     pub common: Common,
-    /// How many rooms.
+    /// Number of rooms.
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=100_000))]
     pub rooms: u32,
-    /// How many messages each is filled with before.
+    /// Number of messages to store in each room before the test.
     #[arg(long, default_value_t = 5_000, value_parser = value_parser!(u32).range(1..=10_000_000))]
     pub messages: u32,
-    /// How long each text is, bytes.
+    /// Message size, in bytes.
     #[arg(long, default_value_t = 200, value_parser = value_parser!(u32).range(32..=16_384))]
     pub bytes: u32,
-    /// How many sessions read, each one page after the other.
+    /// Number of reading sessions. Each reads one page at a time.
     #[arg(long, default_value_t = 32, value_parser = value_parser!(u32).range(1..=10_000))]
     pub readers: u32,
-    /// How many entries a page has.
+    /// Number of entries per page.
     #[arg(long, default_value_t = 100, value_parser = value_parser!(u32).range(1..=1_000))]
     pub page: u32,
 }
@@ -212,16 +212,16 @@ pub struct RecoveryArgs {
     /// Where (only --dev will do), and for how long acks are measured before and after.
     #[command(flatten)]
     pub common: Common,
-    /// How many rooms, each with one sender.
+    /// Number of rooms, each with one sender.
     #[arg(long, default_value_t = 64, value_parser = value_parser!(u32).range(1..=10_000))]
     pub rooms: u32,
-    /// How many messages they are filled with before.
+    /// Total number of messages to store before the test.
     #[arg(long, default_value_t = 500_000, value_parser = value_parser!(u32).range(1..=1_000_000_000))]
     pub messages: u32,
-    /// How long each text is, bytes.
+    /// Message size, in bytes.
     #[arg(long, default_value_t = 200, value_parser = value_parser!(u32).range(32..=16_384))]
     pub bytes: u32,
-    /// Messages a second of all senders together, before, while the new node catches up, and after.
+    /// Total messages per second before, during and after the catch-up.
     #[arg(long, default_value_t = 2_000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub rate: u32,
 }
@@ -232,13 +232,13 @@ pub struct SearchArgs {
     /// Where, and for how long.
     #[command(flatten)]
     pub common: Common,
-    /// How many messages are said before.
+    /// Number of messages to store before the test.
     #[arg(long, default_value_t = 1_000_000, value_parser = value_parser!(u32).range(1_000..=1_000_000_000))]
     pub messages: u32,
-    /// In how many rooms, all of them the searchers'; one person may make a thousand in a day.
+    /// Number of rooms to search. One user creates them all, and may create at most 1,000 per day.
     #[arg(long, default_value_t = 900, value_parser = value_parser!(u32).range(1..=1_000))]
     pub rooms: u32,
-    /// How many sessions search, each one search after the other.
+    /// Number of searching sessions. Each runs one search at a time.
     #[arg(long, default_value_t = 2, value_parser = value_parser!(u32).range(1..=1_000))]
     pub searchers: u32,
 }

@@ -66,7 +66,7 @@ async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
             let client = target.connect().await?;
             Ok((client, begun.elapsed()))
         });
-        for (client, latency) in opened.await.with_context(|| format!("after {} sessions", sessions.len()))? {
+        for (client, latency) in opened.await.with_context(|| format!("connecting failed after {} sessions", sessions.len()))? {
             latencies.record(latency);
             sessions.push(client);
         }
@@ -90,7 +90,7 @@ async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
     let dropped = sessions.iter().filter(|client| client.stats().sessions != 1 || client.ended().is_some()).count();
     report.add("dropped", dropped);
     if dropped > 0 {
-        report.fail(format!("{dropped} sessions did not stand until the end"));
+        report.fail(format!("{dropped} sessions were disconnected before the test ended"));
     }
     drop(first);
     report.check(&args.common, "rate", "connect_p99_ms", "server_cpu_us_per_session");

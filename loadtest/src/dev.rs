@@ -50,11 +50,11 @@ impl Dev {
 
     /// The same without waiting.
     pub(crate) fn spawn(parent: &Path, keep: bool, size: Size, flags: &[&str]) -> Result<Self> {
-        std::fs::create_dir_all(parent).with_context(|| format!("can't make {}", parent.display()))?;
+        std::fs::create_dir_all(parent).with_context(|| format!("cannot create {}", parent.display()))?;
         disk::require_disk(parent)?;
         let started = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
         let directory = parent.canonicalize()?.join(format!("{}-{}", started.as_millis(), std::process::id()));
-        std::fs::create_dir(&directory).with_context(|| format!("can't make {}", directory.display()))?;
+        std::fs::create_dir(&directory).with_context(|| format!("cannot create {}", directory.display()))?;
         let ready = directory.join(READY);
         let log = std::fs::File::create(directory.join("dev.log"))?;
         let child = Command::new(std::env::current_exe()?)
@@ -73,7 +73,7 @@ impl Dev {
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
-            .context("can't start `hansard dev`")?;
+            .context("cannot start `hansard dev`")?;
         Ok(Self { child, directory, keep })
     }
 
@@ -81,7 +81,7 @@ impl Dev {
     pub(crate) async fn ready(&mut self) -> Result<()> {
         let outcome = self.wait_until_ready(&self.ready_file()).await;
         self.keep |= outcome.is_err();
-        outcome.with_context(|| format!("its log and data are in {}", self.directory.display()))
+        outcome.with_context(|| format!("the cluster's log and data are in {}", self.directory.display()))
     }
 
     pub(crate) fn ready_file(&self) -> PathBuf {
@@ -101,7 +101,7 @@ impl Dev {
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["dev", verb, name, "--data"]).arg(self.data());
         let said = command.stdin(Stdio::null()).output().await?;
-        ensure!(said.status.success(), "can't {verb} {name}: {}", String::from_utf8_lossy(&said.stderr).trim());
+        ensure!(said.status.success(), "cannot {verb} {name}: {}", String::from_utf8_lossy(&said.stderr).trim());
         Ok(())
     }
 
@@ -111,10 +111,10 @@ impl Dev {
             if let Some(status) = self.child.try_wait()? {
                 let log = std::fs::read_to_string(self.directory.join("dev.log")).unwrap_or_default();
                 let tail: Vec<_> = log.lines().rev().take(5).collect();
-                bail!("`hansard dev` ended ({status}): {}", tail.into_iter().rev().collect::<Vec<_>>().join(" | "));
+                bail!("`hansard dev` exited ({status}): {}", tail.into_iter().rev().collect::<Vec<_>>().join(" | "));
             }
             if begun.elapsed() > START {
-                bail!("the cluster did not serve within {START:?}");
+                bail!("the cluster was not ready within {START:?}");
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -126,14 +126,14 @@ impl Dev {
         // One that is gone already needs no signal.
         let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
         if tokio::time::timeout(STOP, self.child.wait()).await.is_err() {
-            eprintln!("hansard: the cluster did not stop within {STOP:?} and is killed");
+            eprintln!("hansard: the cluster did not stop within {STOP:?}; killing it");
             // Its servers end with it.
             let _ = self.child.kill().await;
         }
         if self.keep {
             eprintln!("hansard: the data is kept in {}", self.directory.display());
         } else if let Err(error) = std::fs::remove_dir_all(&self.directory) {
-            eprintln!("hansard: can't remove {}: {error}", self.directory.display());
+            eprintln!("hansard: cannot remove {}: {error}", self.directory.display());
         }
     }
 }

@@ -9,11 +9,12 @@ const IN_MEMORY: [&str; 3] = ["tmpfs", "ramfs", "devtmpfs"];
 
 /// Refuses a directory that is not on a disk.
 pub(crate) fn require_disk(directory: &Path) -> Result<()> {
-    let directory = directory.canonicalize().with_context(|| format!("can't resolve {}", directory.display()))?;
-    let mounts = std::fs::read_to_string("/proc/self/mounts").context("can't read /proc/self/mounts")?;
+    let directory = directory.canonicalize().with_context(|| format!("cannot resolve {}", directory.display()))?;
+    let mounts = std::fs::read_to_string("/proc/self/mounts").context("cannot read /proc/self/mounts")?;
     match kind(&mounts, &directory) {
         Some(kind) if IN_MEMORY.contains(&kind) => bail!(
-            "{} is on {kind}, which is memory: its figures would mean nothing. Give a directory on a disk with --data",
+            "{} is on {kind}, an in-memory filesystem, so the results would be misleading; set --data to a directory \
+             on a disk",
             directory.display()
         ),
         _ => Ok(()),

@@ -69,8 +69,8 @@ struct Silences {
 
 /// Runs the test; returns whether it passed.
 pub(crate) async fn run(args: FailoverArgs) -> Result<bool> {
-    ensure!(args.common.dev, "processes are killed: only a cluster of its own will do; say --dev");
-    ensure!(args.common.nodes >= 3, "fewer than 3 nodes do not survive the loss of one; say --nodes 3");
+    ensure!(args.common.dev, "this test kills nodes, so it requires a temporary cluster; add --dev");
+    ensure!(args.common.nodes >= 3, "the cluster needs at least 3 nodes to survive the loss of one; use --nodes 3");
     let report = with_target(&args.common, async |target| measure(&args, target).await).await?;
     report.print(args.common.output)
 }
@@ -94,7 +94,7 @@ async fn measure(args: &FailoverArgs, target: &Target) -> Result<Report> {
     }
     talks.iter().for_each(|talk| talk.stop.store(true, Ordering::Relaxed));
     while let Some(sender) = senders.join_next().await {
-        sender?.context("a sender ended")?;
+        sender?.context("a sender stopped unexpectedly")?;
     }
     let (mut acked, mut lost) = (0, 0);
     for talk in &talks {
@@ -112,10 +112,10 @@ async fn measure(args: &FailoverArgs, target: &Target) -> Result<Report> {
     report.add_latencies("led_silence", silences.led.percentiles());
     report.add_latencies("other_silence", silences.others.percentiles());
     if lost > 0 {
-        report.fail(format!("{lost} messages are not where they were acked to be"));
+        report.fail(format!("{lost} acked messages are missing or out of place"));
     }
     if silences.rooms_led == 0 {
-        report.fail("no room was led by a node that was killed: nothing was measured");
+        report.fail("nothing was measured because no killed node was the leader of a room; increase --rooms or --kills");
     }
     report.check(&args.common, "acked", "led_silence_p99_ms", "server_cpu_us_per_message");
     Ok(report)
@@ -162,7 +162,7 @@ async fn whole(operator: &Client) -> Result<GetClusterStatusResponse> {
             return Ok(status);
         }
         if Instant::now() > deadline {
-            bail!("the cluster is not whole within {WHOLE:?} after a restart: {status:?}");
+            bail!("the cluster was not healthy within {WHOLE:?} after a restart: {status:?}");
         }
         sleep(Duration::from_millis(100)).await;
     }

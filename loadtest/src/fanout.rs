@@ -57,7 +57,7 @@ pub(crate) async fn run(args: FanoutArgs) -> Result<bool> {
 async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
     let publisher = target.connect().await?;
     let room = publisher.create_room("load fanout", "", Visibility::Public).await?.id;
-    let clients = target.connect_many(args.followers).await.context("while the followers connected")?;
+    let clients = target.connect_many(args.followers).await.context("cannot connect the followers")?;
     let follows = follow_all(&clients, &room).await?;
 
     let begun = Instant::now();
@@ -111,10 +111,10 @@ async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
     report.add("holes", holes);
     report.add("pauses", clients.iter().map(|client| client.stats().pauses).sum::<u64>());
     if all != expected || holes > 0 {
-        report.fail(format!("{all} deliveries of {expected} came, with {holes} holes"));
+        report.fail(format!("received {all} of {expected} deliveries, with {holes} sequence gaps"));
     }
     if let Some(first) = lock(&shared.wrong).first() {
-        report.fail(format!("a follower went wrong: {first}"));
+        report.fail(format!("a follower failed: {first}"));
     }
     report.check(&args.common, "rate", "delivery_p99_ms", "server_cpu_us_per_delivery");
     Ok(report)
@@ -124,9 +124,9 @@ async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
 async fn follow_all(clients: &[Client], room: &str) -> Result<Vec<Follow>> {
     let mut follows = clients.iter().map(|client| client.follow(room, Start::Now)).collect::<Result<Vec<_>, _>>()?;
     for follow in &mut follows {
-        match timeout(DRAIN, follow.next()).await.context("a follow did not stand in time")? {
+        match timeout(DRAIN, follow.next()).await.context("timed out while subscribing to the room")? {
             Some(Item::Followed { .. }) => {}
-            other => bail!("a follow began with {other:?}"),
+            other => bail!("unexpected first update of a subscription: {other:?}"),
         }
     }
     Ok(follows)
@@ -203,7 +203,7 @@ async fn publish_all(client: Client, room: String, clock: Arc<Clock>, bytes: u32
     }
     let mut acked = 0;
     while let Some(worker) = workers.join_next().await {
-        acked += worker?.context("while the publisher sent")?;
+        acked += worker?.context("the publisher failed to send")?;
     }
     Ok(acked)
 }

@@ -35,7 +35,7 @@ pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Resul
                     return Ok::<_, anyhow::Error>(made);
                 }
                 let room = client.create_room(&format!("filled {number}"), "", Visibility::Private).await;
-                let id = room.with_context(|| format!("room {number} of {count} was not made"))?.id;
+                let id = room.with_context(|| format!("cannot create room {number} of {count}"))?.id;
                 let transcript = Transcript::new(Texts { room: texts.room + number, ..texts });
                 made.push(Arc::new(Room { client: client.clone(), id, transcript }));
             }

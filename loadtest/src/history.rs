@@ -59,11 +59,11 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<bool> {
 }
 
 async fn measure(args: &HistoryArgs, target: &Target) -> Result<Report> {
-    let clients = target.connect_many(args.readers).await.context("while the readers connected")?;
+    let clients = target.connect_many(args.readers).await.context("cannot connect the readers")?;
     let texts = Texts { seed: args.common.seed, room: 0, bytes: args.bytes as usize };
     let rooms = fill::rooms(&clients, args.rooms, texts).await?;
     let filling = Instant::now();
-    fill::fill(&rooms, args.messages.into()).await.context("while the rooms were filled")?;
+    fill::fill(&rooms, args.messages.into()).await.context("cannot fill the rooms")?;
     let filling = filling.elapsed();
 
     let measure_from = Instant::now() + Duration::from_secs(args.common.warmup);
@@ -79,7 +79,7 @@ async fn measure(args: &HistoryArgs, target: &Target) -> Result<Report> {
     sleep_until(measure_from).await;
     let before = target.meter.sample().await;
     while let Some(reader) = readers.join_next().await {
-        reader?.context("while a page was read")?;
+        reader?.context("cannot read a history page")?;
     }
     let costs = target.meter.sample().await.since(&before);
 
@@ -96,7 +96,7 @@ async fn measure(args: &HistoryArgs, target: &Target) -> Result<Report> {
     report.add("duplicated", found.doubled);
     report.add("misplaced", found.wrong);
     if found.broken() {
-        report.fail(format!("messages are not where they were acked to be: {found:?}"));
+        report.fail(format!("acked messages are missing or out of place: {found:?}"));
     }
     report.check(&args.common, "messages_per_second", "forwards_p99_ms", "server_cpu_us_per_message");
     Ok(report)
@@ -117,7 +117,7 @@ impl Tally {
         report.add("wrong_pages", self.wrong);
         report.add("first_wrong_page", &self.first_wrong);
         if self.wrong > 0 {
-            report.fail(format!("{} pages are not what was sent: {:?}", self.wrong, self.first_wrong));
+            report.fail(format!("{} pages differ from the messages sent: {:?}", self.wrong, self.first_wrong));
         }
         if self.pages == 0 {
             report.fail("no page was read");
@@ -189,7 +189,7 @@ fn check_page(page: &ListHistoryResponse, (after, before): (u64, u64), head: u64
     };
     anyhow::ensure!(
         (page.from_seq, page.to_seq, page.head_seq) == (from, to, head),
-        "it is {} to {} of {}, not {from} to {to} of {head}",
+        "got seqs {} to {} of {}, expected {from} to {to} of {head}",
         page.from_seq,
         page.to_seq,
         page.head_seq
@@ -200,7 +200,7 @@ fn check_page(page: &ListHistoryResponse, (after, before): (u64, u64), head: u64
 fn check_texts(page: &ListHistoryResponse, room: &Room) -> Result<()> {
     let mut messages = page.events.iter().filter(|event| event.kind == "message");
     match messages.find(|event| room.transcript.find(event).is_none()) {
-        Some(event) => anyhow::bail!("seq {} is not what was sent", event.seq),
+        Some(event) => anyhow::bail!("seq {} differs from the message sent", event.seq),
         None => Ok(()),
     }
 }

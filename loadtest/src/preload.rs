@@ -46,11 +46,11 @@ pub(crate) async fn store(args: &AppendArgs, clients: &[Client]) -> Result<Prelo
     let (rooms_took, begun) = (begun.elapsed(), Instant::now());
     let each = args.preload_messages.div_ceil(count.into());
     if each > 0 {
-        fill::fill(&rooms, each).await.context("while messages were stored before")?;
+        fill::fill(&rooms, each).await.context("cannot preload the messages")?;
     }
     let messages_took = begun.elapsed();
     let some: Vec<_> = rooms.iter().step_by(rooms.len().div_ceil(READ)).cloned().collect();
-    let found = read_whole(&some).await.context("while what was stored before was read")?;
+    let found = read_whole(&some).await.context("cannot read the preloaded messages")?;
     sleep(REST).await;
     Ok(Preloaded { rooms: rooms.len(), messages: fill::acked(&rooms), rooms_took, messages_took, found })
 }
@@ -66,7 +66,7 @@ impl Preloaded {
         report.add("preloaded_messages", self.messages);
         report.add_rounded("preload_messages_seconds", self.messages_took.as_secs_f64());
         if self.found.broken() {
-            report.fail(format!("what was stored before is not where it was acked to be: {:?}", self.found));
+            report.fail(format!("preloaded messages are missing or out of place: {:?}", self.found));
         }
     }
 }

@@ -32,7 +32,7 @@ pub(crate) fn check(page: &ListHistoryResponse, after: u64) -> Result<()> {
             next = gap.to_seq + 1;
         }
         if event.seq != next {
-            bail!("history has a hole or a double: seq {} where {next} should be", event.seq);
+            bail!("history has a gap or a duplicate: got seq {}, expected {next}", event.seq);
         }
         next += 1;
     }
@@ -40,7 +40,7 @@ pub(crate) fn check(page: &ListHistoryResponse, after: u64) -> Result<()> {
         next = gap.to_seq + 1;
     }
     if page.from_seq != after + 1 || next != page.to_seq + 1 || gaps.next().is_some() {
-        bail!("a page says {} to {} and holds up to {}", page.from_seq, page.to_seq, next - 1);
+        bail!("a page reports seqs {} to {}, but its content ends at {}", page.from_seq, page.to_seq, next - 1);
     }
     Ok(())
 }

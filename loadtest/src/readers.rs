@@ -46,7 +46,7 @@ impl Readers {
                         Ok(client.follow(&room, Start::Now)?)
                     }
                 });
-                for follow in follows.await.context("while readers came into their rooms")? {
+                for follow in follows.await.context("the readers cannot join their rooms")? {
                     readers.reading.spawn(read(client.clone(), follow, readers.marks.clone()));
                 }
             }
@@ -62,7 +62,7 @@ impl Readers {
         // Nobody stops by themselves unless something went wrong.
         while let Some(ended) = self.reading.try_join_next() {
             if let Ok(Err(error)) = ended {
-                report.fail(format!("a reader went wrong: {error:#}"));
+                report.fail(format!("a reader failed: {error:#}"));
             }
         }
         report.add("readers_of_each_room", self.people);
@@ -84,7 +84,7 @@ async fn read(client: Client, mut follow: Follow, marks: Arc<AtomicU64>) -> Resu
         }
         if newest > 0 {
             let marked = client.mark_read(follow.room(), newest).await?;
-            ensure!(marked >= newest, "a mark was set to {newest}, and stands at {marked}");
+            ensure!(marked >= newest, "a read mark was set to {newest}, but is at {marked}");
             marks.fetch_add(1, Ordering::Relaxed);
         }
     }

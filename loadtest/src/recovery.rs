@@ -60,19 +60,19 @@ struct Recovered {
 
 /// Runs the test; returns whether it passed.
 pub(crate) async fn run(args: RecoveryArgs) -> Result<bool> {
-    ensure!(args.common.dev, "a disk is wiped: only a cluster of its own will do; say --dev");
-    ensure!(args.common.nodes >= 3, "fewer than 3 nodes do not survive the loss of one; say --nodes 3");
+    ensure!(args.common.dev, "this test wipes a node's data, so it requires a temporary cluster; add --dev");
+    ensure!(args.common.nodes >= 3, "the cluster needs at least 3 nodes to survive the loss of one; use --nodes 3");
     let report = with_target(&args.common, async |target| measure(&args, target).await).await?;
     report.print(args.common.output)
 }
 
 async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
-    let clients = target.connect_many(args.rooms).await.context("while the senders connected")?;
+    let clients = target.connect_many(args.rooms).await.context("cannot connect the senders")?;
     let texts = Texts { seed: args.common.seed, room: 0, bytes: args.bytes as usize };
     let rooms = fill::rooms(&clients, args.rooms, texts).await?;
     fill::fill(&rooms, u64::from(args.messages).div_ceil(args.rooms.into()))
         .await
-        .context("while rooms were filled")?;
+        .context("cannot fill the rooms")?;
     let filled = fill::acked(&rooms);
 
     let interval = Duration::from_secs_f64(f64::from(args.rooms) / f64::from(args.rate));
@@ -98,12 +98,12 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     sleep(Duration::from_secs(args.common.seconds)).await;
     talk.stop.store(true, Ordering::Relaxed);
     while let Some(sender) = senders.join_next().await {
-        sender?.context("a sender ended")?;
+        sender?.context("a sender stopped unexpectedly")?;
     }
     let stopped = Instant::now();
     let entries = equal(target).await?;
     let equal_after = stopped.elapsed();
-    let found = read_whole(&rooms).await.context("while the rooms were read back")?;
+    let found = read_whole(&rooms).await.context("cannot read the rooms back")?;
 
     let mut report = Report::new("recovery", &args.common);
     report.add("rooms", args.rooms);
@@ -126,10 +126,10 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     report.add("duplicated", found.doubled);
     report.add("misplaced", found.wrong);
     if found.broken() {
-        report.fail(format!("messages are not where they were acked to be: {found:?}"));
+        report.fail(format!("acked messages are missing or out of place: {found:?}"));
     }
     if recovered.entries < filled {
-        report.fail(format!("the new node took in {} of {filled} messages: nothing was measured", recovered.entries));
+        report.fail(format!("nothing was measured because the new node received only {} of {filled} messages", recovered.entries));
     }
     report.check(&args.common, "rate", "during_ack_p99_ms", "server_cpu_us_per_caught_up_message");
     Ok(report)
@@ -173,7 +173,7 @@ async fn replace(args: &RecoveryArgs, target: &Target, talk: &Talk) -> Result<Re
     let urls = &target.meter.metrics;
     let mut least = BTreeMap::new();
     loop {
-        ensure!(begun.elapsed() < CATCH_UP, "the new node has not caught up within {CATCH_UP:?}");
+        ensure!(begun.elapsed() < CATCH_UP, "the new node did not catch up within {CATCH_UP:?}");
         let here = scrape::by_label(&urls[index], RECORD).await.unwrap_or_default();
         let has_all = |shard: &String, least: &u64| here.get(shard).is_some_and(|here| here >= least);
         if !least.is_empty() && least.iter().all(|(shard, least)| has_all(shard, least)) {
@@ -205,7 +205,7 @@ async fn standby(operator: &Client, name: &str) -> Result<u64> {
         if let Some(node) = news.find(|node| node.reachable) {
             return Ok(node.id);
         }
-        ensure!(begun.elapsed() < STEP, "{name} does not stand by: {status:?}");
+        ensure!(begun.elapsed() < STEP, "{name} did not rejoin as a standby node: {status:?}");
         sleep(LOOK).await;
     }
 }
@@ -216,14 +216,14 @@ async fn equal(target: &Target) -> Result<u64> {
     loop {
         let mut shards: BTreeMap<String, Vec<u64>> = BTreeMap::new();
         for url in &target.meter.metrics {
-            for (shard, entries) in scrape::by_label(url, RECORD).await.context("a node's metrics")? {
+            for (shard, entries) in scrape::by_label(url, RECORD).await.context("cannot read a node's metrics")? {
                 shards.entry(shard).or_default().push(entries);
             }
         }
         let differs = shards.iter().find(|(_, replicas)| replicas.iter().any(|entries| *entries != replicas[0]));
         match differs {
             None => return Ok(shards.values().map(|replicas| replicas[0]).sum()),
-            Some(differs) if begun.elapsed() > STEP => bail!("replicas are not equal after {STEP:?}: {differs:?}"),
+            Some(differs) if begun.elapsed() > STEP => bail!("replicas still differ after {STEP:?}: {differs:?}"),
             Some(_) => sleep(LOOK).await,
         }
     }

@@ -74,7 +74,8 @@ impl Report {
         self.add("server_rss_bytes", servers.map(|servers| servers.rss_bytes));
         self.add_rounded("measured_seconds", costs.elapsed.as_secs_f64());
         if costs.client_bound() {
-            self.warn("the client's one thread was busy all the time: it, not the servers, was the bottleneck");
+            self.warn("the load generator's thread was saturated, so the generator was the bottleneck rather than the \
+                 servers");
         }
         self.processes = costs.processes;
     }
@@ -97,7 +98,7 @@ impl Report {
         for (key, most) in [(p99, common.max_p99_ms), (cpu, common.max_server_cpu_us)] {
             match (figure(key), most) {
                 (Some(found), Some(most)) if found > most => failures.push(format!("{key} is {found}, above {most}")),
-                (None, Some(_)) => failures.push(format!("{key} is not known, so its threshold can't be checked")),
+                (None, Some(_)) => failures.push(format!("{key} was not measured, so its threshold cannot be checked")),
                 _ => {}
             }
         }

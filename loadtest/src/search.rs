@@ -49,12 +49,12 @@ pub(crate) async fn run(mut args: SearchArgs) -> Result<bool> {
 }
 
 async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
-    let clients = target.connect_many(args.searchers.max(8)).await.context("while the searchers connected")?;
+    let clients = target.connect_many(args.searchers.max(8)).await.context("cannot connect the search clients")?;
     let texts = Texts { seed: args.common.seed, room: 0, bytes: 32 };
     let rooms = fill::rooms(&clients, args.rooms, texts).await?;
     let rooms: Arc<[String]> = rooms.iter().map(|room| room.id.clone()).collect();
     let begun = Instant::now();
-    say(&clients, &rooms, args).await.context("while the rooms were filled")?;
+    say(&clients, &rooms, args).await.context("cannot fill the rooms")?;
     let filled = begun.elapsed();
     let begun = Instant::now();
     catch_up(&clients[0]).await?;
@@ -69,7 +69,7 @@ async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
     }
     let (mut all, mut frequent, mut empty) = (Latencies::new(), Latencies::new(), 0);
     while let Some(found) = searchers.join_next().await {
-        for (kind, took, hits) in found?.context("while something was searched")? {
+        for (kind, took, hits) in found?.context("a search failed")? {
             all.record(took);
             if kind == Kind::Frequent {
                 frequent.record(took);
@@ -96,7 +96,7 @@ async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
     let servers = costs.servers.map(|servers| servers.cpu_us as f64 / searches.max(1) as f64);
     report.add_rounded("server_cpu_us_per_search", servers);
     if empty > 0 {
-        report.fail(format!("{empty} searches found nothing of what was said many times"));
+        report.fail(format!("{empty} searches for common words returned no results"));
     }
     report.check(&args.common, "searches_per_second", "search_p99_ms", "server_cpu_us_per_search");
     Ok(report)
@@ -131,7 +131,7 @@ async fn catch_up(client: &Client) -> Result<()> {
     loop {
         match client.search(&request).await {
             Ok(found) if found.searched_until.is_some_and(|until| until.seconds > now_s) => return Ok(()),
-            answer if begun.elapsed() > CATCHING_UP => bail!("the index does not catch up: {answer:?}"),
+            answer if begun.elapsed() > CATCHING_UP => bail!("the search index did not catch up: {answer:?}"),
             _ => sleep(Duration::from_millis(200)).await,
         }
     }

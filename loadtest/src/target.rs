@@ -77,7 +77,7 @@ pub(crate) async fn with_target<T>(common: &Common, work: impl AsyncFnOnce(&Targ
     };
     let target = tokio::select! {
         target = Target::start(common) => target?,
-        () = stopped() => bail!("interrupted while the cluster started"),
+        () = stopped() => bail!("interrupted while the cluster was starting"),
     };
     let result = tokio::select! {
         result = work(&target) => result,
@@ -93,7 +93,7 @@ impl Target {
             return start_dev(common).await;
         }
         let ca = match &common.ca {
-            Some(path) => Some(std::fs::read(path).with_context(|| format!("can't read {}", path.display()))?),
+            Some(path) => Some(std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?),
             None => None,
         };
         if let Some(path) = &common.ready_file {
@@ -101,10 +101,11 @@ impl Target {
         }
         let routers: Vec<_> = common.router.iter().filter(|router| !router.is_empty()).cloned().collect();
         let Some(token) = common.token.clone().filter(|token| !token.is_empty()) else {
-            bail!("say what to load: --dev, or --ready-file FILE of a running `hansard dev`, or --router and --token");
+            bail!("no target cluster specified: use --dev, --ready-file FILE for a running `hansard dev`, or --router \
+                 with --token");
         };
         if routers.is_empty() {
-            bail!("no router is given: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");
+            bail!("no router specified: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");
         }
         Ok(Self { routers, token, ca, meter: Meter::default(), dev: None })
     }
@@ -139,7 +140,7 @@ impl Target {
         let path = self.dev()?.ready_file();
         let ready = read_ready(&path)?;
         let Some(node) = ready.nodes.into_iter().nth(index) else { bail!("there is no node {index}") };
-        let id = node.id.parse().with_context(|| format!("{} names no node {index}", path.display()))?;
+        let id = node.id.parse().with_context(|| format!("{} does not list node {index}", path.display()))?;
         Ok(DevNode { id, name: node.name, pid: node.pid })
     }
 
@@ -152,11 +153,11 @@ impl Target {
     pub(crate) async fn wipe(&self, node: &DevNode) -> Result<()> {
         let begun = Instant::now();
         while process::usage(node.pid).is_some_and(|usage| usage.rss_bytes > 0) {
-            ensure!(begun.elapsed() < STOP, "{} does not end", node.name);
+            ensure!(begun.elapsed() < STOP, "{} did not exit", node.name);
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         let data = self.dev()?.data().join(&node.name);
-        std::fs::remove_dir_all(&data).with_context(|| format!("can't remove {}", data.display()))
+        std::fs::remove_dir_all(&data).with_context(|| format!("cannot remove {}", data.display()))
     }
 
     /// Bytes of the search index of a cluster of our own.
@@ -166,7 +167,7 @@ impl Target {
     }
 
     fn dev(&self) -> Result<&Dev> {
-        self.dev.as_ref().context("only a cluster of its own will do; say --dev")
+        self.dev.as_ref().context("this test requires a temporary cluster; add --dev")
     }
 
     async fn stop(self) {
@@ -187,8 +188,8 @@ async fn start_dev(common: &Common) -> Result<Target> {
 }
 
 fn read_ready(path: &Path) -> Result<Ready> {
-    let text = std::fs::read(path).with_context(|| format!("can't read the ready file {}", path.display()))?;
-    serde_json::from_slice(&text).with_context(|| format!("{} is no ready file", path.display()))
+    let text = std::fs::read(path).with_context(|| format!("cannot read the ready file {}", path.display()))?;
+    serde_json::from_slice(&text).with_context(|| format!("{} is not a valid ready file", path.display()))
 }
 
 fn from_ready(path: &Path) -> Result<Target> {

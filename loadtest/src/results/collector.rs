@@ -270,7 +270,7 @@ impl Collector {
         failures.extend(broken.map(|verdict| format!("threshold {}: {}", verdict.threshold, verdict.measured)));
         failures.append(&mut self.failures);
         if self.operations.0.values().all(|outcomes| outcomes.latency.is_empty()) {
-            failures.push("no operation succeeded, so the run shows nothing".to_owned());
+            failures.push("no operation succeeded, so the run has no valid results".to_owned());
         }
         let workers: Vec<_> = self.workers.iter().map(Worker::figures).collect();
 
@@ -307,17 +307,17 @@ fn bottleneck_warning(workers: &[WorkerFigures]) -> Option<String> {
     let behind = || workers.iter().filter(|worker| worker.bottleneck);
     let worst = behind().max_by(|a, b| a.lag_p99_ms.total_cmp(&b.lag_p99_ms))?;
     let why = if worst.lag_p99_ms > MOST_LAG_MS {
-        format!("began one action in a hundred at least {} late", units::time(worst.lag_p99_ms))
+        format!("started 1% of its actions at least {} late", units::time(worst.lag_p99_ms))
     } else {
-        format!("had no CPU to spare for {}", units::span(worst.saturated_seconds))
+        format!("was CPU-bound for {}", units::span(worst.saturated_seconds))
     };
     let others = match behind().count() - 1 {
         0 => String::new(),
         others => format!(", and {others} more fell behind"),
     };
     Some(format!(
-        "The load generator was a bottleneck: {} {why}{others}. The latencies hold its delays as well as the \
-         servers'. Add workers, on machines of their own.",
+        "The load generator was a bottleneck: {} {why}{others}. The latencies include the generator's own delays. \
+         Add workers on separate machines.",
         worst.name
     ))
 }

@@ -1,4 +1,4 @@
-//! The results of a run, as JSON has them. Their names stay: docs/load-testing.md describes them.
+//! The results of a run, as JSON has them. Their names stay: docs/load-test/output.md describes them.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -75,7 +75,7 @@ impl Results {
         struct Header {
             format: u32,
         }
-        const NO_RESULTS: &str = "this is not what `hansard load users --output json` prints";
+        const NO_RESULTS: &str = "expected the output of `hansard load users --output json`";
         let Header { format } = serde_json::from_str(json).context(NO_RESULTS)?;
         ensure!(format == FORMAT, "these results have format {format}; use the version of hansard that wrote them");
         serde_json::from_str(json).context(NO_RESULTS)
@@ -205,9 +205,9 @@ impl Costs {
     pub(super) fn for_people(&self) -> impl Iterator<Item = (&'static str, String)> {
         let time = |us: f64| units::time(us / 1e3);
         let costs = [
-            ("routers' memory for each session", self.router_bytes_per_session.map(units::bytes)),
-            ("servers' CPU for each connect", self.server_cpu_us_per_connect.map(time)),
-            ("servers' CPU for each delivery", self.server_cpu_us_per_delivery.map(time)),
+            ("router memory per session", self.router_bytes_per_session.map(units::bytes)),
+            ("server CPU per connect", self.server_cpu_us_per_connect.map(time)),
+            ("server CPU per delivery", self.server_cpu_us_per_delivery.map(time)),
         ];
         costs.into_iter().filter_map(|(name, cost)| Some((name, cost?)))
     }

@@ -95,7 +95,7 @@ impl LiveView {
     }
 
     fn view(&mut self, run: &Collector, point: &Point, planned_end: Option<f64>) -> Vec<String> {
-        let heading = format!("{:<11}{:>10}{:>10}{:>10}{:>10}   p99 of late", "", "a second", "p50", "p99", "max");
+        let heading = format!("{:<11}{:>10}{:>10}{:>10}{:>10}   recent p99", "", "per second", "p50", "p99", "max");
         let mut lines = vec![
             self.title(run, point.at, planned_end),
             format!("sessions   {}", run.sessions()),

@@ -119,7 +119,7 @@ impl Monitor {
         if let Some(address) = setup.prometheus {
             let listener = TcpListener::bind(address).await;
             let listener =
-                listener.with_context(|| format!("can't serve metrics on {address}; name another address"))?;
+                listener.with_context(|| format!("cannot serve metrics on {address}; set --prometheus to a different address"))?;
             let shared = shared.clone();
             tasks.spawn(prometheus::serve(listener, move || Exposition(&shared.state().collector).to_string()));
         }

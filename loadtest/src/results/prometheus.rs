@@ -58,16 +58,16 @@ impl fmt::Display for Exposition<'_> {
 
         let phase = format!("{},{}", label("scenario", &run.about.scenario), label("phase", &run.phase().name));
         let counts = u8::from(run.phase().counts);
-        family(f, "phase_counts", "gauge", "Whether the present phase counts", [(phase, counts)])?;
+        family(f, "phase_counts", "gauge", "Whether the current phase is included in the totals", [(phase, counts)])?;
         let open = [("trunk", run.sessions().on_trunks), ("socket", run.sessions().on_sockets)];
         family(f, "sessions", "gauge", "Open sessions", open.map(|(on, count)| (label("carrier", on), count)))?;
         let violations = Violation::ALL.map(|kind| (label("kind", kind.name()), run.correctness.count(kind)));
-        family(f, "violations_total", "counter", "Broken promises", violations)?;
+        family(f, "violations_total", "counter", "Correctness violations", violations)?;
 
         let latencies = operations().map(|(labels, outcomes)| (labels, &outcomes.latency));
-        histograms(f, "latency_seconds", "From when an operation was to begin until it succeeded", latencies)?;
+        histograms(f, "latency_seconds", "Time from the scheduled start of an operation to its success", latencies)?;
         let services = operations().map(|(labels, outcomes)| (labels, &outcomes.service));
-        histograms(f, "service_seconds", "From when an operation began until it succeeded", services)?;
+        histograms(f, "service_seconds", "Time from the actual start of an operation to its success", services)?;
         for (name, help, refusals) in [("refusals_total", "Refusals", true), ("errors_total", "Errors", false)] {
             let counts = operations().flat_map(|(labels, outcomes)| {
                 let reasons = if refusals { &outcomes.refusals } else { &outcomes.errors };
@@ -77,11 +77,11 @@ impl fmt::Display for Exposition<'_> {
         }
 
         let cpu = workers().map(|(labels, worker)| (labels, worker.cpu_us as f64 / 1e6));
-        family(f, "worker_cpu_seconds_total", "counter", "CPU time that a worker used", cpu)?;
+        family(f, "worker_cpu_seconds_total", "counter", "CPU time used by a worker", cpu)?;
         let memory = workers().map(|(labels, worker)| (labels, worker.latest.rss_bytes));
-        family(f, "worker_resident_memory_bytes", "gauge", "Memory that a worker holds", memory)?;
+        family(f, "worker_resident_memory_bytes", "gauge", "Resident memory of a worker", memory)?;
         let lag = workers().map(|(labels, worker)| (labels, worker.latest.lag.percentile_ms(99.0) / 1e3));
-        family(f, "worker_lag_seconds", "gauge", "How late a worker acted in its last second, p99", lag)
+        family(f, "worker_lag_seconds", "gauge", "The p99 delay of a worker in starting scheduled actions, over the last second", lag)
     }
 }
 

@@ -10,22 +10,22 @@ use super::figures::Results;
 /// `hansard load report`
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// What `hansard load users --output json` printed.
+    /// File with the output of `hansard load users --output json`.
     #[arg(value_name = "JSON")]
     pub results: PathBuf,
-    /// Where to write the page; else beside the JSON, with the ending .html.
+    /// Output file. Default: the path of the JSON file, with the extension .html.
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
 }
 
 /// Writes the page. Whether the run passed is no matter here.
 pub(crate) fn rerender(args: &ReportArgs) -> Result<()> {
-    let unreadable = || format!("can't read {}", args.results.display());
+    let unreadable = || format!("cannot read {}", args.results.display());
     let json = fs::read_to_string(&args.results).with_context(unreadable)?;
     let results = Results::from_json(&json).with_context(unreadable)?;
     let page = args.report.clone().unwrap_or_else(|| args.results.with_extension("html"));
-    ensure!(page != args.results, "the page would replace the results; name another file with --report");
-    fs::write(&page, results.html()).with_context(|| format!("can't write {}", page.display()))?;
+    ensure!(page != args.results, "the report would overwrite the results file; set --report to a different file");
+    fs::write(&page, results.html()).with_context(|| format!("cannot write {}", page.display()))?;
     eprintln!("wrote {}", page.display());
     Ok(())
 }

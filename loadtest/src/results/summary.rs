@@ -21,8 +21,8 @@ impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let run = self.0;
         let (all, counted) = (units::span(run.seconds), units::span(run.totals.seconds));
-        writeln!(f, "{}: {all}, of which {counted} count; seed {}", printable(&run.about.scenario), run.about.seed)?;
-        writeln!(f, "sessions at most: {}\n", run.peak_sessions())?;
+        writeln!(f, "{}: {all} in total, {counted} measured; seed {}", printable(&run.about.scenario), run.about.seed)?;
+        writeln!(f, "peak sessions: {}\n", run.peak_sessions())?;
         self.phases(f)?;
         self.operations(f)?;
         for (operation, kind, reason, count) in run.reasons() {
@@ -40,7 +40,7 @@ impl fmt::Display for Summary<'_> {
             }
         }
         for verdict in &run.thresholds {
-            let word = if verdict.passed { "held  " } else { "BROKEN" };
+            let word = if verdict.passed { "met   " } else { "FAILED" };
             writeln!(f, "{word} {}: {}", printable(&verdict.threshold), verdict.measured)?;
         }
         for warning in &run.warnings {
@@ -53,7 +53,7 @@ impl fmt::Display for Summary<'_> {
 impl Summary<'_> {
     /// Most people sign in before anything counts, so this is where their connects are shown.
     fn phases(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<12}{:>11}{:>8}{:>12}{:>10}{:>9}", "PHASE", "FOR", "COUNTS", "CONNECTS", "A SECOND", "P99")?;
+        writeln!(f, "{:<12}{:>11}{:>8}{:>12}{:>10}{:>9}", "PHASE", "DURATION", "COUNTED", "CONNECTS", "PER SEC", "P99")?;
         for phase in &self.0.phases {
             let (name, span) = (printable(&phase.name), units::span(phase.totals.seconds));
             write!(f, "{name:<12}{span:>11}{:>8}", if phase.counts { "yes" } else { "no" })?;
@@ -73,7 +73,7 @@ impl Summary<'_> {
             writeln!(f, "{name:<9}{count:>14}{rate:>10}{p50:>9}{p99:>9}{p999:>9}{max:>9}{service:>11}")
         };
         row(["", "", "", "", "", "", "", "SERVICE"])?;
-        row(["OPERATION", "COUNT", "A SECOND", "P50", "P99", "P99.9", "MAX", "P99"])?;
+        row(["OPERATION", "COUNT", "PER SEC", "P50", "P99", "P99.9", "MAX", "P99"])?;
         for (operation, figures) in &self.0.totals.operations {
             let time = |of: &Option<Distribution>, pick: fn(&Distribution) -> f64| {
                 of.as_ref().map_or("-".to_owned(), |times| units::time(pick(times)))

@@ -10,9 +10,9 @@ use super::{
     units,
 };
 
-const FORM: &str = "write a figure, a comparison and a limit, such as `delivery.p99 < 200ms`";
-const OF_AN_OPERATION: &str = "p50, p99, p99.9 or any other percentile, mean, max, the same after `service.`, \
-                               count, rate, errors.rate, errors.count, refusals.rate and refusals.count";
+const FORM: &str = "expected a metric, a comparison and a limit, such as `delivery.p99 < 200ms`";
+const OF_AN_OPERATION: &str = "p50, p99, p99.9 or any other percentile, mean, max (each also with the prefix `service.`), count, rate, \
+     errors.rate, errors.count, refusals.rate and refusals.count";
 const OF_THE_RUN: &str = "errors.rate, errors.count, refusals.rate, refusals.count, sessions.peak, cost.session, \
                           cost.connect and cost.delivery";
 
@@ -74,7 +74,7 @@ impl Unit {
         let (factors, example): (&[(&str, f64)], _) = match self {
             Self::Time => (&[("us", 1e-3), ("µs", 1e-3), ("ms", 1.0), ("s", 1e3), ("m", 6e4)], "a time, such as 200ms"),
             Self::Bytes => (&[("B", 1.0), ("KB", 1e3), ("KiB", 1024.0), ("MB", 1e6)], "a size, such as 4KB"),
-            Self::Share => (&[("%", 0.01)], "a share, such as 0.1%"),
+            Self::Share => (&[("%", 0.01)], "a percentage, such as 0.1%"),
             Self::Rate => (&[("", 1.0), ("/s", 1.0)], "a rate, such as 500/s"),
             Self::Count => (&[("", 1.0)], "a number, such as 1000"),
         };
@@ -82,7 +82,7 @@ impl Unit {
         let number = limit[..end].replace('_', "").parse::<f64>().ok();
         let factor = factors.iter().find(|(unit, _)| *unit == limit[end..].trim());
         let value = number.zip(factor).map(|(number, (_, factor))| number * factor);
-        value.filter(|value| value.is_finite()).ok_or_else(|| format!("the limit has to be {example}"))
+        value.filter(|value| value.is_finite()).ok_or_else(|| format!("the limit must be {example}"))
     }
 
     fn show(self, value: f64) -> String {
@@ -101,7 +101,7 @@ impl Figure {
         let (first, rest) = name.split_once('.').unwrap_or((name, ""));
         if let Some(operation) = Operation::ALL.into_iter().find(|operation| operation.name() == first) {
             return Self::of_operation(operation, rest)
-                .ok_or_else(|| format!("there is no figure `{name}`; after `{first}.` come {OF_AN_OPERATION}"));
+                .ok_or_else(|| format!("unknown metric `{name}`; valid names after `{first}.` are {OF_AN_OPERATION}"));
         }
         match name {
             "sessions.peak" => Ok(Self::PeakSessions),
@@ -110,7 +110,7 @@ impl Figure {
             "cost.delivery" => Ok(Self::DeliveryCpu),
             _ => Self::failures(None, name).ok_or_else(|| {
                 let operations = Operation::ALL.map(Operation::name).join(", ");
-                format!("there is no figure `{name}`; there are {OF_THE_RUN}, and those of {operations}")
+                format!("unknown metric `{name}`; valid names are {OF_THE_RUN}, and the metrics of {operations}")
             }),
         }
     }
@@ -208,7 +208,7 @@ impl Threshold {
         let (comparison, limit) = compared.ok_or("compare with <, <=, ==, >= or >")?;
         let figure = Figure::parse(name.trim())?;
         if phase.is_some() && name.starts_with("cost.") {
-            return Err("costs are those of the whole run; leave out the phase".to_owned());
+            return Err("costs apply to the entire run; remove the phase".to_owned());
         }
         let limit = figure.unit().parse(limit.trim())?;
         Ok(Self { text: text.to_owned(), figure, comparison, limit, phase: phase.map(|name| name.trim().to_owned()) })

@@ -46,7 +46,7 @@ impl std::str::FromStr for Secret {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let secret = (text.len() >= SECRET_BYTES).then(|| Self(text.to_owned()));
-        secret.ok_or_else(|| format!("it needs {SECRET_BYTES} characters or more, such as of `openssl rand -hex 16`"))
+        secret.ok_or_else(|| format!("the secret must have at least {SECRET_BYTES} characters; generate one with `openssl rand -hex 16`"))
     }
 }
 
@@ -58,7 +58,7 @@ impl std::fmt::Debug for Secret {
 
 pub(super) fn random<const N: usize>() -> Result<[u8; N]> {
     let mut bytes = [0; N];
-    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| anyhow!("the system gives no random numbers"))?;
+    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| anyhow!("the system's random number generator failed"))?;
     Ok(bytes)
 }
 
@@ -78,7 +78,7 @@ impl Cipher {
     fn new(secret: &Secret, sender: Side, from: &[u8], to: &[u8]) -> Result<Self> {
         let keys = Salt::new(HKDF_SHA256, &[from, to].concat()).extract(secret.0.as_bytes());
         let label = [MAGIC, &[sender as u8]];
-        let key = keys.expand(&label, &AES_256_GCM).map_err(|_| anyhow!("can't derive a key"))?;
+        let key = keys.expand(&label, &AES_256_GCM).map_err(|_| anyhow!("cannot derive a key"))?;
         Ok(Self { key: LessSafeKey::new(key.into()), frames: 0 })
     }
 
@@ -102,8 +102,8 @@ pub(super) async fn establish(stream: TcpStream, secret: &Secret, side: Side) ->
         let ours = [MAGIC, &random::<32>()?].concat();
         let mut theirs = vec![0; ours.len()];
         writing.write_all(&ours).await?;
-        reading.read_exact(&mut theirs).await.context("the other side does not greet")?;
-        ensure!(theirs.starts_with(MAGIC), "the other side is no `hansard load`");
+        reading.read_exact(&mut theirs).await.context("the peer sent no handshake")?;
+        ensure!(theirs.starts_with(MAGIC), "the peer is not a `hansard load` process");
         let other = match side {
             Side::Controller => Side::Worker,
             Side::Worker => Side::Controller,
@@ -113,10 +113,10 @@ pub(super) async fn establish(stream: TcpStream, secret: &Secret, side: Side) ->
         let version = env!("CARGO_PKG_VERSION");
         sender.send(&version).await?;
         let other: String = receiver.receive_at_most(PROOF_BYTES).await?;
-        ensure!(other == version, "the other side has version {other}, and this one {version}; use the same program");
+        ensure!(other == version, "the peer runs version {other}, but this process runs {version}; use the same binary on all machines");
         Ok((sender, receiver))
     };
-    tokio::time::timeout(HANDSHAKE, handshake).await.context("the other side does not answer")?
+    tokio::time::timeout(HANDSHAKE, handshake).await.context("the handshake timed out")?
 }
 
 impl Sender {
@@ -135,13 +135,13 @@ impl Receiver {
     }
 
     async fn receive_at_most<T: DeserializeOwned>(&mut self, most: usize) -> Result<T> {
-        let length = self.0.read_u32().await.context("the connection has ended")? as usize;
+        let length = self.0.read_u32().await.context("the connection was closed")? as usize;
         ensure!(length <= most, "a frame of {length} bytes is too large");
         let (mut body, nonce) = (vec![0; length], self.1.next_nonce());
-        self.0.read_exact(&mut body).await.context("the connection has ended")?;
+        self.0.read_exact(&mut body).await.context("the connection was closed")?;
         let opened = self.1.key.open_in_place(nonce, Aad::empty(), &mut body);
-        let json = opened.map_err(|_| anyhow!("the other side has another secret"))?;
-        serde_json::from_slice(json).context("the other side is another build; use the same program")
+        let json = opened.map_err(|_| anyhow!("the peer uses a different secret"))?;
+        serde_json::from_slice(json).context("the peer runs a different build; use the same binary on all machines")
     }
 }
 
@@ -167,7 +167,7 @@ mod tests {
         sender.0.write_u32(u32::MAX).await.unwrap();
         assert!(receiver.receive::<u8>().await.unwrap_err().to_string().contains("too large"));
         for side in pair(["one", "other"]).await {
-            assert_eq!(side.err().unwrap().to_string(), "the other side has another secret");
+            assert_eq!(side.err().unwrap().to_string(), "the peer uses a different secret");
         }
         assert!("short".parse::<Secret>().is_err());
     }

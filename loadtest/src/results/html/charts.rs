@@ -45,17 +45,17 @@ fn shown(run: &Results, operation: Operation) -> Range<f64> {
 
 fn latency(run: &Results, operation: Operation) -> Markup {
     let (title, note) = match operation {
-        Operation::Connect => ("Connect", "a new session, until its welcome"),
-        Operation::Resume => ("Resume", "a session that comes back"),
-        Operation::Join => ("Join", "entering a room"),
+        Operation::Connect => ("Connect", "opening a new session"),
+        Operation::Resume => ("Resume", "reconnecting a session"),
+        Operation::Join => ("Join", "joining a room"),
         Operation::Send => ("Send", "until the ack"),
-        Operation::Delivery => ("Delivery", "from the intended send to each reader"),
+        Operation::Delivery => ("Delivery", "from the scheduled send to each reader"),
         Operation::Fanout => ("Fan-out", "from the commit to each reader"),
-        Operation::History => ("History", "a page of a room"),
-        Operation::ReadMark => ("Read mark", "until the answer"),
+        Operation::History => ("History", "reading one page"),
+        Operation::ReadMark => ("Read mark", "until the response"),
         Operation::Search => ("Search", "until the results"),
-        Operation::Upload => ("Upload", "a whole file"),
-        Operation::Download => ("Download", "a whole file"),
+        Operation::Upload => ("Upload", "one complete file"),
+        Operation::Download => ("Download", "one complete file"),
     };
     let series = |name, style, pick: fn(&PointFigures) -> f64| {
         Series::over_time(run, name, style, |point| point.operations.get(&operation).map(pick))
@@ -122,7 +122,7 @@ pub(super) fn rates(run: &Results, time: &Axis) -> Markup {
                 Some(point.operations.get(operation).map_or(0.0, |figures| figures.rate))
             })
         });
-        time.plot(title, "a second", Quantity::Number, series.collect())
+        time.plot(title, "per second", Quantity::Number, series.collect())
     };
     let sessions = vec![
         Series::over_time(run, "on trunks", "c1 area", |point| Some(point.sessions.on_trunks as f64)),
@@ -139,7 +139,7 @@ pub(super) fn rates(run: &Results, time: &Axis) -> Markup {
         rates("Messages", &[(Operation::Send, "c2 area")]),
         rates("Deliveries", &[(Operation::Delivery, "c1 area")]),
         rates("Reads and files", &READS_AND_FILES),
-        time.plot("Failures", "a second", Quantity::Number, failures),
+        time.plot("Failures", "per second", Quantity::Number, failures),
     ])
 }
 
@@ -150,7 +150,7 @@ pub(super) fn servers(run: &Results, time: &Axis) -> Markup {
         }))
     };
     grid([
-        time.plot("CPU", "busy cores", Quantity::Number, by_role(|usage| usage.cores)),
+        time.plot("CPU", "cores in use", Quantity::Number, by_role(|usage| usage.cores)),
         time.plot("Memory", "resident", Quantity::Bytes, by_role(|usage| usage.rss_bytes as f64)),
     ])
 }
@@ -159,7 +159,7 @@ pub(super) fn generator(run: &Results, time: &Axis) -> Markup {
     let cores = Series::over_time(run, "all workers", "c4 area", |point| Some(point.generator.cores));
     let lag = Series::over_time(run, "p99", "c4", |point| Some(point.lag_p99_ms).filter(|lag| *lag > 0.0));
     grid([
-        time.plot("CPU", "busy cores", Quantity::Number, vec![cores]),
-        time.plot("Lag", "how late the workers acted", Quantity::Time, vec![lag]),
+        time.plot("CPU", "cores in use", Quantity::Number, vec![cores]),
+        time.plot("Lag", "delay in starting scheduled actions", Quantity::Time, vec![lag]),
     ])
 }

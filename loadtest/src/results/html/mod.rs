@@ -19,31 +19,31 @@ impl Results {
     pub fn html(&self) -> String {
         let time = Axis::of_time(self, &(0.0..self.seconds));
         let sections = [
-            section("Correctness", "In all phases. One violation fails the run.", [correctness(self)]),
+            section("Correctness", "Checked in all phases. A single violation fails the run.", [correctness(self)]),
             section("Thresholds", "", [tables::thresholds(self)]),
-            section("At a glance", "Rates and latencies are those of the phases that count.", [glance(self)]),
+            section("At a glance", "Rates and latencies cover only the measured phases.", [glance(self)]),
             section(
                 "Latency over time",
-                "From when an operation was meant to begin, so that a stall counts for all who waited. Shaded phases \
-                 do not count; numbered lines are events.",
+                "Latency is measured from an operation's scheduled start, so it includes queueing. Shaded phases are \
+                 excluded from the totals. Numbered lines mark events.",
                 [charts::headline(self), tables::marks(self), charts::latencies(self)],
             ),
             section(
                 "Latency by percentile",
-                "In the phases that count. Service time begins when the generator really acted: where latency is far \
-                 above it, work was queueing up.",
+                "Measured phases only. Service time starts when the request is sent. If latency is much higher than \
+                 service time, requests were queueing.",
                 [charts::percentiles(self), tables::operations(self)],
             ),
             section("Sessions and rates", "", [charts::rates(self, &time)]),
-            section("Errors and refusals", "In all phases.", [tables::reasons(self)]),
+            section("Errors and refusals", "Counted in all phases.", [tables::reasons(self)]),
             servers(self, &time),
             section(
                 "Load generator",
-                "While it keeps up, the figures above are the servers'.",
+                "If a worker fell behind, the latencies above include its delays.",
                 [charts::generator(self, &time), tables::workers(self)],
             ),
             section("Phases", "", [tables::phases(self)]),
-            section("This run", "", [about(self)]),
+            section("Run details", "", [about(self)]),
         ];
         let page = markup!(
             "<!doctype html>\n<html lang=en><meta charset=utf-8>\
@@ -79,13 +79,13 @@ fn verdict(run: &Results) -> Markup {
     let verdict = if run.passed {
         let thresholds = match run.thresholds.len() {
             0 => "No threshold was set.".to_owned(),
-            1 => "The threshold held.".to_owned(),
-            2 => "Both thresholds held.".to_owned(),
-            count => format!("All {count} thresholds held."),
+            1 => "The threshold was met.".to_owned(),
+            2 => "Both thresholds were met.".to_owned(),
+            count => format!("All {count} thresholds were met."),
         };
         markup!(
-            "<div class=\"banner good\"><h2>✓ Passed</h2><p>Nothing was lost, doubled, reordered, skipped, or shown \
-             to the wrong person. {}</p></div>",
+            "<div class=\"banner good\"><h2>✓ Passed</h2><p>No message was lost, duplicated, reordered, skipped, or \
+             shown to the wrong user. {}</p></div>",
             thresholds,
         )
     } else {
@@ -103,11 +103,11 @@ fn tile(style: &str, name: &str, value: &str, note: &str) -> Markup {
 fn correctness(run: &Results) -> Markup {
     let tiles = Violation::ALL.into_iter().map(|kind| {
         let (name, meaning) = match kind {
-            Violation::Lost => ("Lost", "acked, yet never arrived"),
-            Violation::Doubled => ("Doubled", "arrived more than once"),
-            Violation::Reordered => ("Reordered", "arrived after a later one"),
+            Violation::Lost => ("Lost", "acked but never delivered"),
+            Violation::Doubled => ("Doubled", "delivered more than once"),
+            Violation::Reordered => ("Reordered", "delivered out of order"),
             Violation::Hole => ("Holes", "skipped in a sequence"),
-            Violation::Forbidden => ("Forbidden", "seen without the right"),
+            Violation::Forbidden => ("Forbidden", "seen without permission"),
         };
         let count = run.correctness.count(kind);
         tile(if count == 0 { "good" } else { "bad" }, name, &units::count(count), meaning)
@@ -118,14 +118,14 @@ fn correctness(run: &Results) -> Markup {
 fn glance(run: &Results) -> Markup {
     let sessions = run.peak_sessions();
     let mut tiles =
-        vec![tile("", "Sessions at most", &units::count(sessions.total()), &sessions.to_string().replace(", ", "\n"))];
+        vec![tile("", "Peak sessions", &units::count(sessions.total()), &sessions.to_string().replace(", ", "\n"))];
     let of = |operation| run.totals.operations.get(&operation);
     if let Some(deliveries) = of(Operation::Delivery) {
         let messages = of(Operation::Send).map_or(0, |sends| sends.count);
-        let note = format!("{} in all\nof {} messages", units::count(deliveries.count), units::count(messages));
-        tiles.push(tile("", "Deliveries a second", &units::number(deliveries.rate), &note));
+        let note = format!("{} in total\nfor {} messages", units::count(deliveries.count), units::count(messages));
+        tiles.push(tile("", "Deliveries per second", &units::number(deliveries.rate), &note));
     }
-    for (operation, name) in [(Operation::Delivery, "Delivery, p99"), (Operation::Send, "Send until ack, p99")] {
+    for (operation, name) in [(Operation::Delivery, "Delivery, p99"), (Operation::Send, "Send to ack, p99")] {
         tiles.extend(of(operation).and_then(|figures| figures.latency.as_ref()).map(|times| {
             let note = format!("median {}\nslowest {}", units::time(times.p50_ms), units::time(times.max_ms));
             tile("", name, &units::time(times.p99_ms), &note)
@@ -136,12 +136,12 @@ fn glance(run: &Results) -> Markup {
 
 fn servers(run: &Results, time: &Axis) -> Markup {
     if run.servers.is_empty() {
-        let why = markup!("<p class=card>Not measured: neither their processes nor their metrics could be read.</p>");
+        let why = markup!("<p class=card>Not measured: neither the server processes nor their metrics were accessible.</p>");
         return section("Servers", "", [why]);
     }
     let tiles: Markup = run.costs.for_people().map(|(name, cost)| tile("", name, &cost, "")).collect();
     let costs = markup!("<dl class=\"tiles costs\">{}</dl>", tiles);
-    let note = "Each cost holds all else that the servers did meanwhile.";
+    let note = "Each cost includes all other server work during the same period.";
     section("Servers", note, [costs, charts::servers(run, time), tables::servers(run)])
 }
 

@@ -45,10 +45,10 @@ pub(super) fn thresholds(run: &Results) -> Markup {
             markup!("<code>{}</code>", verdict.threshold),
             bar.unwrap_or_default(),
             text(&verdict.measured),
-            badge(verdict.passed, if verdict.passed { "held" } else { "broken" }),
+            badge(verdict.passed, if verdict.passed { "met" } else { "failed" }),
         ]
     });
-    table(["<Threshold", "?Against the limit", "Measured", "Result"], rows)
+    table(["<Threshold", "?Relative to limit", "Measured", "Result"], rows)
 }
 
 pub(super) fn marks(run: &Results) -> Markup {
@@ -79,7 +79,7 @@ pub(super) fn operations(run: &Results) -> Markup {
         [
             "<Operation",
             "?Count",
-            "?A second",
+            "?Per second",
             "Median",
             "?p90",
             "p99",
@@ -131,7 +131,7 @@ pub(super) fn phases(run: &Results) -> Markup {
         let operations = &phase.totals.operations;
         let p99 = |of| time(operations.get(&of).and_then(|figures| figures.latency.as_ref()), |times| times.p99_ms);
         [
-            markup!("{} <span class=quiet>{}</span>", phase.name, if phase.counts { "" } else { "not counted" }),
+            markup!("{} <span class=quiet>{}</span>", phase.name, if phase.counts { "" } else { "not in totals" }),
             text(units::clock(phase.at)),
             text(units::span(phase.totals.seconds)),
             text(units::count(phase.totals.peak_sessions.total())),
@@ -143,7 +143,7 @@ pub(super) fn phases(run: &Results) -> Markup {
         ]
     });
     table(
-        ["<Phase", "From", "?For", "?Sessions", "?Connect p99", "?Send p99", "?Deliveries/s", "Delivery p99", "Errors"],
+        ["<Phase", "Start", "?Duration", "?Sessions", "?Connect p99", "?Send p99", "?Deliveries/s", "Delivery p99", "Errors"],
         rows,
     )
 }

@@ -150,14 +150,14 @@ fn thresholds_hold_or_break() {
 #[test]
 fn a_wrong_threshold_is_told_what_would_be_right() {
     for (text, advice) in [
-        ("delivry.p99 < 1s", "those of connect, resume"),
+        ("delivry.p99 < 1s", "the metrics of connect, resume"),
         ("send.p999 < 1s", "p99.9"),
-        ("send.service.count < 1", "after `send.` come"),
+        ("send.service.count < 1", "after `send.` are"),
         ("send.p99 < 200", "a time, such as 200ms"),
         ("send.p99 < -1s", "a time"),
-        ("errors.rate < 0.01", "a share, such as 0.1%"),
+        ("errors.rate < 0.01", "a percentage, such as 0.1%"),
         ("send.p99 = 1s", "compare with"),
-        ("cost.session < 2KB in ramp", "leave out the phase"),
+        ("cost.session < 2KB in ramp", "remove the phase"),
         ("", "such as `delivery.p99 < 200ms`"),
     ] {
         let error = serde_json::from_value::<Threshold>(text.into()).unwrap_err().to_string();

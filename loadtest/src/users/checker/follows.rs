@@ -100,7 +100,7 @@ impl Follows {
     pub(crate) fn permit(&self, person: u32, room_id: &str, what: &str, recorder: &mut Recorder) -> Option<usize> {
         let follow = self.find(person, room_id);
         if follow.is_none() {
-            let example = || format!("{} got {what} of room {room_id}, and is no member", subject(person));
+            let example = || format!("{} received {what} of room {room_id} without being a member", subject(person));
             recorder.violation(Violation::Forbidden, 1, example);
         }
         follow
@@ -109,7 +109,7 @@ impl Follows {
     /// A search has found something. People may well be in rooms of earlier runs, of which nothing is known here.
     pub(crate) fn on_search_hit(&self, person: u32, room_id: &str, recorder: &mut Recorder) {
         if self.room_numbers.contains_key(room_id) {
-            self.permit(person, room_id, "a search hit", recorder);
+            self.permit(person, room_id, "a search result", recorder);
         }
     }
 
@@ -121,7 +121,7 @@ impl Follows {
         }
         let hidden: u64 = page.gaps.iter().map(|gap| (gap.to_seq + 1).saturating_sub(gap.from_seq)).sum();
         let absent = (page.to_seq + 1).saturating_sub(page.from_seq + hidden + page.events.len() as u64);
-        let example = || format!("the page {} to {} of room {room_id} lacks events", page.from_seq, page.to_seq);
+        let example = || format!("the page with seqs {} to {} of room {room_id} is missing events", page.from_seq, page.to_seq);
         recorder.violation(Violation::Hole, absent, example);
     }
 
@@ -134,7 +134,7 @@ impl Follows {
             self.follows[index].cursor = seq;
         } else {
             let kind = if self.unskip(index, seq) { Violation::Reordered } else { Violation::Doubled };
-            let example = || format!("{} got seq {seq} of room {} after seq {cursor}", subject(person), event.room);
+            let example = || format!("{} received seq {seq} of room {} after seq {cursor}", subject(person), event.room);
             recorder.violation(kind, 1, example);
             if kind == Violation::Doubled {
                 return None;
@@ -171,10 +171,10 @@ impl Follows {
                 }
                 let RoomState { id, head, digest: stored } = &self.rooms[room as usize];
                 if cursor < *head {
-                    let example = || format!("{} got room {id} up to seq {cursor} of {head}", subject(person));
+                    let example = || format!("{} received room {id} only up to seq {cursor} of {head}", subject(person));
                     recorder.violation(Violation::Lost, head - cursor, example);
                 } else if digest != *stored && !has_hole {
-                    let example = || format!("{} got other messages of room {id} than are stored", subject(person));
+                    let example = || format!("{} received messages in room {id} that differ from the stored messages", subject(person));
                     recorder.violation(Violation::Lost, 1, example);
                 }
             }
@@ -207,7 +207,7 @@ impl Follows {
 
     fn count_hole(&self, person: u32, index: usize, seqs: Range<u64>, recorder: &mut Recorder) {
         let (id, from, to) = (self.room_id(self.room(index)), seqs.start, seqs.end - 1);
-        let example = || format!("{} never got seqs {from} to {to} of room {id}, but later ones", subject(person));
+        let example = || format!("{} missed seqs {from} to {to} of room {id}, but received later ones", subject(person));
         recorder.violation(Violation::Hole, seqs.end - from, example);
     }
 }

@@ -43,7 +43,7 @@ impl<'a> RoomAudit<'a> {
         }
         add_to_digest(&mut self.room.digest, seq, &event.sender, &event.text);
         let Some(stamp) = Stamp::read(&event.text).filter(|stamp| stamp.text(self.plan) == event.text) else {
-            return self.note(Violation::Lost, 1, format!("seq {seq} holds a text that nobody sent"));
+            return self.note(Violation::Lost, 1, format!("seq {seq} contains a text that was never sent"));
         };
         match self.stored.entry((stamp.person, stamp.number)) {
             Entry::Vacant(entry) => drop(entry.insert(seq)),
@@ -63,10 +63,10 @@ impl<'a> RoomAudit<'a> {
             let message = || format!("message {number} of {}", subject(person));
             match (seq.map(u64::from), self.stored.get(&(person, number)).copied()) {
                 (Some(acked), stored) if stored != Some(acked) => {
-                    self.note(Violation::Lost, 1, format!("{} was acked as seq {acked}, and is not there", message()));
+                    self.note(Violation::Lost, 1, format!("{} was acked as seq {acked}, but is not stored there", message()));
                 }
                 (None, Some(seq)) => {
-                    self.note(Violation::Forbidden, 1, format!("{} was refused, and is at seq {seq}", message()));
+                    self.note(Violation::Forbidden, 1, format!("{} was refused, but is stored at seq {seq}", message()));
                 }
                 _ => {}
             }
@@ -77,7 +77,7 @@ impl<'a> RoomAudit<'a> {
     fn note_hole_before(&mut self, seq: u64) {
         let next = self.room.head + 1;
         if seq > next {
-            self.note(Violation::Hole, seq - next, format!("the history lacks seqs {next} to {}", seq - 1));
+            self.note(Violation::Hole, seq - next, format!("the history is missing seqs {next} to {}", seq - 1));
         }
     }
 

@@ -75,8 +75,8 @@ pub(super) fn spawn_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
     let (sockets, dmz_routers) = (scenario.sockets(), capacity::dmz_routers(scenario, per_process));
     ensure!(
         routers + dmz_routers <= DEV_ROUTERS && sockets.div_ceil(routers) <= per_process,
-        "{} routers can't hold {sockets} sockets, as the limit of open files allows each {per_process}; \
-         raise `ulimit -n`, or lower --sockets",
+        "{} routers cannot hold {sockets} sockets because the open file limit allows {per_process} per router; raise \
+         `ulimit -n`, or lower --sockets",
         routers.min(DEV_ROUTERS)
     );
     let in_dmz = dmz_routers.to_string();
@@ -88,18 +88,18 @@ pub(super) fn spawn_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>> {
-    std::fs::read(path).with_context(|| format!("can't read {}", path.display()))
+    std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
 fn read_ready(path: &Path) -> Result<Ready> {
-    serde_json::from_slice(&read(path)?).with_context(|| format!("{} is no ready file", path.display()))
+    serde_json::from_slice(&read(path)?).with_context(|| format!("{} is not a valid ready file", path.display()))
 }
 
 fn refusal(cluster: &str) -> anyhow::Error {
     let message = format!(
-        "{cluster} was not founded for load tests. Simulated people and all that they say would stay in its record \
-         for good, so none was let in. Use --dev, or found another cluster: by `hansard dev --for-load-tests`, or \
-         with the setting `for_load_tests` on all its nodes"
+        "{cluster} was not bootstrapped for load tests. The test did not start, because simulated users and their \
+         messages would stay in the audit log permanently. Use --dev, or create a separate cluster with `hansard dev \
+         --for-load-tests` or with the setting `for_load_tests` on all nodes"
     );
     let detail = Detail { reason: NOT_FOR_LOAD_TESTS.into(), message, code: FAILED_PRECONDITION, ..Detail::default() };
     ClientError::Refused(Box::new(detail)).into()
@@ -123,7 +123,7 @@ impl Cluster {
             }
             None => {
                 let fits = args.websocket.is_empty() || args.websocket.len() == args.router.len();
-                ensure!(fits, "give --websocket one address for each of --router, in the same order");
+                ensure!(fits, "--websocket requires one address for each --router address, in the same order");
                 let routers = args.router.iter().enumerate().map(|(index, grpc)| Router {
                     name: format!("router{}", index + 1),
                     site: String::new(),
@@ -132,15 +132,15 @@ impl Cluster {
                     ws: args.websocket.get(index).cloned().unwrap_or_default(),
                 });
                 let credentials = Credentials {
-                    trunk_token: args.trunk_token.as_deref().context("give --trunk-token")?.trim().to_owned(),
-                    issuer_key: args.issuer_key.clone().context("give --issuer-key")?,
+                    trunk_token: args.trunk_token.as_deref().context("--trunk-token is required")?.trim().to_owned(),
+                    issuer_key: args.issuer_key.clone().context("--issuer-key is required")?,
                     issuer: args.issuer.clone(),
                     audience: args.audience.clone(),
                 };
                 (routers.collect::<Vec<_>>(), credentials)
             }
         };
-        ensure!((1..=1_024).contains(&routers.len()), "a cluster under load has 1 to 1,024 routers");
+        ensure!((1..=1_024).contains(&routers.len()), "a load test requires 1 to 1,024 routers");
         let Credentials { trunk_token, issuer_key, issuer, audience } = credentials;
         let (ca_pem, issuer_pem) = (args.ca.as_deref().map(read).transpose()?, read(&issuer_key)?);
         let scraped = [(Role::Router, "router", &args.router_metrics), (Role::Node, "node", &args.node_metrics)];
@@ -177,7 +177,7 @@ impl Cluster {
             {
                 let names: Vec<_> = routers.iter().map(|router| router.name.as_str()).collect();
                 bail!(
-                    "office {}: no router has the name, site or address {name}; there are {}",
+                    "office {}: no router has the name, site or address {name}; available routers: {}",
                     office.name,
                     names.join(", ")
                 );
@@ -191,8 +191,8 @@ impl Cluster {
             let used: Vec<_> = (0..).zip(routers).filter(|(_, router)| is_used(router)).collect();
             ensure!(
                 !(used.is_empty() || is_outside && used.iter().any(|(_, router)| router.in_dmz == Some(false))),
-                "office {}: name its `routers`; for people from outside those whose setting `zone` is dmz, \
-                 which `hansard dev` starts with --dmz-routers",
+                "office {}: set `routers`; external users need routers with the setting `zone` = dmz, which `hansard \
+                 dev` starts with --dmz-routers",
                 office.name
             );
             all.push(used.into_iter().map(|(index, _)| index).collect());
@@ -230,15 +230,15 @@ impl Cluster {
                 }
                 // Not as a cause, for which the program would advise flags that this command does not have.
                 Err(error @ (ClientError::Refused(_) | ClientError::Unauthenticated(_))) => {
-                    bail!("can't open a trunk to {grpc}: {error}; check --trunk-token (or HANSARD_TRUNK_TOKEN)")
+                    bail!("cannot open a trunk to {grpc}: {error}; check --trunk-token (or HANSARD_TRUNK_TOKEN)")
                 }
                 Err(error) => {
-                    bail!("can't open a trunk to {grpc}: {error}; --router takes the address of a gRPC listener")
+                    bail!("cannot open a trunk to {grpc}: {error}; --router takes the address of a gRPC listener")
                 }
             }
         }
         for Router { ws, .. } in routers.iter().filter(|_| has_sockets) {
-            ensure!(!ws.is_empty(), "people on sockets need the routers' addresses in --websocket; or say --sockets 0");
+            ensure!(!ws.is_empty(), "WebSocket users need the router addresses in --websocket; set it, or use --sockets 0");
             let (sessions, mut events) = Sockets::new(ca_pem.clone(), Vec::new()).connect(ws).await?;
             let token = issuer.token("load-controller", "Load controller", TOKEN_LIFE);
             sessions.open(0, Hello { token, cursors: Vec::new(), agent: AGENT.to_owned() })?;
@@ -260,7 +260,7 @@ impl Cluster {
             };
             let answer = tokio::time::timeout(scenario.pace.patience.duration(), first_answer).await;
             let advice =
-                || format!("can't sign in at {ws}; are the address, --issuer-key, --issuer and --audience right?");
+                || format!("cannot sign in at {ws}; check the address, --issuer-key, --issuer and --audience");
             if !answer.with_context(advice)?.with_context(advice)? {
                 return Err(refusal(&format!("the cluster at {ws}")));
             }

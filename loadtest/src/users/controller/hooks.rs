@@ -22,9 +22,9 @@ use crate::{
 /// Refuses hooks that name a process which is not there to be killed.
 pub(super) fn check(scenario: &Scenario, cluster: &Cluster, dev: Option<&Dev>) -> Result<()> {
     for name in scenario.hooks.iter().filter_map(Hook::process) {
-        ensure!(dev.is_some(), "a hook can kill or restart {name} only with --dev; else give it a command to `run`");
+        ensure!(dev.is_some(), "a hook can kill or restart {name} only with --dev; for other clusters, use a `run` command");
         let names: Vec<_> = cluster.servers()?.into_iter().map(|server| server.name).collect();
-        ensure!(names.iter().any(|one| one == name), "a hook names {name}, and there are only {}", names.join(", "));
+        ensure!(names.iter().any(|one| one == name), "a hook refers to the unknown process {name}; available processes: {}", names.join(", "));
     }
     Ok(())
 }
@@ -35,7 +35,7 @@ pub(super) async fn play(scenario: &Scenario, start: Instant, cluster: &Cluster,
     let deadline = start + scenario.duration.duration() + scenario.pace.patience.duration();
     let hooks = scenario.hooks.iter().map(async |hook: &Hook| {
         wait_until(hook.at).await;
-        let outcome = timeout_at(deadline, run(hook, cluster, dev, monitor)).await.context("it does not end");
+        let outcome = timeout_at(deadline, run(hook, cluster, dev, monitor)).await.context("timed out");
         if let Err(error) = outcome.flatten() {
             monitor.fail(format!("a hook failed: {error:#}"));
         }
@@ -43,7 +43,7 @@ pub(super) async fn play(scenario: &Scenario, start: Instant, cluster: &Cluster,
     let storms = scenario.storms.iter().map(async |storm: &Storm| {
         wait_until(storm.at).await;
         let whose = storm.office.as_deref().unwrap_or("all");
-        monitor.mark(MarkKind::Storm, format!("{:.0} % of {whose} lose their sessions", storm.share.0 * 100.0));
+        monitor.mark(MarkKind::Storm, format!("{:.0}% of {whose} users disconnect", storm.share.0 * 100.0));
     });
     join(join_all(storms), join_all(hooks)).await;
 }
@@ -57,14 +57,14 @@ async fn run(hook: &Hook, cluster: &Cluster, dev: Option<&Dev>, monitor: &Monito
             command.args(["-c", line]).stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
             let status =
                 command.envs(cluster.ready_file.iter().map(|path| ("HANSARD_READY_FILE", path))).status().await?;
-            ensure!(status.success(), "`{line}` ended with {status}");
+            ensure!(status.success(), "`{line}` failed with {status}");
         }
         (None, Some((name, dev))) => {
             let (kind, verb) = if hook.kill.is_some() { (MarkKind::Kill, "kill") } else { (MarkKind::Hook, "restart") };
             monitor.mark(kind, format!("{verb} {name}"));
             dev.control(verb, name).await?;
         }
-        (None, None) => bail!("it has nothing to do"),
+        (None, None) => bail!("the hook has no action"),
     }
     monitor.set_servers(cluster.servers()?);
     Ok(())

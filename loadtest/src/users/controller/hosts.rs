@@ -46,8 +46,8 @@ pub(super) fn share_out(plan: &Plan) -> Result<Vec<Range<u32>>> {
         let more = invited(plan, room).count();
         ensure!(
             more <= INVITATIONS,
-            "rooms {}: {more} people would have to be invited into one, and its owner may invite {INVITATIONS}; \
-             make private rooms smaller, or have fewer guests",
+            "rooms {}: one room needs {more} invitations, but its owner may send only {INVITATIONS}; use smaller \
+             private rooms or fewer guests",
             plan.group(room).name
         );
         invitations += more;
@@ -67,13 +67,13 @@ impl<'a> Hosts<'a> {
     pub(super) async fn prepare(plan: &'a Plan, shares: Vec<Range<u32>>, access: &Access, run: u64) -> Result<Self> {
         let (issuer, mut hosts) = (access.issuer()?, Vec::new());
         let token_life = TOKEN_LIFE + plan.scenario.duration.duration();
-        let has_book = outsiders::settle_rule_book(plan, access).await.context("can't read or put up the rule book")?;
+        let has_book = outsiders::settle_rule_book(plan, access).await.context("cannot read or activate the policy")?;
         // Under a rule book only operators can invite somebody who has never signed in, or give them a zone.
         let sign = if has_book { Issuer::operator_token } else { Issuer::token };
         for (index, share) in shares.into_iter().enumerate() {
             let token = sign(&issuer, &format!("load-host-{run:016x}-{index}"), "Load host", token_life);
             let config = access.config(0..access.routers.len(), token, plan.scenario.pace.patience.duration());
-            let advice = "a host can't sign in; are --issuer-key, --issuer and --audience right?";
+            let advice = "a room owner cannot sign in; check --issuer-key, --issuer and --audience";
             hosts.push((Client::connect(config).await.context(advice)?, share));
         }
         let mut this = Self { plan, hosts, rooms: Vec::new() };
@@ -92,7 +92,7 @@ impl<'a> Hosts<'a> {
             stream::iter(invited(plan, room)).map(&invite).buffer_unordered(CALLS).try_collect::<()>().await?;
             Ok(RoomState { id, ..RoomState::default() })
         };
-        this.rooms = this.for_each_room(create).await.context("can't make the rooms")?;
+        this.rooms = this.for_each_room(create).await.context("cannot create the rooms")?;
         Ok(this)
     }
 
@@ -102,7 +102,7 @@ impl<'a> Hosts<'a> {
             let room = &self.rooms[room as usize];
             Ok(RoomState { head: host.room(&room.id).await?.head_seq, ..room.clone() })
         };
-        self.rooms = self.for_each_room(read).await.context("can't ask where the rooms stand")?;
+        self.rooms = self.for_each_room(read).await.context("cannot read the latest seqs of the rooms")?;
         Ok(())
     }
 
@@ -120,7 +120,7 @@ impl<'a> Hosts<'a> {
                 after = page.to_seq;
             }
         };
-        self.for_each_room(read).await.context("can't read the rooms back")
+        self.for_each_room(read).await.context("cannot read the rooms back")
     }
 
     /// The results are in the order of the rooms.

@@ -74,7 +74,7 @@ pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
     if let Some(path) = &args.report {
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let can_be_made = folder.is_none_or(|folder| folder.is_dir()) && !path.is_dir();
-        ensure!(can_be_made, "can't write {}: --report takes a file in a directory that exists", path.display());
+        ensure!(can_be_made, "cannot write {}: --report requires a file in an existing directory", path.display());
     }
 
     let mut interrupts = Interrupts([signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?]);
@@ -122,14 +122,14 @@ impl Run<'_> {
         let monitor = Monitor::start(setup).await?;
         for member in team.members.iter().filter(|member| member.offset.uncertainty > CLOCK_UNCERTAINTY) {
             let (name, ms) = (&member.name, member.offset.uncertainty as f64 / 1e3);
-            monitor.warn(format!("The clock of {name} may be {ms:.1} ms off, and so may the times of deliveries."));
+            monitor.warn(format!("The clock of {name} may be off by {ms:.1} ms, which affects delivery latencies."));
         }
         if args.router_metrics.is_empty() != args.node_metrics.is_empty() {
-            monitor.warn("The servers' CPU is too low: give both --router-metrics and --node-metrics.");
+            monitor.warn("Server CPU usage is under-reported. Set both --router-metrics and --node-metrics.");
         }
         let outcome = interrupts.guard(steps::lead(self, &job, &mut team, &monitor)).await;
         if let Err(error) = &outcome {
-            monitor.fail(format!("the run broke off, and was not checked to its end: {error:#}"));
+            monitor.fail(format!("the run was aborted before verification finished: {error:#}"));
         }
         let results = monitor.finish().await;
         team.dismiss().await;
@@ -141,7 +141,7 @@ impl Run<'_> {
         let scenario = &self.plan.scenario;
         let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u32);
         let local = match (args.workers, args.remote_workers) {
-            (Some(0), None) => bail!("--workers 0 needs --remote-workers"),
+            (Some(0), None) => bail!("--workers 0 requires --remote-workers"),
             (Some(workers), _) => workers,
             (None, Some(_)) => 0,
             (None, None) => capacity::workers(scenario, capacity::sockets_per_process(), cores),
@@ -160,7 +160,7 @@ impl Run<'_> {
         let own = if self.dev.is_some() { ", started for this run on the same machine" } else { "" };
         let facts = [
             ("people", format!("{} on trunks and {} on WebSockets", scenario.count, scenario.sockets())),
-            ("rooms", format!("{}, the largest of {largest}; {memberships} memberships", rooms.count())),
+            ("rooms", format!("{}, the largest with {largest} members; {memberships} memberships", rooms.count())),
             ("duration", format!("{} s", scenario.duration.0 as f64 / SECOND as f64)),
             ("routers", format!("{}{own}", self.cluster.access.routers.len())),
             ("workers", team.members.len().to_string()),
@@ -178,7 +178,7 @@ impl Run<'_> {
 
 fn publish(results: &Results, args: &UsersArgs) -> Result<()> {
     let written = args.report.as_ref().map(|path| {
-        std::fs::write(path, results.html()).with_context(|| format!("can't write the report {}", path.display()))
+        std::fs::write(path, results.html()).with_context(|| format!("cannot write the report {}", path.display()))
     });
     let text = if args.output == Output::Json { results.json() } else { results.summary() };
     writeln!(std::io::stdout(), "{}", text.trim_end())?;

@@ -36,7 +36,7 @@ pub(super) async fn find_open_router(plan: &Plan, access: &Access) -> Result<Opt
         match Client::connect(config).await {
             Ok(_) => return Ok(Some(router.name.clone())),
             Err(ClientError::Refused(_)) => {}
-            Err(error) => return Err(error).context("can't try whether people from outside are kept out"),
+            Err(error) => return Err(error).context("cannot check that internal routers refuse external users"),
         }
     }
     Ok(None)

@@ -43,18 +43,18 @@ async fn listen(
     done: mpsc::Sender<Tally>,
 ) -> Result<()> {
     loop {
-        let (name, report) = reports.recv().await.context("all workers are lost")?;
-        match report.with_context(|| format!("{name} is lost"))? {
+        let (name, report) = reports.recv().await.context("lost the connection to all workers")?;
+        match report.with_context(|| format!("lost the connection to {name}"))? {
             Report::Interval(interval) => monitor.add(&name, *interval),
             Report::Receipts(more) => {
                 let mut by_room = receipts.borrow_mut();
                 for receipt in more {
-                    by_room.get_mut(receipt.room as usize).context("a receipt names no room")?.push(receipt);
+                    by_room.get_mut(receipt.room as usize).context("a worker reported a message in an unknown room")?.push(receipt);
                 }
             }
             Report::Done(tally) => done.send(tally).await?,
-            Report::Failed(why) => bail!("{name} gave up: {why}"),
-            Report::WhatTime | Report::Ready(_) => bail!("{name} begins anew"),
+            Report::Failed(why) => bail!("{name} failed: {why}"),
+            Report::WhatTime | Report::Ready(_) => bail!("{name} unexpectedly repeated its handshake"),
         }
     }
 }
@@ -74,7 +74,7 @@ impl Steps<'_> {
         let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run).await?;
         self.team.tell_rooms(&hosts.rooms).await?;
         if let Some(router) = outsiders::find_open_router(plan, &cluster.access).await? {
-            monitor.fail(format!("{router} does not stand in the DMZ, and let somebody from outside in"));
+            monitor.fail(format!("{router} is not in the DMZ, but admitted an external user"));
         }
 
         // Workers report whole seconds, and each counts for one phase. All later phases begin with one by themselves.
@@ -96,7 +96,7 @@ impl Steps<'_> {
         let (unanswered, end) = tokio::join!(playing, hooks).0?;
         monitor.was_active_for(between(start, end));
         if unanswered > 0 {
-            monitor.fail(format!("{unanswered} requests never got an answer"));
+            monitor.fail(format!("{unanswered} requests received no response"));
         }
         // The last deliveries may be the slowest, so they belong to the phase that counts.
         let (receipts, mut acked) = (receipts.take(), hosts.rooms.clone());
@@ -113,10 +113,10 @@ impl Steps<'_> {
         let probes = self.take(Step::Check).await?.refused_probes;
         let messages = receipts.iter().flatten().filter(|receipt| receipt.seq.is_some()).count();
         if messages == 0 {
-            monitor.warn("No message was sent, so no delivery was checked. Give a habit the action `write`.");
+            monitor.warn("No message was sent, so no delivery was checked. Add the action `write` to a [[habits]] table.");
         }
         let probes =
-            if probes > 0 { format!("; {probes} tries to read others' rooms were refused") } else { String::new() };
+            if probes > 0 { format!("; {probes} unauthorised read attempts were refused") } else { String::new() };
         monitor.mark(MarkKind::Note, format!("{messages} acked messages were checked{probes}"));
         Ok(())
     }
@@ -126,7 +126,7 @@ impl Steps<'_> {
         self.team.order(Order::Step(step)).await?;
         let mut sum = Tally::default();
         for _ in &self.team.members {
-            let tally = self.done.recv().await.context("all workers are lost")?;
+            let tally = self.done.recv().await.context("lost the connection to all workers")?;
             sum.refused_probes += tally.refused_probes;
             sum.unanswered += tally.unanswered;
         }

@@ -52,13 +52,13 @@ impl Team {
     pub(super) async fn gather(args: &UsersArgs, local: u32, sources: &[IpAddr], clock: Clock) -> Result<Self> {
         let secret = args.secret.clone().map_or_else(Secret::random, Ok)?;
         let address = args.listen.unwrap_or((Ipv4Addr::LOCALHOST, 0).into());
-        let listener = TcpListener::bind(address).await.with_context(|| format!("can't listen on {address}"))?;
+        let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
         let mut team = Self { members: Vec::new(), processes: JoinSet::new(), listeners: JoinSet::new() };
         for _ in 0..local {
             team.start_worker(listener.local_addr()?, &secret, sources)?;
         }
         if let Some(remote) = args.remote_workers {
-            eprintln!("hansard: waiting for {remote} of `hansard load worker --controller {}`", listener.local_addr()?);
+            eprintln!("hansard: waiting for {remote} remote workers; start each with `hansard load worker --controller {}`", listener.local_addr()?);
         }
         let (count, deadline) = ((local + args.remote_workers.unwrap_or(0)) as usize, Instant::now() + GATHERING);
         let mut handshakes = JoinSet::new();
@@ -75,14 +75,14 @@ impl Team {
                         let name = format!("worker{}{machine}", team.members.len() + 1);
                         team.members.push(Member { name, offset, sender, receiver: Some(receiver) });
                     }
-                    (from, Err(error)) => eprintln!("hansard: {from} is not taken as a worker: {error:#}"),
+                    (from, Err(error)) => eprintln!("hansard: rejected a worker connection from {from}: {error:#}"),
                 },
                 Some(ended) = team.processes.join_next() => {
                     let output = ended??;
-                    bail!("a worker ended ({}): {}", output.status, String::from_utf8_lossy(&output.stderr).trim());
+                    bail!("a worker exited ({}): {}", output.status, String::from_utf8_lossy(&output.stderr).trim());
                 }
                 () = sleep_until(deadline) => {
-                    bail!("only {} of {count} workers came in {GATHERING:?}", team.members.len());
+                    bail!("only {} of {count} workers connected within {GATHERING:?}", team.members.len());
                 }
             }
         }
@@ -108,7 +108,7 @@ impl Team {
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
-            .context("can't start a worker")?;
+            .context("cannot start a worker")?;
         self.processes.spawn(child.wait_with_output());
         Ok(())
     }
@@ -119,10 +119,10 @@ impl Team {
         for (worker, member) in (0..).zip(&mut self.members) {
             member.send(&Order::Job(Box::new(Job { worker, ..job.clone() }))).await?;
             let (name, forward) = (member.name.clone(), forward.clone());
-            let mut receiver = member.receiver.take().context("it has a job")?;
+            let mut receiver = member.receiver.take().context("the worker already has a job")?;
             self.listeners.spawn(async move {
                 loop {
-                    let report = timeout(SILENCE, receiver.receive()).await.context("it has fallen silent").flatten();
+                    let report = timeout(SILENCE, receiver.receive()).await.context("the worker stopped responding").flatten();
                     let is_last = report.is_err();
                     if forward.send((name.clone(), report)).await.is_err() || is_last {
                         return;
@@ -161,7 +161,7 @@ impl Team {
 
 impl Member {
     async fn send(&mut self, order: &Order) -> Result<()> {
-        self.sender.send(order).await.with_context(|| format!("{} is lost", self.name))
+        self.sender.send(order).await.with_context(|| format!("lost the connection to {}", self.name))
     }
 }
 
@@ -172,7 +172,7 @@ async fn greet(stream: TcpStream, secret: &Secret, clock: Clock) -> Result<(Offs
         match timeout(SILENCE, receiver.receive()).await?? {
             Report::WhatTime => sender.send(&Order::Time(clock.now())).await?,
             Report::Ready(offset) => return Ok((offset, sender, receiver)),
-            _ => bail!("it reports before it has a job"),
+            _ => bail!("the worker sent a report before it had a job"),
         }
     }
 }

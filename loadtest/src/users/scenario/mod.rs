@@ -47,12 +47,12 @@ impl Source {
             Ok(text) => text.to_owned(),
             Err(error) if path.extension().is_none() && !path.exists() => return Err(error),
             Err(_) => {
-                let unreadable = || format!("can't read the scenario {name}");
+                let unreadable = || format!("cannot read the scenario {name}");
                 let file = std::fs::File::open(path).with_context(unreadable)?;
                 let text =
                     std::io::read_to_string(std::io::Read::take(file, FILE_BYTES + 1)).with_context(unreadable)?;
                 if text.len() as u64 > FILE_BYTES {
-                    bail!("{name} is no scenario: it has more than {FILE_BYTES} bytes");
+                    bail!("the scenario file {name} exceeds the limit of {FILE_BYTES} bytes");
                 }
                 text
             }
@@ -73,14 +73,14 @@ impl Source {
             validate::check(&scenario)?;
             Ok(scenario)
         };
-        read().with_context(|| format!("the scenario {} can't be run", self.name))
+        read().with_context(|| format!("invalid scenario {}", self.name))
     }
 }
 
 /// The text of a scenario that is built in.
 pub(crate) fn ready(name: &str) -> Result<&'static str> {
     let text = READY.iter().find(|ready| ready.0 == name).map(|ready| ready.1);
-    text.with_context(|| format!("no scenario is called {name}; there are {}", READY.map(|ready| ready.0).join(", ")))
+    text.with_context(|| format!("unknown scenario {name}; built-in scenarios: {}", READY.map(|ready| ready.0).join(", ")))
 }
 
 /// Who does what, and when.

@@ -23,7 +23,7 @@ fn ready_scenarios_can_be_planned_at_any_size_and_length() {
 
 #[test]
 fn the_example_of_the_reference_is_a_scenario() {
-    let page = include_str!("../../../../docs/load-scenarios.md");
+    let page = include_str!("../../../../docs/load-test/scenarios.md");
     let text = page.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
     Source { text: text.into(), ..Source::default() }.read().unwrap();
 }
@@ -34,21 +34,21 @@ fn says_what_is_wrong() {
         ("larges = 5", "unknown field `larges`, expected one of"),
         ("larges = 5", "line 4"),
         ("largest = 3", "rooms room: smallest (5) is above largest (3)"),
-        ("share = 25", "write a quarter as 0.25"),
+        ("share = 25", "write 25% as 0.25"),
         ("speak_every = \"0%\"", "speak_every must be at least 1ms"),
-        ("[[habits]]\nthink = \"soon\"", "write it like 250ms"),
-        ("[[habits]]\nthink = 30", "a span of time with its unit stands in quotes, like \"90s\""),
-        ("[day]\nbegins = 09:00:00", "a time of day stands in quotes"),
+        ("[[habits]]\nthink = \"soon\"", "such as 250ms"),
+        ("[[habits]]\nthink = 30", "a duration must be a quoted string, such as \"90s\""),
+        ("[day]\nbegins = 09:00:00", "a time of day must be a quoted string"),
         ("[[habits]]\nactions = { probe = 1 }", "a probe needs [[rooms]] with private = true"),
-        ("[[habits]]\nshare = nan", "is not from 0"),
-        ("[[storms]]\nat = \"11s\"\nshare = 1", "11s is after the run's end"),
-        ("[[storms]]\nat = \"1s\"\nshare = 1\noffice = \"rome\"", "no office is called rome"),
+        ("[[habits]]\nshare = nan", "is not between 0"),
+        ("[[storms]]\nat = \"11s\"\nshare = 1", "11s is after the end of the run"),
+        ("[[storms]]\nat = \"1s\"\nshare = 1\noffice = \"rome\"", "unknown office rome"),
         ("[[hooks]]\nat = \"50%\"", "exactly one of run, kill and restart"),
-        ("[day]\nbegins = \"25:00\"", "no time of day"),
+        ("[day]\nbegins = \"25:00\"", "invalid time of day"),
     ] {
         let refusal = refusal(&format!("{SMALL}{addition}"));
         assert!(refusal.contains(expected), "{refusal}");
     }
-    assert!(Source::find("office").unwrap_err().to_string().contains("there are office-day, "));
-    assert!(Source::find("absent.toml").unwrap_err().to_string().contains("can't read the scenario absent.toml"));
+    assert!(Source::find("office").unwrap_err().to_string().contains("built-in scenarios: office-day, "));
+    assert!(Source::find("absent.toml").unwrap_err().to_string().contains("cannot read the scenario absent.toml"));
 }

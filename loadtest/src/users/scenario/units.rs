@@ -15,7 +15,7 @@ const LONGEST: u64 = 7 * 24 * HOUR;
 fn quoted(value: toml::Value, what: &str, example: &str) -> Result<String, String> {
     match value {
         toml::Value::String(text) => Ok(text),
-        _ => Err(format!("{what} stands in quotes, like {example}")),
+        _ => Err(format!("{what} must be a quoted string, such as {example}")),
     }
 }
 
@@ -48,7 +48,7 @@ impl FromStr for Span {
     fn from_str(text: &str) -> Result<Self, String> {
         let span = microseconds(text).filter(|span| *span >= 1_000).map(Self);
         span.ok_or_else(|| {
-            format!("{text:?} is no span of time from 1ms to 168h; write it like 250ms, 90s, 1.5m or 8h")
+            format!("invalid duration {text:?}: expected 1ms to 168h, such as 250ms, 90s, 1.5m or 8h")
         })
     }
 }
@@ -57,7 +57,7 @@ impl TryFrom<toml::Value> for Span {
     type Error = String;
 
     fn try_from(value: toml::Value) -> Result<Self, String> {
-        let text = quoted(value, "a span of time with its unit", r#""90s" or "1.5m""#)?;
+        let text = quoted(value, "a duration", r#""90s" or "1.5m""#)?;
         text.parse()
     }
 }
@@ -84,12 +84,12 @@ impl TryFrom<toml::Value> for Moment {
     type Error = String;
 
     fn try_from(value: toml::Value) -> Result<Self, String> {
-        let text = quoted(value, "a moment", r#""30s" or "40%""#)?;
+        let text = quoted(value, "a time offset", r#""30s" or "40%""#)?;
         let moment = match text.strip_suffix('%') {
             Some(number) => number.trim().parse().ok().filter(|n| (0.0..=100.0).contains(n)).map(Self::Percent),
             None => microseconds(&text).map(Self::Microseconds),
         };
-        moment.ok_or_else(|| format!("{text:?} is no moment of the run; write it like 30s, 2m or 40%"))
+        moment.ok_or_else(|| format!("invalid time offset {text:?}: expected a duration or a percentage, such as 30s, 2m or 40%"))
     }
 }
 
@@ -106,7 +106,7 @@ impl TryFrom<toml::Value> for TimeOfDay {
         let read = text.split_once(':').and_then(|(hour, minute)| Some((hour.parse().ok()?, minute.parse().ok()?)));
         match read {
             Some((hour @ 0..24_u8, minute @ 0..60_u8)) => Ok(Self(f64::from(hour) + f64::from(minute) / 60.0)),
-            _ => Err(format!("{text:?} is no time of day; write it like 09:00 or 17:30")),
+            _ => Err(format!("invalid time of day {text:?}: expected HH:MM, such as 09:00 or 17:30")),
         }
     }
 }
@@ -121,7 +121,7 @@ impl TryFrom<f64> for Fraction {
 
     fn try_from(number: f64) -> Result<Self, String> {
         let fraction = (0.0..=1.0).contains(&number).then_some(Self(number));
-        fraction.ok_or_else(|| format!("{number} is not from 0 to 1; write a quarter as 0.25"))
+        fraction.ok_or_else(|| format!("{number} is not between 0 and 1; write 25% as 0.25"))
     }
 }
 
@@ -135,6 +135,6 @@ impl TryFrom<f64> for Weight {
 
     fn try_from(number: f64) -> Result<Self, String> {
         let weight = (0.0..=1e9).contains(&number).then_some(Self(number));
-        weight.ok_or_else(|| format!("{number} is not from 0 to 1,000,000,000"))
+        weight.ok_or_else(|| format!("{number} is not between 0 and 1,000,000,000"))
     }
 }

@@ -26,23 +26,23 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
     let lists = [offices.len(), habits.len(), rooms.len(), ramps.len(), storms.len(), hooks.len()];
     ensure!(lists.iter().all(|items| *items <= LIST_ITEMS), "no list may have more than {LIST_ITEMS} tables");
 
-    ensure!(offices.iter().any(|office| office.share.0 > 0.0), "[[offices]]: give one a share above 0");
+    ensure!(offices.iter().any(|office| office.share.0 > 0.0), "[[offices]]: at least one share must be above 0");
     for office in offices {
         let name = &office.name;
-        ensure!((-14.0..=14.0).contains(&office.utc_offset), "office {name}: utc_offset is in hours, from -14 to 14");
+        ensure!((-14.0..=14.0).contains(&office.utc_offset), "office {name}: utc_offset must be between -14 and 14 hours");
     }
     scenario.day.as_ref().map(check_day).transpose().context("[day]")?;
 
-    ensure!(!rooms.is_empty(), "add a table [[rooms]]");
+    ensure!(!rooms.is_empty(), "at least one [[rooms]] table is required");
     for group in rooms {
         check_rooms(group, *duration).with_context(|| format!("rooms {}", group.name))?;
     }
     let per_person: u32 = rooms.iter().map(|group| u32::from(group.per_person)).sum();
     ensure!(per_person <= ROOMS_PER_PERSON, "[[rooms]]: per_person adds up to more than {ROOMS_PER_PERSON}");
     let memberships = u64::from(per_person) * u64::from(scenario.people());
-    ensure!(memberships <= MEMBERSHIPS, "people times rooms per person is more than {MEMBERSHIPS}");
+    ensure!(memberships <= MEMBERSHIPS, "the number of users multiplied by the rooms per user exceeds {MEMBERSHIPS}");
 
-    ensure!(habits.iter().any(|habit| habit.share.0 > 0.0), "[[habits]]: give one a share above 0");
+    ensure!(habits.iter().any(|habit| habit.share.0 > 0.0), "[[habits]]: at least one share must be above 0");
     for habit in habits {
         check_habit(habit).with_context(|| format!("habit {}", habit.name))?;
     }
@@ -54,29 +54,30 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
         let seconds = at as f64 / SECOND as f64;
         ensure!(
             at <= end,
-            "[[{table}]]: {seconds}s is after the run's end; a moment like \"40%\" moves with --duration"
+            "[[{table}]]: {seconds}s is after the end of the run; use a percentage such as \"40%\" to scale with \
+             --duration"
         );
         Ok(())
     };
     for ramp in ramps {
         within("ramps", ramp.at)?;
-        ensure!(ramp.online.is_some() || ramp.activity.is_some(), "[[ramps]]: say online, activity, or both");
-        ensure!(ramp.activity.is_none_or(|activity| activity.0 <= 1_000.0), "[[ramps]]: activity is at most 1000");
+        ensure!(ramp.online.is_some() || ramp.activity.is_some(), "[[ramps]]: set online, activity, or both");
+        ensure!(ramp.activity.is_none_or(|activity| activity.0 <= 1_000.0), "[[ramps]]: activity must be at most 1000");
     }
-    ensure!(ramps.is_sorted_by_key(|ramp| ramp.at.within(*duration)), "[[ramps]]: put them in the order of time");
+    ensure!(ramps.is_sorted_by_key(|ramp| ramp.at.within(*duration)), "[[ramps]]: the tables must be in chronological order");
     for storm in storms {
         within("storms", storm.at)?;
         if let Some(name) = &storm.office {
-            ensure!(offices.iter().any(|office| office.name == *name), "[[storms]]: no office is called {name}");
+            ensure!(offices.iter().any(|office| office.name == *name), "[[storms]]: unknown office {name}");
         }
     }
     for hook in hooks {
         within("hooks", hook.at)?;
         let commands = [&hook.run, &hook.kill, &hook.restart].into_iter().flatten().count();
-        ensure!(commands == 1, "[[hooks]]: say exactly one of run, kill and restart in each");
+        ensure!(commands == 1, "[[hooks]]: set exactly one of run, kill and restart in each table");
     }
     for phase in scenario.thresholds.iter().filter_map(|threshold| threshold.phase()) {
-        ensure!(PHASES.contains(&phase), "thresholds: no phase is called {phase}; there are {}", PHASES.join(", "));
+        ensure!(PHASES.contains(&phase), "thresholds: unknown phase {phase}; valid phases: {}", PHASES.join(", "));
     }
     Ok(())
 }
@@ -85,24 +86,24 @@ fn check_day(day: &Day) -> Result<()> {
     let hours = (day.work[1].0 - day.work[0].0).rem_euclid(24.0);
     ensure!(hours > 0.0, "work must begin and end at different times");
     let spread = day.spread.map_or(0.0, |spread| spread.hours());
-    ensure!(2.0 * spread < hours.min(24.0 - hours), "spread must be less than half of the working and the free hours");
+    ensure!(2.0 * spread < hours.min(24.0 - hours), "spread must be less than half of both the working and the non-working hours");
     Ok(())
 }
 
 fn check_rooms(group: &RoomGroup, duration: Span) -> Result<()> {
     ensure!(group.speak_every.is_none_or(|every| every.within(duration) >= 1_000), "speak_every must be at least 1ms");
-    ensure!((1..=64).contains(&group.name.len()), "a name has 1 to 64 bytes");
+    ensure!((1..=64).contains(&group.name.len()), "name must be 1 to 64 bytes long");
     ensure!(group.per_person > 0, "per_person must be at least 1");
     ensure!(group.smallest >= 2, "smallest must be at least 2");
     ensure!(group.smallest <= group.largest, "smallest ({}) is above largest ({})", group.smallest, group.largest);
-    ensure!(group.largest <= ROOM_MEMBERS, "a room holds at most {ROOM_MEMBERS} people beside its owner");
+    ensure!(group.largest <= ROOM_MEMBERS, "a room can have at most {ROOM_MEMBERS} members besides its owner");
     Ok(())
 }
 
 fn check_habit(habit: &Habit) -> Result<()> {
     let ([shortest, longest], least) = (habit.text_bytes, text::SHORTEST);
     let fits = least <= shortest && shortest <= longest && longest <= TEXT_BYTES;
-    ensure!(fits, "text_bytes is [shortest, longest], both from {least} to {TEXT_BYTES}");
+    ensure!(fits, "text_bytes must be [shortest, longest], both between {least} and {TEXT_BYTES}");
     ensure!((1..=FILE_BYTES).contains(&habit.file_bytes), "file_bytes must be from 1 to {FILE_BYTES}");
     Ok(())
 }

@@ -53,7 +53,7 @@ impl Crowd {
             View::Other => match frame.decode()? {
                 Some(Frame::Welcome(_)) => self.on_welcome(person, now),
                 Some(Frame::Followed(followed)) => {
-                    if let Some(follow) = self.follows.permit(person, &followed.room, "a follow", &mut self.recorder) {
+                    if let Some(follow) = self.follows.permit(person, &followed.room, "a subscription to the events", &mut self.recorder) {
                         self.on_followed(person, follow, now);
                     }
                 }
@@ -64,7 +64,7 @@ impl Crowd {
                 }
                 Some(Frame::Gap(gap)) => self.follows.on_gap(person, &gap, &mut self.recorder),
                 Some(Frame::Typing(typing)) => {
-                    self.follows.permit(person, &typing.room, "the typing", &mut self.recorder);
+                    self.follows.permit(person, &typing.room, "a typing indicator", &mut self.recorder);
                 }
                 Some(Frame::Refusal(refusal)) => self.on_refusal(person, refusal, now)?,
                 Some(Frame::Reply(reply)) => match reply.outcome {
@@ -140,7 +140,7 @@ impl Crowd {
             return Ok(());
         }
         match kind {
-            Kind::Join => bail!("{} can't join room {}: {}", subject(person), self.follows.room_id(room), self.trouble),
+            Kind::Join => bail!("{} cannot join room {}: {}", subject(person), self.follows.room_id(room), self.trouble),
             Kind::Send => self.receipts.push(Receipt { room, person, number, seq: None }),
             _ => {}
         }

@@ -104,8 +104,8 @@ impl Crowd {
         let (sockets, most) = (plan.sockets_among(numbers.clone()), capacity::sockets_per_process());
         ensure!(
             sockets <= most,
-            "{sockets} sockets are its share, and its limit of open files allows {most}; \
-             add workers or raise `ulimit -n`"
+            "this worker needs {sockets} sockets, but its open file limit allows {most}; add workers or raise \
+             `ulimit -n`"
         );
         let follows = Follows::new(&plan.rooms, numbers.clone());
         Ok(Self {
@@ -247,7 +247,7 @@ impl Crowd {
         }
         match self.step {
             Step::Join | Step::Follow if remaining > 0 => {
-                bail!("nobody has signed in, joined or begun to follow for {stood_still:.0?}: {}", self.trouble)
+                bail!("no user has signed in, joined or followed a room for {stood_still:.0?}: {}", self.trouble)
             }
             Step::Run(_) => self.give_up_requests(),
             Step::Check => self.follows.finish(&mut self.recorder),

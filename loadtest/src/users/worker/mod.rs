@@ -35,11 +35,11 @@ const CLOCK_SAMPLES: usize = 16;
 /// Works for a controller until its run is over.
 pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
     let controller = format!("the controller at {}", args.controller);
-    let stream = connect(&args.controller).await.with_context(|| format!("can't reach {controller}"))?;
+    let stream = connect(&args.controller).await.with_context(|| format!("cannot reach {controller}"))?;
     let work = async {
         let (mut sender, mut receiver) = link::establish(stream, &args.secret, Side::Worker).await?;
         let clock = synchronise(&mut sender, &mut receiver).await?;
-        let Order::Job(job) = receiver.receive().await? else { bail!("it gave no job") };
+        let Order::Job(job) = receiver.receive().await? else { bail!("the controller sent no job") };
         let outcome = work(*job, args.source, clock, &mut sender, receiver).await;
         if let Err(error) = &outcome {
             // If the link is what has failed, the controller knows.
@@ -47,7 +47,7 @@ pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
         }
         outcome
     };
-    work.await.with_context(|| format!("can't work for {controller}"))
+    work.await.with_context(|| format!("cannot run the job from {controller}"))
 }
 
 async fn connect(address: &str) -> std::io::Result<TcpStream> {
@@ -68,7 +68,7 @@ async fn synchronise(sender: &mut Sender, receiver: &mut Receiver) -> Result<Clo
     for _ in 0..CLOCK_SAMPLES {
         let asked = clock.now();
         sender.send(&Report::WhatTime).await?;
-        let Order::Time(time) = receiver.receive().await? else { bail!("it does not tell the time") };
+        let Order::Time(time) = receiver.receive().await? else { bail!("the controller did not answer the clock synchronisation request") };
         best = std::cmp::min_by_key(best, Offset::measure(asked, time, clock.now()), |offset| offset.uncertainty);
     }
     sender.send(&Report::Ready(best)).await?;
@@ -91,7 +91,7 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
                 Order::Rooms { first, states } => crowd.follows.update_rooms(first, states),
                 Order::Step(step) => crowd.begin(step),
                 Order::Exit => return Ok(()),
-                Order::Time(_) | Order::Job(_) => bail!("it gave a second job"),
+                Order::Time(_) | Order::Job(_) => bail!("the controller sent a second job"),
             },
             Some((carrier, news)) = news.recv() => crowd.on_news(carrier, news)?,
             Some(transfer) = crowd.transfers.join_next() => crowd.on_transfer(transfer?),
