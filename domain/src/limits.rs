@@ -1,77 +1,77 @@
-//! Every bound, with its unit and its reason.
+//! All limits, with their units and rationale.
 
-/// Bytes of a message's text: what people type, with room for a pasted stack trace; fits a client frame.
+/// Bytes in a message's text. Allows a pasted stack trace and still fits in a client frame.
 pub const MAX_TEXT_BYTES: usize = 16_384;
-/// Bytes of a room's name: one line of a list.
+/// Bytes in a room name, which should fit on one line.
 pub const MAX_NAME_BYTES: usize = 128;
-/// Bytes of a room's topic: a paragraph.
+/// Bytes in a room topic: about a paragraph.
 pub const MAX_TOPIC_BYTES: usize = 1_024;
-/// Bytes of a reason: a paragraph for the record.
+/// Bytes in a reason for the audit log: about a paragraph.
 pub const MAX_REASON_BYTES: usize = 1_024;
-/// Bytes of a reaction: the longest emoji there are, of several joined characters, have 35.
+/// Bytes in a reaction. The longest joined emoji sequences have 35.
 pub const MAX_REACTION_BYTES: usize = 40;
-/// People whom a message mentions by name: a table's round, not a list of addresses.
+/// Users mentioned by name in a message. Mentions are not meant as a mailing list.
 pub const MAX_MENTIONS: usize = 50;
-/// Groups that a message mentions.
+/// Groups mentioned in a message.
 pub const MAX_MENTION_GROUPS: usize = 10;
-/// People who are told that a message mentions them, by name or with a group: each has a row that changes. More stand
-/// for everybody in the room, who have one row together.
+/// Users notified individually of a mention, by name or through a group. Each costs a row update. A larger set is
+/// treated as a mention of the entire room, which uses one shared row.
 pub const MAX_MENTIONED: usize = 256;
-/// The newest messages that mention somebody, of each room.
+/// Mentions kept per user and room. The newest are kept.
 pub const MAX_MENTIONS_KEPT: usize = 100;
-/// Pins of a room: what a list shows at a glance.
+/// Pinned messages per room, so that they fit in one list.
 pub const MAX_PINS: usize = 100;
-/// Messages that a person saves of one room: they are one row, which every change writes anew.
+/// Saved messages per user and room. They share one row, which every change rewrites.
 pub const MAX_SAVED: usize = 200;
-/// People in a group talk. More are not known by their names alone.
+/// Members of a group DM. A longer list of names would not work as a title.
 pub const MAX_GROUP_TALK: u64 = 7;
-/// Those who are told of a thread's replies, besides whoever began it: the last ones to write there or to follow it.
-/// Each reply writes two rows for each.
+/// Followers of a thread, besides its author. The most recent repliers and followers are kept. Each reply writes two
+/// rows per follower.
 pub const MAX_PARTICIPANTS: usize = 50;
-/// Scheduled messages of a person in one room: they are one row.
+/// Scheduled messages per user and room. They share one row.
 pub const MAX_SCHEDULED: usize = 50;
-/// Days ahead for which a message is scheduled, or until which it is to be confirmed.
+/// Days ahead for a scheduled message or a confirmation deadline.
 pub const MAX_DAYS_AHEAD: i64 = 366;
-/// Requests for confirmations that a person makes in a shard on one day. Each may lead to two e-mails for every member.
+/// Confirmation requests per user, shard and day. Each can cause two e-mails to every member.
 pub const MAX_ACK_REQUESTS_A_DAY: u64 = 50;
-/// Minutes after a reminder to confirm a message in which its author can't send another.
+/// Minimum minutes between an author's reminders to confirm a message.
 pub const REMINDER_PAUSE_MINUTES: i64 = 60;
-/// Threads of one room that a person's list of followed ones has: they are one row, which every reply writes anew.
+/// Followed threads per user and room. They share one row, which every reply rewrites.
 pub const MAX_FOLLOWED_THREADS: usize = 100;
-/// Bytes of a meeting's link. Those of Teams have some 300.
+/// Bytes in a meeting link. Teams links have about 300.
 pub const MAX_CALL_LINK_BYTES: usize = 1_024;
-/// The newest replies that a thread's row names, so that a look at it tells who takes part and what is unread.
+/// Recent replies stored in a thread's row, so that one read yields the participants and the unread count.
 pub const MAX_LATEST_REPLIES: usize = 20;
-/// People who take part in a thread, as pages of history name them.
+/// Participants listed in a thread summary.
 pub const MAX_THREAD_PEOPLE: usize = 5;
-/// Bytes of an id in content: hexadecimal digits.
+/// Bytes in an id that is stored in content as hexadecimal digits.
 pub const ID_TEXT_BYTES: usize = 32;
-/// Bytes of the people whom content mentions.
+/// Bytes in the encoded list of mentioned users.
 pub const MAX_MENTIONS_BYTES: usize = MAX_MENTIONS * ID_TEXT_BYTES;
-/// Bytes of the groups that content mentions.
+/// Bytes in the encoded list of mentioned groups.
 pub const MAX_MENTION_GROUPS_BYTES: usize = MAX_MENTION_GROUPS * ID_TEXT_BYTES;
-/// What a message can have been reacted with: more than fit beside it, and a page has those of 1,000 messages.
+/// Distinct reactions per message. More would not fit on screen, and a page carries the reactions of 1,000 messages.
 pub const MAX_REACTION_KINDS: usize = 20;
-/// Files of a message: more are an archive.
+/// Attachments per message. Larger sets can be sent as an archive.
 pub const MAX_FILES: usize = 10;
-/// Bytes of a file's name: what file systems take.
+/// Bytes in a file name, as in common file systems.
 pub const MAX_FILE_NAME_BYTES: usize = 255;
-/// Bytes of a media type: the two names of one have at most 127 by RFC 6838, and hardly any has 100 in all.
+/// Bytes in a media type. RFC 6838 allows 127 for each of its two parts, but few types reach 100 in total.
 pub const MAX_MEDIA_TYPE_BYTES: usize = 127;
-/// Bytes of the files that content names: id, key, hash, size, type and name of each, and what stands between them.
+/// Bytes in the encoded attachments: each file's id, key, hash, size, type and name, plus separators.
 pub const MAX_FILES_BYTES: usize =
     MAX_FILES * (ID_TEXT_BYTES + 64 + 64 + 20 + MAX_MEDIA_TYPE_BYTES + MAX_FILE_NAME_BYTES + 6);
-/// Bytes of what a scanner says of a file: its version, and what it found.
+/// Bytes in a scan verdict: the scanner's version and its finding.
 pub const MAX_VERDICT_BYTES: usize = 1_024;
-/// Bytes of a token's subject: identity providers stay below 255.
+/// Bytes in a token's subject. Identity providers stay below 255.
 pub const MAX_SUBJECT_BYTES: usize = 256;
-/// Bytes of a token's issuer: a URL.
+/// Bytes in a token's issuer URL.
 pub const MAX_ISSUER_BYTES: usize = 256;
 /// Bytes of a token's id (`jti`).
 pub const MAX_TOKEN_ID_BYTES: usize = 256;
 /// Bytes of a node's name, site or address: a DNS name and a port.
 pub const MAX_NODE_TEXT_BYTES: usize = 262;
-/// Bytes of encoded content: every field at its bound, and their tags.
+/// Bytes in encoded content, with every field at its limit, plus tags.
 pub const MAX_CONTENT_BYTES: usize = MAX_TEXT_BYTES
     + MAX_NAME_BYTES
     + MAX_TOPIC_BYTES
@@ -86,156 +86,155 @@ pub const MAX_CONTENT_BYTES: usize = MAX_TEXT_BYTES
     + ID_TEXT_BYTES
     + MAX_FOUND_RULES_BYTES
     + 64;
-/// Bytes of sealed content: content, and what a cipher adds.
+/// Bytes in encrypted content, including the cipher's overhead.
 pub const MAX_SEALED_BYTES: usize = MAX_CONTENT_BYTES + 64;
 /// Bytes of a nonce: the longest of the AEADs in use (XChaCha20, AES-GCM-SIV).
 pub const MAX_NONCE_BYTES: usize = 24;
-/// Commands in one Raft entry: what the proposer takes at once.
+/// Commands that the proposer puts in one Raft entry.
 pub const MAX_BATCH_COMMANDS: usize = 1_024;
-/// Bytes of one Raft entry, but for the command that crosses the bound: keeps replication frames short.
+/// Bytes in one Raft entry, which the last command may exceed. Keeps replication frames short.
 pub const MAX_BATCH_BYTES: usize = 256 * 1_024;
-/// Commands in one entry of the meta group: it is rarely written.
+/// Commands in one entry of the `meta` group, which has few writes.
 pub const MAX_META_COMMANDS: usize = 256;
-/// Bytes of a meta command: a founding with all nodes and shards.
+/// Bytes in a `meta` command. Sized for a bootstrap command with all nodes and shards.
 pub const MAX_META_BYTES: usize = 256 * 1_024;
 /// Entries in a page.
 pub const MAX_PAGE: usize = 1_000;
-/// Entries in a page when the caller does not say.
+/// The default number of entries in a page.
 pub const DEFAULT_PAGE: usize = 100;
-/// Bytes of content in a page, but for the entry that crosses the bound.
+/// Bytes of content in a page, which the last entry may exceed.
 pub const MAX_PAGE_BYTES: usize = 1_024 * 1_024;
-/// Messages on a page of what a search found: more than anybody looks through at once.
+/// Search results per page: more than a user reads at once.
 pub const MAX_FOUND: usize = 100;
-/// Messages on such a page when the caller does not say.
+/// The default number of search results per page.
 pub const DEFAULT_FOUND: usize = 20;
-/// Bytes of content on such a page, but for the message that crosses the bound.
+/// Bytes of content in a page of search results, which the last message may exceed.
 pub const MAX_FOUND_BYTES: usize = 64 * 1_024;
-/// Bytes of what people type to search.
+/// Bytes in a search query.
 pub const MAX_QUERY_BYTES: usize = 1_024;
-/// The age of the oldest view that a reader may ask for, milliseconds: who puts up with more wants a copy, not a room.
+/// Milliseconds of staleness that a reader may allow. Older data is no longer a useful view of a live room.
 pub const MAX_STALENESS_MS: u32 = 60_000;
-/// Members of a room: an announcement room of a large company.
+/// Members per room. Sized for a large company's announcement room.
 pub const MAX_ROOM_MEMBERS: u64 = 100_000;
-/// Spells of membership that a member row keeps; the oldest are forgotten, and their history is hidden again.
+/// Membership periods kept per member. The oldest are dropped, which hides their history again.
 pub const MAX_INTERVALS: usize = 64;
-/// Rooms that one person creates in a day: a team's whole structure, not everybody's list of rooms.
+/// Rooms created per user and day. Enough to set up a team, but not to flood the room list.
 pub const MAX_ROOMS_A_DAY: u64 = 1_000;
-/// Invitations of one person in a day, and direct rooms that the person begins, in each shard: a department's announcement
-/// room.
+/// Invitations and new direct message rooms per user, shard and day. Enough to fill a department's announcement room.
 pub const MAX_INVITATIONS_A_DAY: u64 = 10_000;
-/// People who get an id in a day because one person asked for it, before they first came: a company's staff.
+/// Ids that one user can create per day for users who have not signed in yet. Enough for a company's staff.
 pub const MAX_PEOPLE_A_DAY: u64 = 10_000;
-/// Credentials of a person: browsers, tokens and passkeys, as many as anybody looks through.
+/// Credentials (browsers, tokens and passkeys) per user, so that the list stays reviewable.
 pub const MAX_CREDENTIALS: usize = 100;
 /// Bytes of a password's hash or of a passkey.
 pub const MAX_DATA_BYTES: usize = 4_096;
-/// Bytes of what is kept with an account, in one text.
+/// Bytes in one text stored with an account.
 pub const MAX_NOTES_BYTES: usize = 8_192;
-/// Seconds that a token, an invitation or a browser's session may be good for.
+/// The maximum lifetime of a token, invitation or browser session, in seconds.
 pub const CREDENTIAL_LIFE_S: i64 = 400 * 24 * 3_600;
-/// Seconds that an invitation is good for, unless whoever invites says it: a week, as people are away.
+/// The default lifetime of an invitation in seconds: a week, because the invitee may be away.
 pub const INVITATION_LIFE_S: i64 = 7 * 24 * 3_600;
-/// Seconds that routers may go by what they remember of a credential, or by a token that was derived from it.
+/// Seconds for which routers may trust a cached credential or a token derived from it.
 pub const DERIVED_TOKEN_LIFE_S: i64 = 3_600;
-/// Messages of one person in a day that wait for a reviewer, in each shard: more than anybody reads of one person.
+/// Messages held for review per user, shard and day: more than a reviewer would read.
 pub const MAX_HELD_A_DAY: u64 = 100;
-/// People in a group: a large company's staff.
+/// Members per group. Sized for a large company's staff.
 pub const MAX_GROUP_MEMBERS: u64 = 100_000;
-/// Members of a custom group: as many as one message mentions one by one.
+/// Members per custom group: as many as one message can notify individually.
 pub const MAX_CUSTOM_GROUP_MEMBERS: usize = MAX_MENTIONED;
-/// Custom groups of a cluster: clients load them all to complete names.
+/// Custom groups per cluster. Clients load all of them for autocompletion.
 pub const MAX_CUSTOM_GROUPS: u64 = 2_000;
-/// Custom groups of one creator, so that nobody takes all.
+/// Custom groups per creator, so that one user cannot exhaust the cluster's limit.
 pub const MAX_CUSTOM_GROUPS_A_PERSON: u64 = 20;
-/// Custom emoji of a cluster: clients load all their names.
+/// Custom emoji per cluster. Clients load all their names.
 pub const MAX_EMOJI: u64 = 2_000;
-/// Custom emoji of one creator, so that nobody takes all.
+/// Custom emoji per creator, so that one user cannot exhaust the cluster's limit.
 pub const MAX_EMOJI_A_PERSON: u64 = 100;
-/// Bytes of the name of a custom group or emoji: between colons it fits into a reaction.
+/// Bytes in a custom group or emoji name, so that `:name:` fits in a reaction.
 pub const MAX_HANDLE_BYTES: usize = 32;
-/// Bytes of a face or an emoji as it is kept: every node has them all.
+/// Bytes in a stored avatar or emoji image. Every node stores all of them.
 pub const MAX_PICTURE_BYTES: usize = 16 * 1_024;
-/// Pictures of one answer, which stays below the size of a page.
+/// Images per response, so that it stays smaller than a page.
 pub const MAX_PICTURES_AT_ONCE: usize = 50;
-/// Faces, names and additions to custom groups by one person in a day: each goes to every node.
+/// Changes of avatars and names, and additions to custom groups, per user and day. Each is replicated to every node.
 pub const MAX_SOCIAL_CHANGES_A_DAY: u64 = 200;
-/// Browsers of one person that get pushes: each costs a request for every notification.
+/// Push subscriptions per user. Each costs one request per notification.
 pub const MAX_PUSH_SUBSCRIPTIONS: usize = 10;
-/// Bytes of a push endpoint: several times what the browsers' makers hand out.
+/// Bytes in a push endpoint: several times the length that browser vendors use.
 pub const MAX_PUSH_ENDPOINT_BYTES: usize = 2_048;
-/// People whose subscriptions and settings the push worker reads at once, so that they fit into one answer.
+/// Users whose subscriptions and settings the push worker reads at once, so that they fit in one response.
 pub const MAX_SUBSCRIBERS_AT_ONCE: usize = 100;
-/// People that one request of the directory looks through: it holds their names in memory to sort them.
+/// Users scanned by one directory request, which sorts their names in memory.
 pub const MAX_DIRECTORY_SCAN: usize = 50_000;
-/// Acts of two people that wait: more than anybody decides about.
+/// Pending approval requests: more than operators would work through.
 pub const MAX_OPEN_ACTS: usize = 100;
-/// People who are operators by an act.
+/// Operators appointed through approval requests.
 pub const MAX_OPERATORS: usize = 1_000;
-/// Microseconds for which a second person's yes to a link for another password is good.
+/// Microseconds for which the approval of a password reset is valid.
 pub const RESET_LIFE_US: i64 = 24 * 3_600 * 1_000_000;
-/// Seconds for which an account must have had its e-mail address, so that a link for another password goes there.
+/// Seconds for which an account must have had its e-mail address before a password reset link is sent to it.
 pub const EMAIL_SETTLED_S: i64 = 7 * 24 * 3_600;
-/// Seconds within which one operator ends another one's tokens once.
+/// Seconds before an operator can revoke another operator's tokens again without approval.
 pub const END_TOKENS_AGAIN_S: i64 = 24 * 3_600;
-/// Microseconds after which an act takes effect for which there is no second person: a day, so that everybody can see it.
+/// Microseconds until an approval request takes effect if there is no second approver. A day lets all users notice it.
 pub const ALONE_US: i64 = 24 * 3_600 * 1_000_000;
-/// Microseconds for which nodes run with a time that has leapt before it is believed.
+/// Microseconds of uptime after a clock jump until the new time is trusted.
 pub const BELIEVED_AFTER_US: i64 = 24 * 3_600 * 1_000_000;
-/// Bytes of a case's number: a key is made of it.
+/// Bytes in a case number, which is used in keys.
 pub const MAX_CASE_BYTES: usize = 40;
-/// Bytes of a case's title: one line of a list.
+/// Bytes in a case title, which should fit on one line.
 pub const MAX_TITLE_BYTES: usize = 256;
-/// Scopes of a case, those that have ended included.
+/// Scopes per case, including ended ones.
 pub const MAX_CASE_SCOPES: usize = 1_000;
-/// People, or rooms, that a scope or a hold names.
+/// Users, or rooms, named by a scope or legal hold.
 pub const MAX_EXTENT_IDS: usize = 1_000;
 /// Groups that a scope names.
 pub const MAX_EXTENT_GROUPS: usize = 100;
-/// People whom a scope speaks of, the members of its groups included: a room is looked at for each of them.
+/// Users covered by a scope, including group members. A room's membership is checked for each.
 pub const MAX_EXTENT_PEOPLE: usize = 10_000;
-/// Words of a hold.
+/// Keywords per legal hold.
 pub const MAX_HOLD_WORDS: usize = 50;
-/// Holds in force: each is looked at before anything is erased.
+/// Active legal holds. Each is checked before any erasure.
 pub const MAX_HOLDS: usize = 1_000;
-/// Collections of all cases: more than anybody looks through.
+/// Collections across all cases: more than auditors would browse.
 pub const MAX_COLLECTIONS: u64 = 10_000;
-/// Messages in a collection: more than people read one by one.
+/// Messages per collection: more than auditors would read individually.
 pub const MAX_COLLECTED: u64 = 10_000;
-/// Messages that are put into a collection, or looked at by their places, at once.
+/// Messages added to a collection, or read by reference, in one request.
 pub const MAX_COLLECTED_AT_ONCE: usize = 100;
 /// Tags of a message in a collection.
 pub const MAX_TAGS: usize = 10;
 /// Bytes of a tag: a word or two.
 pub const MAX_TAG_BYTES: usize = 64;
-/// Microseconds that a scope may last: longer than any audit should without a new look at it.
+/// The maximum lifetime of a scope in microseconds. A longer audit should be approved again.
 pub const SCOPE_LIFE_US: i64 = 400 * 24 * 3_600 * 1_000_000;
-/// Entries whose contents one command erases: their seqs fit into its content.
+/// Entries erased by one command, so that their seqs fit in its content.
 pub const MAX_GONE: usize = 500;
-/// Bytes of the seqs of those.
+/// Bytes in the encoded list of erased seqs.
 pub const MAX_GONE_BYTES: usize = 10 * MAX_GONE;
-/// Slots of the table that maps rooms and people to shards: 12 bits, many times the shards of any cluster.
+/// Slots in the table that maps rooms and users to shards. 12 bits give many more slots than any cluster has shards.
 pub const SLOTS: usize = 4_096;
 /// Shards of a cluster, besides meta.
 pub const MAX_SHARDS: usize = 1_024;
-/// Nodes of a cluster. Up to level 2 those that are gone count, too.
+/// Nodes per cluster. Up to feature level 2, this includes decommissioned nodes.
 pub const MAX_NODES: usize = 1_024;
-/// So many nodes are more than any cluster has use for: each start with an empty disk is another one.
+/// A node count that no real cluster needs. It can be reached because each start with an empty disk adds a node.
 pub const CROWDED_NODES: usize = MAX_NODES / 4;
-/// Nodes that a cluster remembers: those that are gone are not to come back.
+/// Nodes that a cluster remembers, so that decommissioned nodes cannot rejoin.
 pub const MAX_KNOWN_NODES: usize = 8 * MAX_NODES;
 /// Voters of a shard, while its membership changes: two disjoint sets of five.
 pub const MAX_VOTERS: usize = 10;
-/// Voters of a shard, where there are as many nodes: survives the loss of any one.
+/// Voters per shard, given enough nodes. The shard then survives the loss of any one.
 pub const REPLICAS: usize = 3;
 /// Offices of a cluster: each may have a replica of every shard.
 pub const MAX_OFFICES: usize = 32;
-/// Observers of a shard: one in each office, one outside its home, and one that takes another's place.
+/// Observers per shard: one in each office, one off-site, and one replacement.
 pub const MAX_OBSERVERS: usize = MAX_OFFICES + 2;
-/// Bytes of the name of a site that is an office: a label of DNS, as in its certificates.
+/// Bytes in an office's site name, which is a DNS label in its certificates.
 pub const MAX_OFFICE_BYTES: usize = 63;
-/// The shortest lease of an office, seconds: a quarter of it is still longer than a trip around the world.
+/// The shortest office lease in seconds. A quarter of it still exceeds a global round trip.
 pub const MIN_LEASE_S: u64 = 4;
-/// The longest lease of an office, seconds: for so long it may not hear of revocations, and can't be rescued.
+/// The longest office lease in seconds. An isolated office can miss revocations, and delay a failover, for this long.
 pub const MAX_LEASE_S: u64 = 30 * 86_400;
 /// Revoked tokens remembered until they expire.
 pub const MAX_REVOKED_TOKENS: usize = 100_000;
@@ -245,9 +244,9 @@ pub const MAX_MOVED_ROOMS: usize = 1_000_000;
 pub const MAX_FOLLOWS: usize = 4_096;
 /// Cursors in a hello.
 pub const MAX_HELLO_CURSORS: usize = 1_000;
-/// Bytes of a client's frame: a call with a text at its bound, JSON-escaped.
+/// Bytes in a client frame. Sized for a call with the longest text, escaped as JSON.
 pub const MAX_FRAME_BYTES: usize = 64 * 1_024;
-/// Bytes of a record leaf's preimage: C2SP entry bundles prefix entries with 16 bits, and headers are far smaller.
+/// Bytes in an audit log leaf's preimage. C2SP entry bundles use 16-bit lengths, and headers are far smaller.
 pub const MAX_LEAF_BYTES: usize = 4_096;
 /// Leaf hashes in a row: the width of a C2SP tile.
 pub const LEAVES_PER_ROW: u64 = 256;
@@ -255,47 +254,47 @@ pub const LEAVES_PER_ROW: u64 = 256;
 pub const CACHED_ROOMS: usize = 16_384;
 /// Members that a shard keeps in memory, about 200 bytes each.
 pub const CACHED_MEMBERS: usize = 65_536;
-/// Seconds that a revoked token stays known after it expired: clocks differ.
+/// Seconds for which a revocation is kept after the token expires, to allow for clock skew.
 pub const REVOKED_TOKEN_GRACE_S: i64 = 300;
-/// Seconds that a revoked token stays known whose expiry nobody told: longer than any token should live.
+/// Seconds for which a revocation is kept if the token's expiry is unknown. No token should be valid for longer.
 pub const REVOKED_TOKEN_LIFE_S: i64 = 400 * 24 * 3_600;
-/// Segments of a rule book: as many as fit into one word of a processor, so that people are compared at once.
+/// Segments per policy. They fit in one bit mask, so two users are compared in one operation.
 pub const MAX_SEGMENTS: usize = 128;
-/// Rules of a rule book: more than people can overlook.
+/// Rules per policy: more than operators could keep track of.
 pub const MAX_BOOK_RULES: usize = 1_000;
-/// Groups that a rule book names: a large company's directory.
+/// Groups named in a policy. Sized for a large company's directory.
 pub const MAX_BOOK_GROUPS: usize = 10_000;
-/// People whom a rule book names one by one; more are a group.
+/// Users named individually in a policy. Larger sets should be groups.
 pub const MAX_BOOK_PEOPLE: usize = 1_000;
-/// Rooms that a rule book leaves open to everybody.
+/// Rooms that a policy opens to all users.
 pub const MAX_COMMON_ROOMS: usize = 100;
-/// Bytes of a rule book, so that it fits a command of `meta`.
+/// Bytes in a policy, so that it fits in a `meta` command.
 pub const MAX_BOOK_BYTES: usize = 240 * 1_024;
-/// Content rules of a rule book: each text is looked at by all of them.
+/// Content rules per policy. Every text is checked against all of them.
 pub const MAX_CONTENT_RULES: usize = 200;
-/// Parts of a rule book that say how much reviewers see of whom.
+/// Review sampling rules per policy.
 pub const MAX_SHARES: usize = 100;
-/// Words, patterns and kinds of numbers that one content rule looks for.
+/// Words, patterns and number types per content rule.
 pub const MAX_SOUGHT: usize = 10_000;
 /// Bytes of a word or a pattern.
 pub const MAX_SOUGHT_BYTES: usize = 1_000;
-/// Bytes of the names of content rules that have found something in one text; names that do not fit are left out.
+/// Bytes in the names of the content rules that matched one text. Names that do not fit are omitted.
 pub const MAX_FOUND_RULES_BYTES: usize = 2_048;
 /// Bytes of a time in content: the digits of microseconds, and a sign.
 pub const MAX_TIME_BYTES: usize = 20;
-/// Bytes of a name in a rule book: a line of a list.
+/// Bytes in a name in a policy, which should fit on one line.
 pub const MAX_RULE_NAME_BYTES: usize = 128;
-/// Bytes of what a rule says to people: a paragraph.
+/// Bytes in a rule's note for users: about a paragraph.
 pub const MAX_RULE_NOTE_BYTES: usize = 512;
-/// Rule books that are kept as rows; earlier ones are in the record.
+/// Policy versions kept as rows. Earlier versions remain in the audit log.
 pub const MAX_BOOKS_KEPT: u64 = 50;
-/// Bytes of a host's name that a link leads to: what DNS allows.
+/// Bytes in a link's host name: the DNS limit.
 pub const MAX_HOST_BYTES: usize = 255;
-/// Accounts of which something is stopped: more than anybody looks at.
+/// Accounts blocked by the spam throttle: more than operators would review.
 pub const MAX_STOPPED: usize = 10_000;
-/// Microseconds after which what was stopped is judged anew, though no operator has looked at it: a day.
+/// Microseconds until a spam throttle block expires without operator action: a day.
 pub const STOP_LIFE_US: i64 = 24 * 3_600 * 1_000_000;
 /// Old contacts that one command indexes.
 pub const CONTACTS_AT_ONCE: usize = 5_000;
-/// Contacts that are asked for and wait: more than anybody decides about.
+/// Pending contact requests: more than approvers would work through.
 pub const MAX_OPEN_ASKS: u64 = 10_000;

@@ -5,10 +5,10 @@ pub struct Status {
     /// A google.rpc.Code.
     #[prost(int32, tag = "1")]
     pub code: i32,
-    /// For developers, in English.
+    /// A description for developers, in English.
     #[prost(string, tag = "2")]
     pub message: ::prost::alloc::string::String,
-    /// ErrorInfo, RetryInfo.
+    /// Details of type ErrorInfo or RetryInfo.
     #[prost(message, repeated, tag = "3")]
     pub details: ::prost::alloc::vec::Vec<::prost_types::Any>,
 }
@@ -22,7 +22,7 @@ impl ::prost::Name for Status {
         "/google.rpc.Status".into()
     }
 }
-/// Why a call failed, for programs.
+/// The machine-readable cause of an error.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ErrorInfo {
     /// A constant in UPPER_SNAKE_CASE, unique within the domain.
@@ -31,7 +31,7 @@ pub struct ErrorInfo {
     /// Always "hansard".
     #[prost(string, tag = "2")]
     pub domain: ::prost::alloc::string::String,
-    /// What the reason speaks of, such as "room" or "limit".
+    /// Additional details, under keys such as "room" or "limit".
     #[prost(map = "string, string", tag = "3")]
     pub metadata: ::std::collections::HashMap<
         ::prost::alloc::string::String,
@@ -48,10 +48,10 @@ impl ::prost::Name for ErrorInfo {
         "/google.rpc.ErrorInfo".into()
     }
 }
-/// When a call may be tried again.
+/// Advice on when to retry a call.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RetryInfo {
-    /// The least time to wait.
+    /// The minimum time to wait.
     #[prost(message, optional, tag = "1")]
     pub retry_delay: ::core::option::Option<::prost_types::Duration>,
 }

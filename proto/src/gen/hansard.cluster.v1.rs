@@ -2,22 +2,22 @@
 /// See Greet.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GreetRequest {
-    /// Who asks.
+    /// The caller.
     #[prost(message, optional, tag = "1")]
     pub node: ::core::option::Option<NodeInfo>,
-    /// The asker's cluster, 16 bytes; empty if its disk is empty.
+    /// The caller's cluster id, 16 bytes. Empty if its disk is empty.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
-    /// The newest version of these messages that the asker speaks.
+    /// The highest peer protocol version that the caller supports.
     #[prost(uint32, tag = "3")]
     pub protocol: u32,
-    /// The asker's wall clock when it asked, microseconds UTC; 0 if it does not say.
+    /// The caller's wall clock in microseconds UTC; 0 if not reported.
     #[prost(int64, tag = "5")]
     pub now_us: i64,
-    /// The asker's release, such as "0.2.0". A node that tells none is of the first feature level.
+    /// The caller's release, such as "0.2.0". A node that reports none supports only the first feature level.
     #[prost(string, tag = "6")]
     pub release: ::prost::alloc::string::String,
-    /// What feature levels the asker can serve.
+    /// The caller's feature levels.
     #[prost(message, optional, tag = "7")]
     pub levels: ::core::option::Option<Levels>,
 }
@@ -34,43 +34,45 @@ impl ::prost::Name for GreetRequest {
 /// See Greet.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GreetResponse {
-    /// Who answers.
+    /// The responder.
     #[prost(message, optional, tag = "1")]
     pub node: ::core::option::Option<NodeInfo>,
-    /// The answerer's cluster, 16 bytes; empty if its disk is empty.
+    /// The responder's cluster id, 16 bytes. Empty if its disk is empty.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
-    /// The newest version of these messages that the answerer speaks.
+    /// The highest peer protocol version that the responder supports.
     #[prost(uint32, tag = "3")]
     pub protocol: u32,
-    /// How many nodes the answerer expects at the founding; all must expect the same.
+    /// The number of initial nodes that the responder expects at bootstrap. All nodes must agree.
     #[prost(uint32, tag = "4")]
     pub bootstrap_expect: u32,
-    /// All nodes that the answerer knows, itself included.
+    /// All nodes known to the responder, including itself.
     #[prost(message, repeated, tag = "5")]
     pub known: ::prost::alloc::vec::Vec<NodeInfo>,
-    /// The answerer should lead nothing: its disk is nearly full, or was a moment ago, or its clock is wrong.
+    /// True if the responder should lead no shards, because its disk is or recently was nearly full, or its clock is
+    /// wrong.
     #[prost(bool, tag = "6")]
     pub full: bool,
-    /// What the answerer leads. A node hears by itself only who leads the shards that it has replicas of.
+    /// The shards that the responder leads. Through Raft, a node learns only the leaders of the shards that it hosts.
     #[prost(message, repeated, tag = "7")]
     pub leads: ::prost::alloc::vec::Vec<LedShard>,
-    /// The answerer's wall clock when it answered, microseconds UTC; 0 if it does not say.
+    /// The responder's wall clock in microseconds UTC; 0 if not reported.
     #[prost(int64, tag = "10")]
     pub now_us: i64,
-    /// The answerer's release.
+    /// The responder's release.
     #[prost(string, tag = "11")]
     pub release: ::prost::alloc::string::String,
-    /// What feature levels the answerer can serve.
+    /// The responder's feature levels.
     #[prost(message, optional, tag = "12")]
     pub levels: ::core::option::Option<Levels>,
-    /// What the cluster key is called that the answerer seals with, 8 hexadecimal digits; empty if it has none.
+    /// The id of the cluster key that the responder encrypts with, as 8 hexadecimal digits. Empty if it has none.
     #[prost(string, tag = "40")]
     pub cluster_key: ::prost::alloc::string::String,
-    /// The clusters that the answerer's was restored from, 16 bytes each: whoever is of one of these still has no part any more.
+    /// The clusters from which the responder's cluster was restored, 16 bytes each. Nodes that still belong to one of them
+    /// are excluded.
     #[prost(bytes = "bytes", repeated, tag = "41")]
     pub before: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// The answerer would found a cluster for load tests; all founders must say the same.
+    /// True if the responder would bootstrap a cluster for load tests. All initial nodes must agree.
     #[prost(bool, tag = "42")]
     pub for_load_tests: bool,
 }
@@ -84,19 +86,19 @@ impl ::prost::Name for GreetResponse {
         "/hansard.cluster.v1.GreetResponse".into()
     }
 }
-/// A node and the feature levels.
+/// A node's feature level information.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Levels {
-    /// The newest that it can serve; it serves all before.
+    /// The highest supported level. All lower levels are also supported.
     #[prost(uint32, tag = "1")]
     pub newest: u32,
-    /// The one in force, as far as it knows.
+    /// The active level, as far as the node knows.
     #[prost(uint32, tag = "2")]
     pub in_force: u32,
-    /// The first release that serves that one, such as "0.2".
+    /// The first release that supports the active level, such as "0.2".
     #[prost(string, tag = "3")]
     pub needs: ::prost::alloc::string::String,
-    /// For how long it has been running, seconds.
+    /// The node's uptime in seconds.
     #[prost(uint64, tag = "4")]
     pub up_s: u64,
 }
@@ -113,10 +115,10 @@ impl ::prost::Name for Levels {
 /// A shard that a node leads.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LedShard {
-    /// 16 bytes.
+    /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The term in which it does.
+    /// The leader's term.
     #[prost(uint64, tag = "2")]
     pub term: u64,
 }
@@ -133,16 +135,16 @@ impl ::prost::Name for LedShard {
 /// A node's identity and address.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NodeInfo {
-    /// Random, never used again.
+    /// A random id that is never reused.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// Its name.
+    /// The node's name.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// Its site.
+    /// The node's site.
     #[prost(string, tag = "3")]
     pub site: ::prost::alloc::string::String,
-    /// Where nodes and routers reach it, host:port.
+    /// The address for other nodes and routers, as host:port.
     #[prost(string, tag = "4")]
     pub address: ::prost::alloc::string::String,
 }
@@ -156,7 +158,7 @@ impl ::prost::Name for NodeInfo {
         "/hansard.cluster.v1.NodeInfo".into()
     }
 }
-/// A raft vote.
+/// A Raft vote.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Vote {
     /// The term.
@@ -179,7 +181,7 @@ impl ::prost::Name for Vote {
         "/hansard.cluster.v1.Vote".into()
     }
 }
-/// A raft log id.
+/// A Raft log id.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LogId {
     /// The term.
@@ -199,7 +201,7 @@ impl ::prost::Name for LogId {
         "/hansard.cluster.v1.LogId".into()
     }
 }
-/// See Consensus. An empty one is a sign of life of the node, and gets no answer.
+/// See Consensus. An empty request is a node heartbeat and gets no response.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ConsensusRequest {
     /// Unique among the requests of this stream.
@@ -208,25 +210,25 @@ pub struct ConsensusRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub shard: ::prost::bytes::Bytes,
-    /// What is asked.
+    /// The request.
     #[prost(oneof = "consensus_request::Call", tags = "3, 4, 5, 6")]
     pub call: ::core::option::Option<consensus_request::Call>,
 }
 /// Nested message and enum types in `ConsensusRequest`.
 pub mod consensus_request {
-    /// What is asked.
+    /// The request.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Call {
         /// Entries, or a heartbeat.
         #[prost(message, tag = "3")]
         Append(super::Append),
-        /// A vote.
+        /// A vote request.
         #[prost(message, tag = "4")]
         Vote(super::RequestVote),
-        /// Whether a vote would be granted.
+        /// A pre-vote request.
         #[prost(message, tag = "5")]
         PreVote(super::RequestVote),
-        /// The leader hands over.
+        /// A leadership transfer.
         #[prost(message, tag = "6")]
         HandOver(super::HandOver),
     }
@@ -247,13 +249,13 @@ pub struct ConsensusResponse {
     /// The request's id.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// The answer.
+    /// The response. The comments name the requests that each variant responds to.
     #[prost(oneof = "consensus_response::Answer", tags = "2, 3, 4, 5")]
     pub answer: ::core::option::Option<consensus_response::Answer>,
 }
 /// Nested message and enum types in `ConsensusResponse`.
 pub mod consensus_response {
-    /// The answer.
+    /// The response. The comments name the requests that each variant responds to.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Answer {
         /// To `append`.
@@ -265,7 +267,7 @@ pub mod consensus_response {
         /// To `hand_over`.
         #[prost(message, tag = "4")]
         HandOver(super::HandedOver),
-        /// The answerer does not serve the shard, or is stopping.
+        /// The responder does not host the shard, or is shutting down.
         #[prost(string, tag = "5")]
         Unavailable(::prost::alloc::string::String),
     }
@@ -292,7 +294,7 @@ pub struct Append {
     /// The leader's committed log id.
     #[prost(message, optional, tag = "3")]
     pub committed: ::core::option::Option<LogId>,
-    /// The entries as they stand in the log (storage's entry format, checksummed), so that each is encoded once.
+    /// The entries in the checksummed format of the stored log, so that each is encoded only once.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub entries: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -306,28 +308,28 @@ impl ::prost::Name for Append {
         "/hansard.cluster.v1.Append".into()
     }
 }
-/// The answer to an append.
+/// The response to an append.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Appended {
-    /// How it went.
+    /// The outcome.
     #[prost(oneof = "appended::Outcome", tags = "1, 2, 3, 4")]
     pub outcome: ::core::option::Option<appended::Outcome>,
 }
 /// Nested message and enum types in `Appended`.
 pub mod appended {
-    /// How it went.
+    /// The outcome.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Outcome {
-        /// All is in the log and fsynced, up to here (absent: nothing was asked).
+        /// The entries up to this log id are stored and fsynced. Absent if nothing was requested.
         #[prost(message, tag = "1")]
         Upto(super::LogId),
-        /// All is in the log and fsynced; no bound was told.
+        /// All entries are stored and fsynced. No log id is reported.
         #[prost(message, tag = "2")]
         Done(super::Done),
         /// The log differs at the previous log id.
         #[prost(message, tag = "3")]
         Conflict(super::LogId),
-        /// The answerer has seen a higher vote.
+        /// The responder has seen a higher vote.
         #[prost(message, tag = "4")]
         Higher(super::Vote),
     }
@@ -342,10 +344,10 @@ impl ::prost::Name for Appended {
         "/hansard.cluster.v1.Appended".into()
     }
 }
-/// Nothing more to say.
+/// A result without further data.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Done {
-    /// The number of an act that waits for a second person; 0 if it is done.
+    /// The number of a pending approval request; 0 if the operation is complete.
     #[prost(uint64, tag = "1")]
     pub act: u64,
 }
@@ -368,7 +370,7 @@ pub struct RequestVote {
     /// The candidate's last log id.
     #[prost(message, optional, tag = "2")]
     pub last: ::core::option::Option<LogId>,
-    /// The candidate was told by the leader to take over, so leases do not count.
+    /// True if the leader asked the candidate to take over. Leader leases are then ignored.
     #[prost(bool, tag = "3")]
     pub hand_over: bool,
 }
@@ -382,16 +384,16 @@ impl ::prost::Name for RequestVote {
         "/hansard.cluster.v1.RequestVote".into()
     }
 }
-/// The answer to a vote.
+/// The response to a vote request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Voted {
-    /// The answerer's vote.
+    /// The responder's vote.
     #[prost(message, optional, tag = "1")]
     pub vote: ::core::option::Option<Vote>,
-    /// Whether it is granted.
+    /// True if the vote is granted.
     #[prost(bool, tag = "2")]
     pub granted: bool,
-    /// The answerer's last log id.
+    /// The responder's last log id.
     #[prost(message, optional, tag = "3")]
     pub last: ::core::option::Option<LogId>,
 }
@@ -405,13 +407,13 @@ impl ::prost::Name for Voted {
         "/hansard.cluster.v1.Voted".into()
     }
 }
-/// The leader hands over.
+/// A leadership transfer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HandOver {
     /// The leader's vote.
     #[prost(message, optional, tag = "1")]
     pub from: ::core::option::Option<Vote>,
-    /// Who takes over.
+    /// The new leader.
     #[prost(uint64, tag = "2")]
     pub to: u64,
     /// The leader's last log id.
@@ -428,13 +430,13 @@ impl ::prost::Name for HandOver {
         "/hansard.cluster.v1.HandOver".into()
     }
 }
-/// The answer to a hand-over.
+/// The response to a leadership transfer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HandedOver {
-    /// The answerer's vote.
+    /// The responder's vote.
     #[prost(message, optional, tag = "1")]
     pub vote: ::core::option::Option<Vote>,
-    /// Whether it will stand for election.
+    /// True if the responder will start an election.
     #[prost(bool, tag = "2")]
     pub accepted: bool,
 }
@@ -474,7 +476,7 @@ impl ::prost::Name for Membership {
 /// One configuration's voters.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct VoterSet {
-    /// Their ids.
+    /// The voters' node ids.
     #[prost(uint64, repeated, tag = "1")]
     pub nodes: ::prost::alloc::vec::Vec<u64>,
 }
@@ -491,25 +493,25 @@ impl ::prost::Name for VoterSet {
 /// See InstallSnapshot.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct InstallSnapshotRequest {
-    /// What the chunk is.
+    /// The payload.
     #[prost(oneof = "install_snapshot_request::Chunk", tags = "1, 2, 3, 4")]
     pub chunk: ::core::option::Option<install_snapshot_request::Chunk>,
 }
 /// Nested message and enum types in `InstallSnapshotRequest`.
 pub mod install_snapshot_request {
-    /// What the chunk is.
+    /// The payload.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Chunk {
-        /// First.
+        /// The first message.
         #[prost(message, tag = "1")]
         Head(super::SnapshotHead),
-        /// Then rows, in key order: storage's snapshot chunk format, checksummed; at most 1 MiB.
+        /// Rows in key order, in the checksummed snapshot chunk format of `storage`. At most 1 MiB.
         #[prost(bytes, tag = "2")]
         Rows(::prost::bytes::Bytes),
-        /// Last.
+        /// The last message.
         #[prost(message, tag = "3")]
         Tail(super::SnapshotTail),
-        /// In the place of rows that the receiver has said it has.
+        /// Sent instead of rows that the receiver reported it already has.
         #[prost(message, tag = "4")]
         Same(super::SnapshotPrint),
     }
@@ -524,7 +526,7 @@ impl ::prost::Name for InstallSnapshotRequest {
         "/hansard.cluster.v1.InstallSnapshotRequest".into()
     }
 }
-/// What a snapshot is of.
+/// A snapshot's metadata.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SnapshotHead {
     /// The shard's id, 16 bytes.
@@ -539,10 +541,10 @@ pub struct SnapshotHead {
     /// The membership as of that entry.
     #[prost(message, optional, tag = "4")]
     pub membership: ::core::option::Option<Membership>,
-    /// The feature level of the rows: who cannot serve it refuses them.
+    /// The feature level of the rows. A node that does not support it refuses the snapshot.
     #[prost(uint32, tag = "5")]
     pub format: u32,
-    /// The chunks before those that follow, as OfferSnapshot told them. Absent: all follow.
+    /// The chunks that are skipped, as reported by OfferSnapshot. Absent if all chunks follow.
     #[prost(message, optional, tag = "6")]
     pub after: ::core::option::Option<SnapshotTaken>,
 }
@@ -556,16 +558,16 @@ impl ::prost::Name for SnapshotHead {
         "/hansard.cluster.v1.SnapshotHead".into()
     }
 }
-/// By what a replica finds a chunk of a snapshot among rows that it has: of another snapshot, or of its own.
+/// A chunk's fingerprint. The receiver uses it to find the same rows in its own state or in another snapshot.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SnapshotPrint {
     /// The chunk's number.
     #[prost(uint32, tag = "1")]
     pub number: u32,
-    /// The key of its first row, led by the table's number.
+    /// The key of the first row, prefixed with its table number.
     #[prost(bytes = "bytes", tag = "2")]
     pub first: ::prost::bytes::Bytes,
-    /// That of its last row.
+    /// The key of the last row.
     #[prost(bytes = "bytes", tag = "3")]
     pub last: ::prost::bytes::Bytes,
     /// SHA-256 of the chunk.
@@ -582,10 +584,10 @@ impl ::prost::Name for SnapshotPrint {
         "/hansard.cluster.v1.SnapshotPrint".into()
     }
 }
-/// Some chunks of a snapshot, from the first on.
+/// A prefix of a snapshot's chunks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SnapshotTaken {
-    /// How many.
+    /// The number of chunks.
     #[prost(uint32, tag = "1")]
     pub chunks: u32,
     /// CRC-32C over their bytes.
@@ -602,10 +604,10 @@ impl ::prost::Name for SnapshotTaken {
         "/hansard.cluster.v1.SnapshotTaken".into()
     }
 }
-/// The end of a snapshot, to prove that nothing is missing.
+/// The end of a snapshot, used to verify that it is complete.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SnapshotTail {
-    /// How many chunks of rows it has.
+    /// The total number of row chunks.
     #[prost(uint64, tag = "1")]
     pub chunks: u64,
     /// CRC-32C over all chunks' bytes.
@@ -625,7 +627,7 @@ impl ::prost::Name for SnapshotTail {
 /// See InstallSnapshot.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct InstallSnapshotResponse {
-    /// The answerer's vote.
+    /// The responder's vote.
     #[prost(message, optional, tag = "1")]
     pub vote: ::core::option::Option<Vote>,
 }
@@ -648,7 +650,7 @@ pub struct OfferSnapshotRequest {
     /// The last entry that the snapshot holds.
     #[prost(message, optional, tag = "2")]
     pub last: ::core::option::Option<LogId>,
-    /// Chunks that come next: which of them are there?
+    /// The fingerprints of the next chunks, for the receiver to check.
     #[prost(message, repeated, tag = "3")]
     pub prints: ::prost::alloc::vec::Vec<SnapshotPrint>,
 }
@@ -665,13 +667,14 @@ impl ::prost::Name for OfferSnapshotRequest {
 /// See OfferSnapshot.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct OfferSnapshotResponse {
-    /// What is there of it. The same rows are always cut into the same chunks, so the checksum tells whether they are these.
+    /// The chunks already received. Chunking is deterministic, so the checksum shows whether they belong to this snapshot.
     #[prost(message, optional, tag = "1")]
     pub taken: ::core::option::Option<SnapshotTaken>,
-    /// Up to this row there are others to compare with; a key led by the table's number. Absent: there are none, or the node compares none.
+    /// The last key, prefixed with its table number, up to which the receiver has rows to compare. Absent if it has none
+    /// or does not compare rows.
     #[prost(bytes = "bytes", tag = "2")]
     pub comparable: ::prost::bytes::Bytes,
-    /// Those of the request's prints whose rows are there, by their places.
+    /// The positions in `prints` of the chunks that the receiver already has.
     #[prost(uint32, repeated, tag = "3")]
     pub same: ::prost::alloc::vec::Vec<u32>,
 }
@@ -724,13 +727,13 @@ pub struct CountSendingRequest {
     /// The cluster, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
-    /// Who, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// The talk, 16 bytes.
+    /// The room's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "3")]
     pub room: ::prost::bytes::Bytes,
-    /// What is said.
+    /// The links or text in the message.
     #[prost(message, repeated, tag = "4")]
     pub carried: ::prost::alloc::vec::Vec<Carried>,
 }
@@ -744,16 +747,16 @@ impl ::prost::Name for CountSendingRequest {
         "/hansard.cluster.v1.CountSendingRequest".into()
     }
 }
-/// Something that a message carries.
+/// A link or text that the spam throttle tracks.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Carried {
-    /// By what it is known again.
+    /// The content's fingerprint.
     #[prost(fixed64, tag = "1")]
     pub what: u64,
-    /// The host that it leads to; empty for a text.
+    /// The link's host. Empty for text.
     #[prost(string, tag = "2")]
     pub host: ::prost::alloc::string::String,
-    /// Talks in which it is already, as far as the asker knows: 16 bytes each, one after the other.
+    /// The rooms known to have received the content, as concatenated ids of 16 bytes.
     #[prost(bytes = "bytes", tag = "3")]
     pub rooms: ::prost::bytes::Bytes,
 }
@@ -770,13 +773,13 @@ impl ::prost::Name for Carried {
 /// See CountSending.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CountSendingResponse {
-    /// The answerer leads the meta group, and has counted.
+    /// True if the responder leads `meta` and has counted the message.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Else who does, if that is known; 0 if not.
+    /// The current leader, if the responder is not the leader and therefore did nothing; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Why it goes no further: domain's number of the refusal; 0 if it does.
+    /// The domain number of the refusal; 0 if the message is allowed.
     #[prost(uint32, tag = "3")]
     pub refusal: u32,
 }
@@ -793,10 +796,10 @@ impl ::prost::Name for CountSendingResponse {
 /// See AskTurn.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AskTurnRequest {
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
-    /// The asker's place in line. A ticket that the answerer draws later is higher.
+    /// The caller's position in the drain queue. Any ticket that the responder takes later is higher.
     #[prost(uint64, tag = "2")]
     pub ticket: u64,
 }
@@ -813,13 +816,13 @@ impl ::prost::Name for AskTurnRequest {
 /// See AskTurn.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AskTurnResponse {
-    /// Who answers.
+    /// The responder.
     #[prost(uint64, tag = "1")]
     pub node: u64,
-    /// Its place in line, if it was told to stop as well.
+    /// The responder's position in the drain queue, if it is also shutting down.
     #[prost(uint64, optional, tag = "2")]
     pub ticket: ::core::option::Option<u64>,
-    /// The shards in which it knows a leader and has caught up, 16 bytes each.
+    /// The shards in which the responder knows a leader and has caught up, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub caught_up: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -839,10 +842,10 @@ pub struct ProposeMetaRequest {
     /// The cluster, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
-    /// A command in domain's meta command format.
+    /// The `meta` command, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub command: ::prost::bytes::Bytes,
-    /// The newest feature level that the asker can serve; 0 is the first.
+    /// The highest feature level that the caller supports; 0 means the first.
     #[prost(uint32, tag = "3")]
     pub newest_level: u32,
 }
@@ -859,10 +862,10 @@ impl ::prost::Name for ProposeMetaRequest {
 /// See ProposeMeta.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ProposeMetaResponse {
-    /// The node that leads the meta group, if the answerer does not; 0 if unknown. Nothing was proposed then.
+    /// The current leader, if the responder is not the leader and therefore did nothing; 0 if unknown.
     #[prost(uint64, tag = "1")]
     pub leader: u64,
-    /// The outcome in domain's meta outcome format; empty if nothing was proposed.
+    /// The outcome, in domain encoding. Empty if nothing was proposed.
     #[prost(bytes = "bytes", tag = "2")]
     pub outcome: ::prost::bytes::Bytes,
 }
@@ -885,19 +888,19 @@ pub struct AdjustShardRequest {
     /// The cluster, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
-    /// What shall be so.
+    /// The desired state.
     #[prost(oneof = "adjust_shard_request::Change", tags = "3, 4")]
     pub change: ::core::option::Option<adjust_shard_request::Change>,
 }
 /// Nested message and enum types in `AdjustShardRequest`.
 pub mod adjust_shard_request {
-    /// What shall be so.
+    /// The desired state.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Change {
-        /// The shard's voters: those that are new catch up as learners first.
+        /// The desired voters. New voters first catch up as learners.
         #[prost(message, tag = "3")]
         Voters(super::VoterChange),
-        /// The shard's leader, one of its voters.
+        /// The desired leader, which must be a voter.
         #[prost(uint64, tag = "4")]
         Leader(u64),
     }
@@ -912,17 +915,17 @@ impl ::prost::Name for AdjustShardRequest {
         "/hansard.cluster.v1.AdjustShardRequest".into()
     }
 }
-/// The voters that a shard shall have.
+/// A shard's desired membership.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct VoterChange {
-    /// All of them.
+    /// All voters.
     #[prost(message, repeated, tag = "1")]
     pub nodes: ::prost::alloc::vec::Vec<NodeInfo>,
-    /// The epoch of the placement that names them, now or once it is done. Who knows a later one, or other voters of this one,
-    /// refuses.
+    /// The epoch of the placement that names these voters, now or after the change. The leader refuses if it knows a later
+    /// epoch, or different voters for this one.
     #[prost(uint64, tag = "2")]
     pub epoch: u64,
-    /// The members without a vote. Those that the placement does not have yet catch up first.
+    /// The non-voting members. Those not yet in the placement catch up first.
     #[prost(message, repeated, tag = "3")]
     pub observers: ::prost::alloc::vec::Vec<NodeInfo>,
 }
@@ -939,10 +942,10 @@ impl ::prost::Name for VoterChange {
 /// See AdjustShard.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AdjustShardResponse {
-    /// It is so. Else the answerer does not lead the shard, and nothing was done.
+    /// True if the desired state was reached. False if the responder is not the leader and did nothing.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// The node that leads the shard, if it was not done; 0 if unknown.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
 }
@@ -962,7 +965,7 @@ pub struct ShardMembersRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
 }
@@ -979,10 +982,10 @@ impl ::prost::Name for ShardMembersRequest {
 /// See ShardMembers.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ShardMembersResponse {
-    /// Whether the answerer leads the shard, and `nodes` is its committed membership.
+    /// True if the responder leads the shard. `nodes` is then the committed membership.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads the shard; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
     /// All members, voters or not.
@@ -1005,7 +1008,7 @@ pub struct ReadIndexRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
 }
@@ -1022,13 +1025,13 @@ impl ::prost::Name for ReadIndexRequest {
 /// See ReadIndex.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadIndexResponse {
-    /// Whether the answerer leads the shard, as a quorum confirmed after the question came.
+    /// True if a quorum confirmed the responder's leadership after the request arrived.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads the shard; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// The log's index up to which it has applied: all that was acknowledged before the question.
+    /// The leader's applied index, which covers everything acknowledged before the request.
     #[prost(uint64, tag = "3")]
     pub index: u64,
 }
@@ -1045,13 +1048,13 @@ impl ::prost::Name for ReadIndexResponse {
 /// See ReadOrigin.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadOriginRequest {
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
     /// The room, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub room: ::prost::bytes::Bytes,
-    /// Who is asked about, 16 bytes each; at most 1,000.
+    /// The users to check, 16 bytes each. At most 1,000.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -1068,20 +1071,20 @@ impl ::prost::Name for ReadOriginRequest {
 /// See ReadOrigin.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReadOriginResponse {
-    /// The answerer can't reach the leader of the room's shard, and tells what it has. Else nothing is missing that was acknowledged
-    /// before the question.
+    /// True if the responder cannot reach the room's leader and returns its local state. Otherwise the response reflects
+    /// everything acknowledged before the request.
     #[prost(bool, tag = "1")]
     pub out_of_reach: bool,
     /// The room's name.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// Its newest seq; 0 if there is no such room.
+    /// The room's newest seq; 0 if the room does not exist.
     #[prost(uint64, tag = "3")]
     pub head_seq: u64,
-    /// Why it gets no branch, as domain numbers refusals; 0 if it does.
+    /// The domain number of the refusal if the room cannot be branched; otherwise 0.
     #[prost(uint32, tag = "4")]
     pub bars: u32,
-    /// Its members among those who were asked about.
+    /// The requested users who are members.
     #[prost(message, repeated, tag = "5")]
     pub seats: ::prost::alloc::vec::Vec<OriginSeat>,
 }
@@ -1095,16 +1098,16 @@ impl ::prost::Name for ReadOriginResponse {
         "/hansard.cluster.v1.ReadOriginResponse".into()
     }
 }
-/// A member of a room that is branched from.
+/// A member of a branch's original room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct OriginSeat {
-    /// Who, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// domain's role number.
+    /// The domain number of the role.
     #[prost(uint32, tag = "2")]
     pub role: u32,
-    /// The person sees all from this seq on.
+    /// The user can see all entries from this seq onwards.
     #[prost(uint64, tag = "3")]
     pub from_seq: u64,
 }
@@ -1121,7 +1124,7 @@ impl ::prost::Name for OriginSeat {
 /// See LinkBranch.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkBranchRequest {
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
     /// The room, 16 bytes.
@@ -1144,7 +1147,7 @@ impl ::prost::Name for LinkBranchRequest {
         "/hansard.cluster.v1.LinkBranchRequest".into()
     }
 }
-/// See LinkBranch. The room has the link, or never takes it.
+/// See LinkBranch. The room now has the link or will never accept it, so no retry is needed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkBranchResponse {}
 impl ::prost::Name for LinkBranchResponse {
@@ -1160,7 +1163,7 @@ impl ::prost::Name for LinkBranchResponse {
 /// See Replicas.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicasRequest {
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
 }
@@ -1177,13 +1180,13 @@ impl ::prost::Name for ReplicasRequest {
 /// See Replicas.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReplicasResponse {
-    /// One for each shard that the answerer hosts.
+    /// One state for each shard that the responder hosts.
     #[prost(message, repeated, tag = "1")]
     pub replicas: ::prost::alloc::vec::Vec<ReplicaState>,
-    /// Free bytes of its disk.
+    /// The free disk space in bytes.
     #[prost(uint64, optional, tag = "2")]
     pub disk_free: ::core::option::Option<u64>,
-    /// The nodes that the answerer does not reach directly.
+    /// The nodes that the responder cannot reach directly.
     #[prost(message, repeated, tag = "3")]
     pub failed_links: ::prost::alloc::vec::Vec<super::super::v1::FailedLink>,
 }
@@ -1197,19 +1200,19 @@ impl ::prost::Name for ReplicasResponse {
         "/hansard.cluster.v1.ReplicasResponse".into()
     }
 }
-/// What a node has of a shard.
+/// The state of a replica.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicaState {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The newest entry applied.
+    /// The index of the last applied entry.
     #[prost(uint64, tag = "2")]
     pub applied_index: u64,
-    /// The record's size.
+    /// The audit log's size.
     #[prost(uint64, tag = "3")]
     pub record_size: u64,
-    /// The record's root.
+    /// The audit log's root hash.
     #[prost(bytes = "bytes", tag = "4")]
     pub record_root: ::prost::bytes::Bytes,
 }
@@ -1226,16 +1229,16 @@ impl ::prost::Name for ReplicaState {
 /// See NoteRefusal.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteRefusalRequest {
-    /// The person's home shard, 16 bytes.
+    /// The user's home shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
-    /// Whose request was refused, 16 bytes.
+    /// The user whose request was refused, 16 bytes.
     #[prost(bytes = "bytes", tag = "3")]
     pub person: ::prost::bytes::Bytes,
-    /// Why, as in ErrorInfo.
+    /// The reason, as in ErrorInfo.
     #[prost(string, tag = "4")]
     pub reason: ::prost::alloc::string::String,
 }
@@ -1252,10 +1255,10 @@ impl ::prost::Name for NoteRefusalRequest {
 /// See NoteRefusal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteRefusalResponse {
-    /// Whether it is in the record, or counted for it.
+    /// True if the refusal was written to the audit log or counted for a later entry.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads the shard; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
 }
@@ -1269,13 +1272,13 @@ impl ::prost::Name for NoteRefusalResponse {
         "/hansard.cluster.v1.NoteRefusalResponse".into()
     }
 }
-/// A start of a node.
+/// An incarnation: one start of a node.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Life {
-    /// One more than that of the life before, from 1.
+    /// The previous incarnation's number plus one, starting at 1.
     #[prost(uint64, tag = "1")]
     pub number: u64,
-    /// Random: two lives that go on from the same one have the same number.
+    /// A random id. It distinguishes two incarnations that started from the same data, and so have the same number.
     #[prost(uint64, tag = "2")]
     pub id: u64,
 }
@@ -1292,28 +1295,28 @@ impl ::prost::Name for Life {
 /// See NoteLife.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct NoteLifeRequest {
-    /// Who asks, and where it is reached.
+    /// The caller and its address.
     #[prost(message, optional, tag = "1")]
     pub node: ::core::option::Option<NodeInfo>,
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
-    /// The asker's lives: the last one that enough others are known to have noted, and all since then; this one last.
+    /// The caller's incarnations, from the last one known to be stored by enough peers up to the current one.
     #[prost(message, repeated, tag = "3")]
     pub lives: ::prost::alloc::vec::Vec<Life>,
-    /// The last record of the asker's log when this life began.
+    /// The last record in the caller's log when this incarnation started.
     #[prost(uint64, tag = "4")]
     pub found: u64,
-    /// The last record that it has synced.
+    /// The last record that the caller has synced.
     #[prost(uint64, tag = "5")]
     pub synced: u64,
-    /// Nothing is to be noted yet.
+    /// Only checks for objections, without storing anything.
     #[prost(bool, tag = "6")]
     pub only_ask: bool,
-    /// The asker's replicas that wait to be admitted.
+    /// The caller's replicas that are waiting for admission.
     #[prost(message, repeated, tag = "7")]
     pub waiting: ::prost::alloc::vec::Vec<WaitingReplica>,
-    /// The nodes that have noted this life so far.
+    /// The nodes that have stored this incarnation so far.
     #[prost(uint64, repeated, tag = "8")]
     pub noted_by: ::prost::alloc::vec::Vec<u64>,
 }
@@ -1327,13 +1330,14 @@ impl ::prost::Name for NoteLifeRequest {
         "/hansard.cluster.v1.NoteLifeRequest".into()
     }
 }
-/// A replica that neither votes nor takes entries in before a majority of its shard's voters has noted its node's life.
+/// A replica that neither votes nor accepts entries until a majority of its shard's voters has stored its node's
+/// incarnation.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WaitingReplica {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The index of the last change of voters in its log.
+    /// The index of the last membership change in the replica's log.
     #[prost(uint64, tag = "2")]
     pub membership_index: u64,
 }
@@ -1350,28 +1354,28 @@ impl ::prost::Name for WaitingReplica {
 /// See NoteLife.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteLifeResponse {
-    /// Who answers.
+    /// The responder.
     #[prost(message, optional, tag = "1")]
     pub node: ::core::option::Option<NodeInfo>,
-    /// Waiting shards of which the answerer knows later voters than the asker, and a majority of those has noted the life.
+    /// The waiting shards for which the responder knows a newer voter set, a majority of which has stored the incarnation.
     #[prost(bytes = "bytes", repeated, tag = "5")]
     pub admitted_shards: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// Why the asker must not go on; absent if nothing speaks against it.
+    /// The reason why the caller must stop. Absent if there is no objection.
     #[prost(oneof = "note_life_response::Objection", tags = "2, 3, 4")]
     pub objection: ::core::option::Option<note_life_response::Objection>,
 }
 /// Nested message and enum types in `NoteLifeResponse`.
 pub mod note_life_response {
-    /// Why the asker must not go on; absent if nothing speaks against it.
+    /// The reason why the caller must stop. Absent if there is no objection.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Objection {
-        /// A later life of the asker is noted, or another one that went on from the same.
+        /// The responder knows a later incarnation of the caller, or another one that started from the same data.
         #[prost(message, tag = "2")]
         OtherLife(super::Life),
-        /// The asker had synced its log up to this record, which it does not have.
+        /// The caller had synced its log up to this record, but no longer has it.
         #[prost(uint64, tag = "3")]
         HadSynced(u64),
-        /// The asker was decommissioned.
+        /// The caller was decommissioned.
         #[prost(message, tag = "4")]
         Retired(super::Done),
     }
@@ -1389,7 +1393,7 @@ impl ::prost::Name for NoteLifeResponse {
 /// See FenceShards.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FenceShardsRequest {
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
     /// The shards' ids, 16 bytes each.
@@ -1409,10 +1413,10 @@ impl ::prost::Name for FenceShardsRequest {
 /// See FenceShards.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FenceShardsResponse {
-    /// Who answers.
+    /// The responder.
     #[prost(uint64, tag = "1")]
     pub node: u64,
-    /// One for each of the shards of which it has an entry.
+    /// One position for each requested shard for which the responder has log entries.
     #[prost(message, repeated, tag = "2")]
     pub ends: ::prost::alloc::vec::Vec<LogEnd>,
 }
@@ -1426,7 +1430,7 @@ impl ::prost::Name for FenceShardsResponse {
         "/hansard.cluster.v1.FenceShardsResponse".into()
     }
 }
-/// How far a replica's log goes, durably.
+/// The durable end of a replica's log.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LogEnd {
     /// The shard's id, 16 bytes.
@@ -1438,7 +1442,7 @@ pub struct LogEnd {
     /// The index of that entry.
     #[prost(uint64, tag = "3")]
     pub last_index: u64,
-    /// The newest term that it has heard of.
+    /// The highest term that the replica has seen.
     #[prost(uint64, tag = "4")]
     pub term: u64,
 }
@@ -1455,10 +1459,10 @@ impl ::prost::Name for LogEnd {
 /// See SignRecords.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SignRecordsRequest {
-    /// The asker's cluster, 16 bytes.
+    /// The caller's cluster id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
-    /// Which records, and at which size.
+    /// The audit logs and sizes to sign.
     #[prost(message, repeated, tag = "2")]
     pub records: ::prost::alloc::vec::Vec<RecordSize>,
 }
@@ -1472,13 +1476,13 @@ impl ::prost::Name for SignRecordsRequest {
         "/hansard.cluster.v1.SignRecordsRequest".into()
     }
 }
-/// A record when it had so many entries.
+/// A shard's audit log at a given size.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RecordSize {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Its entries.
+    /// The number of entries.
     #[prost(uint64, tag = "2")]
     pub size: u64,
 }
@@ -1495,7 +1499,7 @@ impl ::prost::Name for RecordSize {
 /// See SignRecords.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SignRecordsResponse {
-    /// Those that the answerer has so far.
+    /// Signatures for the requested sizes that the responder has reached.
     #[prost(message, repeated, tag = "1")]
     pub records: ::prost::alloc::vec::Vec<SignedRecord>,
 }
@@ -1509,16 +1513,16 @@ impl ::prost::Name for SignRecordsResponse {
         "/hansard.cluster.v1.SignRecordsResponse".into()
     }
 }
-/// How a record stands, by one node's word.
+/// One node's signature of an audit log root.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SignedRecord {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The root that the answerer has computed.
+    /// The root hash that the responder computed.
     #[prost(bytes = "bytes", tag = "2")]
     pub root: ::prost::bytes::Bytes,
-    /// Its signature of the checkpoint's text, Ed25519.
+    /// The Ed25519 signature of the checkpoint text.
     #[prost(bytes = "bytes", tag = "3")]
     pub signature: ::prost::bytes::Bytes,
 }
@@ -1535,10 +1539,10 @@ impl ::prost::Name for SignedRecord {
 /// See ReplayLost.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReplayLostRequest {
-    /// 16 bytes.
+    /// The cluster's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
-    /// 16 bytes.
+    /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub shard: ::prost::bytes::Bytes,
     /// The node whose disk was read.
@@ -1613,7 +1617,7 @@ impl ::prost::Name for ReplayLostResponse {
         "/hansard.cluster.v1.ReplayLostResponse".into()
     }
 }
-/// What became of a lost entry. If neither field is set, it was present already.
+/// The result for a lost entry. If neither field is set, the entry was already present.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplayResult {
     /// This call replayed it.
@@ -1714,7 +1718,7 @@ pub mod peer_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Who is there, before anything else. Also how an empty cluster is founded.
+        /// Exchanges identities and versions before any other call. Also used to bootstrap a new cluster.
         pub async fn greet(
             &mut self,
             request: impl tonic::IntoRequest<super::GreetRequest>,
@@ -1736,8 +1740,8 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "Greet"));
             self.inner.unary(req, path, codec).await
         }
-        /// All consensus traffic from one node to another, for every shard. Answers come in any order, by `id`; answers to
-        /// appends of one shard come in the order of the appends.
+        /// Carries all consensus traffic from one node to another. Responses are matched by `id` and can arrive in any order,
+        /// except that a shard's appends are answered in order.
         pub async fn consensus(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::ConsensusRequest>,
@@ -1762,7 +1766,7 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "Consensus"));
             self.inner.streaming(req, path, codec).await
         }
-        /// A shard's state, in chunks. Apart from `Consensus`, so that it never holds up a heartbeat.
+        /// Transfers a shard's snapshot in chunks. It is separate from `Consensus` so that it never delays a heartbeat.
         pub async fn install_snapshot(
             &mut self,
             request: impl tonic::IntoStreamingRequest<
@@ -1791,7 +1795,7 @@ pub mod peer_service_client {
                 );
             self.inner.client_streaming(req, path, codec).await
         }
-        /// Asks how much of a snapshot is there already, from a transfer that was interrupted.
+        /// Returns how much of a snapshot the receiver already has from an interrupted transfer.
         pub async fn offer_snapshot(
             &mut self,
             request: impl tonic::IntoRequest<super::OfferSnapshotRequest>,
@@ -1818,7 +1822,7 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Asks a node to serve a replica of a shard: to open its store and to wait for the leader.
+        /// Asks a node to host a replica: to open its store and wait for the leader.
         pub async fn host_shard(
             &mut self,
             request: impl tonic::IntoRequest<super::HostShardRequest>,
@@ -1843,7 +1847,7 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "HostShard"));
             self.inner.unary(req, path, codec).await
         }
-        /// A command for the meta group, forwarded to its leader by a node that is starting, joining or balancing.
+        /// Forwards a command to the leader of `meta`. Used by nodes that are starting, joining or balancing.
         pub async fn propose_meta(
             &mut self,
             request: impl tonic::IntoRequest<super::ProposeMetaRequest>,
@@ -1870,8 +1874,7 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Asks a shard's leader to change who votes or who leads. Sent by the node that leads the meta group; asking again for
-        /// what is so already changes nothing.
+        /// Asks a shard's leader to change its voters or transfer leadership. Called by the leader of `meta`. Idempotent.
         pub async fn adjust_shard(
             &mut self,
             request: impl tonic::IntoRequest<super::AdjustShardRequest>,
@@ -1898,7 +1901,7 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Who belongs to a shard, as its leader knows and a quorum has confirmed. Asked by a node before it removes a replica.
+        /// Returns a shard's membership from its leader, confirmed by a quorum. A node calls this before it removes a replica.
         pub async fn shard_members(
             &mut self,
             request: impl tonic::IntoRequest<super::ShardMembersRequest>,
@@ -1925,7 +1928,8 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// How far a shard has been applied by its leader, a quorum having confirmed that it leads. Asked by a replica that shows what it has.
+        /// Returns the leader's applied index, after a quorum has confirmed its leadership. Called by a replica that serves a
+        /// read.
         pub async fn read_index(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadIndexRequest>,
@@ -1950,7 +1954,8 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "ReadIndex"));
             self.inner.unary(req, path, codec).await
         }
-        /// A room, and which of some people are in it. Asked by the leader of a shard that has a branch of it, or is to get one.
+        /// Returns a room and which of the given users are its members. Called by the leader of a shard that has or is
+        /// creating a branch of it.
         pub async fn read_origin(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadOriginRequest>,
@@ -1975,7 +1980,7 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "ReadOrigin"));
             self.inner.unary(req, path, codec).await
         }
-        /// Has a room link to a branch of it; asking again changes nothing. Asked of the room's leader by that of the branch.
+        /// Links a room to its branch. The branch's leader calls the room's leader. Idempotent.
         pub async fn link_branch(
             &mut self,
             request: impl tonic::IntoRequest<super::LinkBranchRequest>,
@@ -2000,8 +2005,7 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "LinkBranch"));
             self.inner.unary(req, path, codec).await
         }
-        /// Notes in the record that a person's request was refused, asked of the leader of the person's home shard by the node that
-        /// refused it.
+        /// Records a refused request in the audit log. The refusing node calls the leader of the user's home shard.
         pub async fn note_refusal(
             &mut self,
             request: impl tonic::IntoRequest<super::NoteRefusalRequest>,
@@ -2028,7 +2032,7 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// What the answerer has of each shard, by its own word: a leader only knows what a follower once answered.
+        /// Returns the current state of the responder's replicas. A leader only knows what its followers last acknowledged.
         pub async fn replicas(
             &mut self,
             request: impl tonic::IntoRequest<super::ReplicasRequest>,
@@ -2053,8 +2057,9 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "Replicas"));
             self.inner.unary(req, path, codec).await
         }
-        /// Tells which life of a node this is, and how far its log is synced. The answerer has noted it durably when it answers, or says what
-        /// it knows better: a node that goes on from an older copy of its data is found out. Who does not know this call knows nothing better.
+        /// Announces the caller's incarnation and synced log position, to detect a node that restarted from an older copy of
+        /// its data. The responder either stores them durably or objects. A node that does not implement this call counts as
+        /// not objecting.
         pub async fn note_life(
             &mut self,
             request: impl tonic::IntoRequest<super::NoteLifeRequest>,
@@ -2079,8 +2084,8 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "NoteLife"));
             self.inner.unary(req, path, codec).await
         }
-        /// Counts what somebody says in one more talk after they have said the same in some others. Asked of the leader of the meta group, which
-        /// counts for all nodes, by the node that leads the room's shard.
+        /// Counts one more conversation for the spam throttle, when a user repeats content. The room's leader calls the leader
+        /// of `meta`, which counts for all nodes.
         pub async fn count_sending(
             &mut self,
             request: impl tonic::IntoRequest<super::CountSendingRequest>,
@@ -2107,7 +2112,7 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Asks a fellow voter how it stands. Asked by a node that was told to stop, until it is its turn.
+        /// Returns another voter's drain state. A node that is shutting down polls this until it is its turn to drain.
         pub async fn ask_turn(
             &mut self,
             request: impl tonic::IntoRequest<super::AskTurnRequest>,
@@ -2132,7 +2137,8 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "AskTurn"));
             self.inner.unary(req, path, codec).await
         }
-        /// Asks a voter to sign how records stand, as it has computed it from its own rows. Asked by the shards' leaders, which make checkpoints of it.
+        /// Asks a voter to sign the audit log roots that it computed from its own rows. Shard leaders combine the signatures
+        /// into checkpoints.
         pub async fn sign_records(
             &mut self,
             request: impl tonic::IntoRequest<super::SignRecordsRequest>,
@@ -2159,8 +2165,8 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Stops the answerer's replicas of shards that are being rescued, until the meta group names their heirs, and says how far their logs go.
-        /// Asked of all nodes by the leader of the meta group; it may be asked again.
+        /// Stops the responder's replicas of shards in a forced failover until `meta` names their successors, and returns
+        /// their log positions. The leader of `meta` calls all nodes. Safe to repeat.
         pub async fn fence_shards(
             &mut self,
             request: impl tonic::IntoRequest<super::FenceShardsRequest>,
@@ -2227,7 +2233,7 @@ pub mod peer_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with PeerServiceServer.
     #[async_trait]
     pub trait PeerService: std::marker::Send + std::marker::Sync + 'static {
-        /// Who is there, before anything else. Also how an empty cluster is founded.
+        /// Exchanges identities and versions before any other call. Also used to bootstrap a new cluster.
         async fn greet(
             &self,
             request: tonic::Request<super::GreetRequest>,
@@ -2238,13 +2244,13 @@ pub mod peer_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// All consensus traffic from one node to another, for every shard. Answers come in any order, by `id`; answers to
-        /// appends of one shard come in the order of the appends.
+        /// Carries all consensus traffic from one node to another. Responses are matched by `id` and can arrive in any order,
+        /// except that a shard's appends are answered in order.
         async fn consensus(
             &self,
             request: tonic::Request<tonic::Streaming<super::ConsensusRequest>>,
         ) -> std::result::Result<tonic::Response<Self::ConsensusStream>, tonic::Status>;
-        /// A shard's state, in chunks. Apart from `Consensus`, so that it never holds up a heartbeat.
+        /// Transfers a shard's snapshot in chunks. It is separate from `Consensus` so that it never delays a heartbeat.
         async fn install_snapshot(
             &self,
             request: tonic::Request<tonic::Streaming<super::InstallSnapshotRequest>>,
@@ -2252,7 +2258,7 @@ pub mod peer_service_server {
             tonic::Response<super::InstallSnapshotResponse>,
             tonic::Status,
         >;
-        /// Asks how much of a snapshot is there already, from a transfer that was interrupted.
+        /// Returns how much of a snapshot the receiver already has from an interrupted transfer.
         async fn offer_snapshot(
             &self,
             request: tonic::Request<super::OfferSnapshotRequest>,
@@ -2260,7 +2266,7 @@ pub mod peer_service_server {
             tonic::Response<super::OfferSnapshotResponse>,
             tonic::Status,
         >;
-        /// Asks a node to serve a replica of a shard: to open its store and to wait for the leader.
+        /// Asks a node to host a replica: to open its store and wait for the leader.
         async fn host_shard(
             &self,
             request: tonic::Request<super::HostShardRequest>,
@@ -2268,7 +2274,7 @@ pub mod peer_service_server {
             tonic::Response<super::HostShardResponse>,
             tonic::Status,
         >;
-        /// A command for the meta group, forwarded to its leader by a node that is starting, joining or balancing.
+        /// Forwards a command to the leader of `meta`. Used by nodes that are starting, joining or balancing.
         async fn propose_meta(
             &self,
             request: tonic::Request<super::ProposeMetaRequest>,
@@ -2276,8 +2282,7 @@ pub mod peer_service_server {
             tonic::Response<super::ProposeMetaResponse>,
             tonic::Status,
         >;
-        /// Asks a shard's leader to change who votes or who leads. Sent by the node that leads the meta group; asking again for
-        /// what is so already changes nothing.
+        /// Asks a shard's leader to change its voters or transfer leadership. Called by the leader of `meta`. Idempotent.
         async fn adjust_shard(
             &self,
             request: tonic::Request<super::AdjustShardRequest>,
@@ -2285,7 +2290,7 @@ pub mod peer_service_server {
             tonic::Response<super::AdjustShardResponse>,
             tonic::Status,
         >;
-        /// Who belongs to a shard, as its leader knows and a quorum has confirmed. Asked by a node before it removes a replica.
+        /// Returns a shard's membership from its leader, confirmed by a quorum. A node calls this before it removes a replica.
         async fn shard_members(
             &self,
             request: tonic::Request<super::ShardMembersRequest>,
@@ -2293,7 +2298,8 @@ pub mod peer_service_server {
             tonic::Response<super::ShardMembersResponse>,
             tonic::Status,
         >;
-        /// How far a shard has been applied by its leader, a quorum having confirmed that it leads. Asked by a replica that shows what it has.
+        /// Returns the leader's applied index, after a quorum has confirmed its leadership. Called by a replica that serves a
+        /// read.
         async fn read_index(
             &self,
             request: tonic::Request<super::ReadIndexRequest>,
@@ -2301,7 +2307,8 @@ pub mod peer_service_server {
             tonic::Response<super::ReadIndexResponse>,
             tonic::Status,
         >;
-        /// A room, and which of some people are in it. Asked by the leader of a shard that has a branch of it, or is to get one.
+        /// Returns a room and which of the given users are its members. Called by the leader of a shard that has or is
+        /// creating a branch of it.
         async fn read_origin(
             &self,
             request: tonic::Request<super::ReadOriginRequest>,
@@ -2309,7 +2316,7 @@ pub mod peer_service_server {
             tonic::Response<super::ReadOriginResponse>,
             tonic::Status,
         >;
-        /// Has a room link to a branch of it; asking again changes nothing. Asked of the room's leader by that of the branch.
+        /// Links a room to its branch. The branch's leader calls the room's leader. Idempotent.
         async fn link_branch(
             &self,
             request: tonic::Request<super::LinkBranchRequest>,
@@ -2317,8 +2324,7 @@ pub mod peer_service_server {
             tonic::Response<super::LinkBranchResponse>,
             tonic::Status,
         >;
-        /// Notes in the record that a person's request was refused, asked of the leader of the person's home shard by the node that
-        /// refused it.
+        /// Records a refused request in the audit log. The refusing node calls the leader of the user's home shard.
         async fn note_refusal(
             &self,
             request: tonic::Request<super::NoteRefusalRequest>,
@@ -2326,7 +2332,7 @@ pub mod peer_service_server {
             tonic::Response<super::NoteRefusalResponse>,
             tonic::Status,
         >;
-        /// What the answerer has of each shard, by its own word: a leader only knows what a follower once answered.
+        /// Returns the current state of the responder's replicas. A leader only knows what its followers last acknowledged.
         async fn replicas(
             &self,
             request: tonic::Request<super::ReplicasRequest>,
@@ -2334,8 +2340,9 @@ pub mod peer_service_server {
             tonic::Response<super::ReplicasResponse>,
             tonic::Status,
         >;
-        /// Tells which life of a node this is, and how far its log is synced. The answerer has noted it durably when it answers, or says what
-        /// it knows better: a node that goes on from an older copy of its data is found out. Who does not know this call knows nothing better.
+        /// Announces the caller's incarnation and synced log position, to detect a node that restarted from an older copy of
+        /// its data. The responder either stores them durably or objects. A node that does not implement this call counts as
+        /// not objecting.
         async fn note_life(
             &self,
             request: tonic::Request<super::NoteLifeRequest>,
@@ -2343,8 +2350,8 @@ pub mod peer_service_server {
             tonic::Response<super::NoteLifeResponse>,
             tonic::Status,
         >;
-        /// Counts what somebody says in one more talk after they have said the same in some others. Asked of the leader of the meta group, which
-        /// counts for all nodes, by the node that leads the room's shard.
+        /// Counts one more conversation for the spam throttle, when a user repeats content. The room's leader calls the leader
+        /// of `meta`, which counts for all nodes.
         async fn count_sending(
             &self,
             request: tonic::Request<super::CountSendingRequest>,
@@ -2352,12 +2359,13 @@ pub mod peer_service_server {
             tonic::Response<super::CountSendingResponse>,
             tonic::Status,
         >;
-        /// Asks a fellow voter how it stands. Asked by a node that was told to stop, until it is its turn.
+        /// Returns another voter's drain state. A node that is shutting down polls this until it is its turn to drain.
         async fn ask_turn(
             &self,
             request: tonic::Request<super::AskTurnRequest>,
         ) -> std::result::Result<tonic::Response<super::AskTurnResponse>, tonic::Status>;
-        /// Asks a voter to sign how records stand, as it has computed it from its own rows. Asked by the shards' leaders, which make checkpoints of it.
+        /// Asks a voter to sign the audit log roots that it computed from its own rows. Shard leaders combine the signatures
+        /// into checkpoints.
         async fn sign_records(
             &self,
             request: tonic::Request<super::SignRecordsRequest>,
@@ -2365,8 +2373,8 @@ pub mod peer_service_server {
             tonic::Response<super::SignRecordsResponse>,
             tonic::Status,
         >;
-        /// Stops the answerer's replicas of shards that are being rescued, until the meta group names their heirs, and says how far their logs go.
-        /// Asked of all nodes by the leader of the meta group; it may be asked again.
+        /// Stops the responder's replicas of shards in a forced failover until `meta` names their successors, and returns
+        /// their log positions. The leader of `meta` calls all nodes. Safe to repeat.
         async fn fence_shards(
             &self,
             request: tonic::Request<super::FenceShardsRequest>,
@@ -3362,16 +3370,16 @@ pub mod peer_service_server {
 /// A batch from the router.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LinkRequest {
-    /// First, and alone.
+    /// Set only in the first batch, which contains nothing else.
     #[prost(message, optional, tag = "1")]
     pub hello: ::core::option::Option<LinkHello>,
-    /// Calls, answered by id in any order.
+    /// Calls. Replies are matched by id and can arrive in any order.
     #[prost(message, repeated, tag = "2")]
     pub calls: ::prost::alloc::vec::Vec<NodeCall>,
-    /// Rooms to feed from now on.
+    /// The rooms to subscribe to.
     #[prost(message, repeated, tag = "3")]
     pub subscribe: ::prost::alloc::vec::Vec<Subscribe>,
-    /// Rooms, 16 bytes each, to feed no more.
+    /// The rooms to unsubscribe from, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub unsubscribe: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
     /// Typing and presence.
@@ -3391,22 +3399,22 @@ impl ::prost::Name for LinkRequest {
 /// A batch from the node.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LinkResponse {
-    /// First, and alone.
+    /// Set only in the first batch, which contains nothing else.
     #[prost(message, optional, tag = "1")]
     pub welcome: ::core::option::Option<LinkWelcome>,
-    /// Answers to calls, but for `committed`.
+    /// The replies that are not in `committed`.
     #[prost(message, repeated, tag = "2")]
     pub replies: ::prost::alloc::vec::Vec<NodeReply>,
-    /// What happened in subscribed rooms, in order for each room.
+    /// The new entries of subscribed rooms, in order within each room.
     #[prost(message, repeated, tag = "3")]
     pub feeds: ::prost::alloc::vec::Vec<RoomFeed>,
-    /// What changed in the directory.
+    /// A directory update.
     #[prost(message, optional, tag = "4")]
     pub directory: ::core::option::Option<Directory>,
     /// Typing and presence.
     #[prost(message, repeated, tag = "5")]
     pub signals: ::prost::alloc::vec::Vec<Signal>,
-    /// Answers to calls that proposed, and were committed.
+    /// The replies to committed proposals.
     #[prost(message, optional, tag = "6")]
     pub committed: ::core::option::Option<Committed>,
 }
@@ -3420,13 +3428,13 @@ impl ::prost::Name for LinkResponse {
         "/hansard.cluster.v1.LinkResponse".into()
     }
 }
-/// Proposals that were committed, in lists of one length: the first of each list belong together, and so on.
+/// Committed proposals, as parallel lists of equal length.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Committed {
     /// The calls' ids.
     #[prost(uint64, repeated, tag = "1")]
     pub calls: ::prost::alloc::vec::Vec<u64>,
-    /// The rooms' seqs, or the marks.
+    /// The entries' seqs, or the resulting read marks.
     #[prost(uint64, repeated, tag = "2")]
     pub seqs: ::prost::alloc::vec::Vec<u64>,
     /// The entries' times, microseconds UTC.
@@ -3443,7 +3451,7 @@ impl ::prost::Name for Committed {
         "/hansard.cluster.v1.Committed".into()
     }
 }
-/// Who links.
+/// Identifies the router.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkHello {
     /// The router's name.
@@ -3452,13 +3460,13 @@ pub struct LinkHello {
     /// The router's site.
     #[prost(string, tag = "2")]
     pub site: ::prost::alloc::string::String,
-    /// Where clients reach it over gRPC, for alternates.
+    /// The router's gRPC address for clients, advertised as an alternate.
     #[prost(string, tag = "3")]
     pub client_address: ::prost::alloc::string::String,
-    /// The newest version of these messages that the router speaks.
+    /// The highest link protocol version that the router supports.
     #[prost(uint32, tag = "4")]
     pub protocol: u32,
-    /// Where clients reach it over WebSocket, for alternates.
+    /// The router's WebSocket address for clients, advertised as an alternate.
     #[prost(string, tag = "21")]
     pub client_ws_address: ::prost::alloc::string::String,
 }
@@ -3472,16 +3480,16 @@ impl ::prost::Name for LinkHello {
         "/hansard.cluster.v1.LinkHello".into()
     }
 }
-/// A router, as its LinkHello says.
+/// A router, as described by its LinkHello.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkedRouter {
-    /// Its site.
+    /// The router's site.
     #[prost(string, tag = "1")]
     pub site: ::prost::alloc::string::String,
-    /// Where clients reach it over gRPC.
+    /// The router's gRPC address for clients, advertised as an alternate.
     #[prost(string, tag = "2")]
     pub client_address: ::prost::alloc::string::String,
-    /// Where clients reach it over WebSocket.
+    /// The router's WebSocket address for clients, advertised as an alternate.
     #[prost(string, tag = "3")]
     pub client_ws_address: ::prost::alloc::string::String,
 }
@@ -3495,7 +3503,7 @@ impl ::prost::Name for LinkedRouter {
         "/hansard.cluster.v1.LinkedRouter".into()
     }
 }
-/// Who answers.
+/// Identifies the node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkWelcome {
     /// The node.
@@ -3504,10 +3512,10 @@ pub struct LinkWelcome {
     /// The cluster, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub cluster: ::prost::bytes::Bytes,
-    /// The newest version of these messages that the node speaks.
+    /// The highest link protocol version that the node supports.
     #[prost(uint32, tag = "3")]
     pub protocol: u32,
-    /// The ids that the cluster had before it was restored, 16 bytes each: rooms of those days have ids that were made with them.
+    /// The cluster's ids from before restores, 16 bytes each. The ids of older rooms were derived from them.
     #[prost(bytes = "bytes", tag = "70")]
     pub rooms_of: ::prost::bytes::Bytes,
 }
@@ -3521,22 +3529,22 @@ impl ::prost::Name for LinkWelcome {
         "/hansard.cluster.v1.LinkWelcome".into()
     }
 }
-/// The authenticated person on whose behalf a call is made.
+/// The authenticated user on whose behalf a call is made.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Principal {
-    /// The person's id.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// The person's epoch when the session was admitted; the node refuses an older one than it knows.
+    /// The user's epoch when the session was admitted. The node refuses the call if it knows a newer epoch.
     #[prost(uint64, tag = "2")]
     pub epoch: u64,
-    /// The person is an operator, by the token or by the account.
+    /// True if the token or the account has the operator role.
     #[prost(bool, tag = "3")]
     pub operator: bool,
-    /// The token is for keeping people and groups as the company's directory has them.
+    /// True if the token may provision users and groups from the company directory.
     #[prost(bool, tag = "40")]
     pub provision: bool,
-    /// Of a bot: its owner, without whom it reads nothing new.
+    /// For a bot, its owner. A bot without an owner cannot read new content.
     #[prost(bytes = "bytes", tag = "41")]
     pub owner: ::prost::bytes::Bytes,
 }
@@ -3553,7 +3561,7 @@ impl ::prost::Name for Principal {
 /// A call for one shard.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct NodeCall {
-    /// Unique among the calls under way on this link.
+    /// Unique among the calls in flight on this link.
     #[prost(uint64, tag = "1")]
     pub id: u64,
     /// The shard.
@@ -3562,20 +3570,20 @@ pub struct NodeCall {
     /// The shard's placement epoch as the router knows it.
     #[prost(uint64, tag = "3")]
     pub epoch: u64,
-    /// For whom. Absent only for what is asked before somebody is admitted: `ResolvePerson`, `FindAccounts`, `ReadCredentials`,
-    /// `CountGuess`, and an invitation that is accepted by `ChangeMeta`; and for what a router asks for itself: `TakeTurn`, `ShareKeys`.
+    /// The caller. Absent only before admission (`ResolvePerson`, `FindAccounts`, `ReadCredentials`, `CountGuess`, and
+    /// accepting an invitation with `ChangeMeta`) and in the router's own calls (`TakeTurn`, `ShareKeys`).
     #[prost(message, optional, tag = "4")]
     pub principal: ::core::option::Option<Principal>,
     /// W3C trace context.
     #[prost(string, tag = "5")]
     pub traceparent: ::prost::alloc::string::String,
-    /// How long the router still waits, milliseconds.
+    /// The time until the router's deadline, in milliseconds.
     #[prost(uint32, tag = "6")]
     pub deadline_ms: u32,
-    /// For `read` and `read_history`: only a replica that can't reach its shard's leader answers, by `as_of`.
+    /// For `read` and `read_history`: requests an `as_of` reply. Only a replica that cannot reach its leader serves it.
     #[prost(bool, tag = "160")]
     pub as_of: bool,
-    /// What is asked.
+    /// The request.
     #[prost(
         oneof = "node_call::Call",
         tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162"
@@ -3584,154 +3592,154 @@ pub struct NodeCall {
 }
 /// Nested message and enum types in `NodeCall`.
 pub mod node_call {
-    /// What is asked.
+    /// The request.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Call {
-        /// A command for a room.
+        /// Proposes a command for a room.
         #[prost(message, tag = "10")]
         Propose(super::Propose),
-        /// Takes a request id in the person's own scope; for the person's home shard.
+        /// Reserves a per-user request id. Sent to the user's home shard.
         #[prost(message, tag = "11")]
         Claim(super::Claim),
-        /// A person's refusals that the router saw; for the person's home shard.
+        /// Reports a user's requests that the router refused. Sent to the user's home shard.
         #[prost(message, tag = "12")]
         ReportRefusals(super::ReportRefusals),
-        /// A page of a room.
+        /// Reads a page of a room's history.
         #[prost(message, tag = "13")]
         ReadHistory(super::ReadHistory),
-        /// A room as the person may see it.
+        /// Reads a room, as visible to the principal.
         #[prost(message, tag = "14")]
         ReadRoom(super::ReadRoom),
-        /// Rooms of this shard.
+        /// Lists the rooms of this shard.
         #[prost(message, tag = "15")]
         ScanRooms(super::ScanRooms),
-        /// A room's members.
+        /// Lists a room's members.
         #[prost(message, tag = "16")]
         ScanMembers(super::ScanMembers),
-        /// Unread counts.
+        /// Reads unread counts.
         #[prost(message, tag = "17")]
         ReadUnread(super::ReadUnread),
-        /// meta: a person for an issuer and a subject.
+        /// meta: resolves an issuer and subject to a user.
         #[prost(message, tag = "18")]
         ResolvePerson(super::ResolvePerson),
-        /// meta: people by id.
+        /// meta: reads users by id.
         #[prost(message, tag = "19")]
         ReadPeople(super::ReadPeople),
-        /// meta: a page of people.
+        /// meta: lists users.
         #[prost(message, tag = "20")]
         ScanPeople(super::ScanPeople),
-        /// meta: an operator's command.
+        /// meta: runs an operator's command.
         #[prost(message, tag = "21")]
         Operate(super::Operate),
-        /// This node's view of the cluster.
+        /// Reads this node's view of the cluster.
         #[prost(message, tag = "22")]
         ReadStatus(super::ReadStatus),
-        /// meta: a command about accounts.
+        /// meta: changes accounts.
         #[prost(message, tag = "40")]
         ChangeMeta(super::ChangeMeta),
-        /// meta: accounts by what they are known by.
+        /// meta: finds accounts by name or external id.
         #[prost(message, tag = "41")]
         FindAccounts(super::FindAccounts),
-        /// meta: credentials by id, or a person's.
+        /// meta: reads credentials by id or by user.
         #[prost(message, tag = "42")]
         ReadCredentials(super::ReadCredentials),
-        /// meta: groups, by id, by what they are known by, or by page.
+        /// meta: finds or lists groups.
         #[prost(message, tag = "43")]
         ReadGroups(super::ReadGroups),
-        /// meta: a group's members, or a person's groups.
+        /// meta: lists a group's members or a user's groups.
         #[prost(message, tag = "44")]
         ScanMemberships(super::ScanMemberships),
-        /// meta: acts of two people.
+        /// meta: lists approval requests.
         #[prost(message, tag = "45")]
         ScanActs(super::ScanActs),
-        /// meta: what a person's clients or the company's directory keep there.
+        /// meta: reads data stored with an account by clients or the company directory.
         #[prost(message, tag = "46")]
         ReadNotes(super::ReadNotes),
-        /// meta: the rule book, and what it says.
+        /// meta: reads or evaluates the policy.
         #[prost(message, tag = "47")]
         ReadPolicy(super::ReadPolicy),
-        /// Rooms of this shard that a rule book would split.
+        /// Lists the rooms of this shard whose members a policy would separate.
         #[prost(message, tag = "48")]
         CheckRooms(super::CheckRooms),
-        /// The review queue of this shard, for an auditor. The look's entry is committed before anything is answered or done.
+        /// Reads or decides on this shard's review queue. The audit event is committed first.
         #[prost(message, tag = "49")]
         AskReview(super::AskReview),
-        /// An auditor's look at this shard. Its entry is committed before anything is answered.
+        /// Performs an auditor's read of this shard. The audit event is committed first.
         #[prost(message, tag = "50")]
         LookAtShard(super::LookAtShard),
-        /// meta: rows of who answers for the record.
+        /// meta: lists compliance rows, such as cases, scopes and legal holds.
         #[prost(message, tag = "51")]
         ScanKeeping(super::ScanKeeping),
-        /// Brings the holds that are in force into this shard: nothing is erased any more that was judged by earlier ones.
+        /// Brings this shard up to date with the active legal holds. Erasures checked against older holds are then refused.
         #[prost(message, tag = "52")]
         FollowHolds(super::FollowHolds),
-        /// Erases contents.
+        /// Erases content.
         #[prost(message, tag = "53")]
         EraseContents(super::EraseContents),
-        /// A file of a message, to be opened.
+        /// Authorises access to an attachment.
         #[prost(message, tag = "54")]
         ReadFile(super::ReadFile),
-        /// A page of a thread.
+        /// Reads a page of a thread.
         #[prost(message, tag = "60")]
         ReadThread(super::ReadThread),
-        /// A room's pinned messages.
+        /// Reads a room's pinned messages.
         #[prost(message, tag = "61")]
         ReadPins(super::ReadPins),
-        /// What was said to the person in this shard's rooms.
+        /// Reads the user's mentions in this shard.
         #[prost(message, tag = "62")]
         ReadMentions(super::ReadMentions),
-        /// Of any node: what was said in the person's rooms, by words.
+        /// Any node: searches the user's rooms.
         #[prost(message, tag = "63")]
         Search(super::Search),
-        /// Files that nobody can open, and their release.
+        /// Lists or releases quarantined files.
         #[prost(message, tag = "64")]
         Quarantine(super::Quarantine),
-        /// How the shard's record stands, signed.
+        /// Reads the shard's signed checkpoint.
         #[prost(message, tag = "65")]
         ReadRecordCheckpoint(super::ReadRecordCheckpoint),
-        /// What somebody has sent in this shard's rooms, for an operator who may redact it.
+        /// Lists or deletes a user's messages in this shard, for an operator.
         #[prost(message, tag = "66")]
         LookAtSent(super::LookAtSent),
-        /// meta: whose messages are stopped.
+        /// meta: lists the users blocked by the spam throttle.
         #[prost(message, tag = "67")]
         ScanStopped(super::ScanStopped),
-        /// Of any node: what an auditor looks for. Its entry is committed before anything is answered.
+        /// Any node: performs an auditor's search. The audit event is committed first.
         #[prost(message, tag = "70")]
         SearchRecord(super::SearchRecord),
-        /// Messages of a room as the record has them, for an auditor. Likewise.
+        /// Exports a room's messages as audit log entries, for an auditor. The audit event is committed first.
         #[prost(message, tag = "71")]
         ExportMessages(super::ExportMessages),
-        /// Hashes of the shard's tree.
+        /// Reads hashes of the shard's Merkle tree.
         #[prost(message, tag = "72")]
         ReadHashes(super::ReadHashes),
-        /// meta: entries that say who votes and signs.
+        /// meta: reads the entries that identify voters and signing keys.
         #[prost(message, tag = "73")]
         ReadSigners(super::ReadSigners),
-        /// meta: whose turn it is to do what one router does for all.
+        /// meta: acquires the lease for a job that only one router runs.
         #[prost(message, tag = "75")]
         TakeTurn(super::TakeTurn),
-        /// meta: somebody tries a password.
+        /// meta: counts a password attempt.
         #[prost(message, tag = "76")]
         CountGuess(super::CountGuess),
-        /// meta: the company's directory would lock people out.
+        /// meta: checks a deprovisioning against the mass lockout limit.
         #[prost(message, tag = "77")]
         CountLeavers(super::CountLeavers),
-        /// Of any node: the identity provider's keys, as routers know them.
+        /// Any node: shares the identity provider's keys between routers.
         #[prost(message, tag = "78")]
         ShareKeys(super::ProviderKeys),
-        /// The next room of the shard in which somebody has done something.
+        /// Finds the next room in this shard in which a user has entries.
         #[prost(message, tag = "87")]
         FindNextRoom(super::FindNextRoom),
-        /// What a rule book would have stopped in the shard.
+        /// Dry-runs a policy on this shard.
         #[prost(message, tag = "88")]
         RehearseRooms(super::RehearseRooms),
-        /// A public request that is answered where the rows are.
+        /// Forwards a public request to the shard that has the data.
         #[prost(message, tag = "90")]
         Read(super::Read),
-        /// Creates or enters a branch, in the shard that has it.
+        /// Creates or joins a branch. Sent to the branch's shard.
         #[prost(message, tag = "161")]
         EnterBranch(super::EnterBranch),
-        /// Of any node: answered at once, so that the router can time the round trip.
+        /// Any node: replies immediately, so that the router can measure the round trip.
         #[prost(message, tag = "162")]
         Ping(super::Done),
     }
@@ -3746,13 +3754,13 @@ impl ::prost::Name for NodeCall {
         "/hansard.cluster.v1.NodeCall".into()
     }
 }
-/// The answer to a call, where it is not in `Committed`.
+/// The reply to a call, unless it is in `Committed`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct NodeReply {
     /// The call's id.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// How it went.
+    /// The outcome. The comments name the calls that each variant replies to.
     #[prost(
         oneof = "node_reply::Outcome",
         tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 160, 161"
@@ -3761,10 +3769,11 @@ pub struct NodeReply {
 }
 /// Nested message and enum types in `NodeReply`.
 pub mod node_reply {
-    /// How it went.
+    /// The outcome. The comments name the calls that each variant replies to.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Outcome {
-        /// Refused or unknown, with ErrorInfo. Reason NOT_LEADER and STALE_EPOCH: nothing was done, ask elsewhere.
+        /// A refusal or an unknown outcome, with ErrorInfo. After NOT_LEADER or STALE_EPOCH, nothing was done and the router
+        /// should try another node.
         #[prost(message, tag = "2")]
         Status(super::super::super::super::google::rpc::Status),
         /// To `propose` and `claim`.
@@ -3878,10 +3887,10 @@ pub mod node_reply {
         /// To `count_leavers`.
         #[prost(message, tag = "77")]
         Leavers(super::Leavers),
-        /// Of FindNextRoom.
+        /// To `find_next_room`.
         #[prost(message, tag = "87")]
         NextRoom(super::NextRoom),
-        /// Of RehearseRooms.
+        /// To `rehearse_rooms`.
         #[prost(message, tag = "88")]
         Rehearsal(super::Rehearsal),
         /// To `read`: the public response.
@@ -3905,35 +3914,35 @@ impl ::prost::Name for NodeReply {
         "/hansard.cluster.v1.NodeReply".into()
     }
 }
-/// A command for a room: `encoded_action`, from version 3 of the link's messages on. Before it, `action` is domain's wire tag, and the
-/// fields that an action does not have are empty.
+/// A command for a room. From link protocol version 3, it is sent in `encoded_action`. Earlier versions use `action` and
+/// the individual fields, leaving empty those that the action does not have.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Propose {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The request.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "2")]
     pub request_id: ::prost::bytes::Bytes,
-    /// domain's action number (record kind, or read mark).
+    /// The action's domain number: an entry kind, or the read mark.
     #[prost(uint32, tag = "3")]
     pub action: u32,
-    /// The person whom the action is about.
+    /// The target user.
     #[prost(bytes = "bytes", tag = "4")]
     pub person: ::prost::bytes::Bytes,
-    /// The seq that the action is about.
+    /// The target seq.
     #[prost(uint64, tag = "5")]
     pub target_seq: u64,
-    /// A role or a visibility, domain's number.
+    /// The domain number of a role or visibility.
     #[prost(uint32, tag = "6")]
     pub role: u32,
-    /// A visibility, domain's number.
+    /// The domain number of the visibility.
     #[prost(uint32, tag = "7")]
     pub visibility: u32,
-    /// The content in domain's content format.
+    /// The content, in domain encoding.
     #[prost(bytes = "bytes", tag = "8")]
     pub content: ::prost::bytes::Bytes,
-    /// The action in domain's format, and then fields 1 and 3 to 7 are empty.
+    /// The action, in domain encoding. If set, fields 1 and 3 to 7 are empty.
     #[prost(bytes = "bytes", tag = "9")]
     pub encoded_action: ::prost::bytes::Bytes,
 }
@@ -3947,22 +3956,22 @@ impl ::prost::Name for Propose {
         "/hansard.cluster.v1.Propose".into()
     }
 }
-/// Takes a request id in the person's own scope.
+/// Reserves a per-user request id.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Claim {
-    /// The request.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// What the id is used for, domain's number.
+    /// The domain number of the method that uses the id.
     #[prost(uint32, tag = "2")]
     pub method: u32,
-    /// What must be the same when it is used again, in domain's content format.
+    /// The content that a retry must match, in domain encoding.
     #[prost(bytes = "bytes", tag = "3")]
     pub content: ::prost::bytes::Bytes,
-    /// The router derives a room's id from the slot in the answer.
+    /// True if the router derives the room's id from the slot in the reply.
     #[prost(bool, tag = "4")]
     pub knows_slots: bool,
-    /// The slot in which a new room should begin. The first try of a request decides.
+    /// The slot for a new room. For a retried request, the first attempt decides.
     #[prost(uint32, optional, tag = "5")]
     pub slot: ::core::option::Option<u32>,
 }
@@ -3979,13 +3988,13 @@ impl ::prost::Name for Claim {
 /// See NodeCall.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EnterBranch {
-    /// The request.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// The room that is branched from.
+    /// The original room.
     #[prost(bytes = "bytes", tag = "2")]
     pub origin: ::prost::bytes::Bytes,
-    /// The branch; empty: that of the shard's office.
+    /// The branch. If empty, the branch of the shard's home office.
     #[prost(bytes = "bytes", tag = "3")]
     pub branch: ::prost::bytes::Bytes,
 }
@@ -3999,10 +4008,10 @@ impl ::prost::Name for EnterBranch {
         "/hansard.cluster.v1.EnterBranch".into()
     }
 }
-/// The answer of a replica that can't reach its shard's leader.
+/// The reply of a replica that cannot reach its shard's leader.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AsOf {
-    /// It has all that was acknowledged before this time, microseconds UTC.
+    /// The reply reflects everything acknowledged before this time, in microseconds UTC.
     #[prost(int64, tag = "1")]
     pub time_us: i64,
     /// To `read`: the public response.
@@ -4022,16 +4031,16 @@ impl ::prost::Name for AsOf {
         "/hansard.cluster.v1.AsOf".into()
     }
 }
-/// What was committed.
+/// The result of a committed proposal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Proposed {
-    /// The room's seq, or the mark. For a claim 0, or the room's slot and one.
+    /// The entry's seq or the read mark. For a claim, either 0 or the room's slot plus one.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
     /// The entry's time, microseconds UTC.
     #[prost(int64, tag = "2")]
     pub time_us: i64,
-    /// The request had been committed before: this is the first answer.
+    /// True if the request was already committed and this is its original result.
     #[prost(bool, tag = "3")]
     pub repeated: bool,
     /// The entry has no off-site copy yet.
@@ -4048,22 +4057,22 @@ impl ::prost::Name for Proposed {
         "/hansard.cluster.v1.Proposed".into()
     }
 }
-/// Refusals of one person, for one reason.
+/// A count of one user's refused requests with the same reason.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReportRefusals {
     /// The reason, as in ErrorInfo.
     #[prost(string, tag = "1")]
     pub reason: ::prost::alloc::string::String,
-    /// How many.
+    /// The number of refusals.
     #[prost(uint64, tag = "2")]
     pub count: u64,
-    /// When the first was, microseconds UTC.
+    /// The time of the first refusal, in microseconds UTC.
     #[prost(int64, tag = "3")]
     pub first_us: i64,
-    /// When the last was, microseconds UTC.
+    /// The time of the last refusal, in microseconds UTC.
     #[prost(int64, tag = "4")]
     pub last_us: i64,
-    /// The request: sent again with the same, they are recorded once. Empty: the node draws one, as for routers of before.
+    /// The request id, which deduplicates repeated reports. Older routers leave it empty, and the node then generates one.
     #[prost(bytes = "bytes", tag = "5")]
     pub request_id: ::prost::bytes::Bytes,
 }
@@ -4077,28 +4086,29 @@ impl ::prost::Name for ReportRefusals {
         "/hansard.cluster.v1.ReportRefusals".into()
     }
 }
-/// A page of a room, as the principal may see it.
+/// Reads a page of a room's history, as visible to the principal.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadHistory {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// Entries above this seq.
+    /// Returns entries after this seq.
     #[prost(uint64, tag = "2")]
     pub after_seq: u64,
-    /// Entries below this seq; 0: forwards.
+    /// Returns entries before this seq. If 0, pages forwards.
     #[prost(uint64, tag = "3")]
     pub before_seq: u64,
-    /// At most so many entries.
+    /// The maximum number of entries.
     #[prost(uint32, tag = "4")]
     pub limit: u32,
-    /// At most so many bytes of content.
+    /// The maximum content size in bytes.
     #[prost(uint32, tag = "5")]
     pub limit_bytes: u32,
-    /// Answer with an empty page at the head.
+    /// Returns an empty page at the room's newest seq.
     #[prost(bool, tag = "6")]
     pub from_now: bool,
-    /// How old the view may be, milliseconds. 0: only the leader answers, once a quorum has confirmed it.
+    /// The acceptable staleness in milliseconds. If 0, only the leader replies, after a quorum has confirmed its
+    /// leadership.
     #[prost(uint32, tag = "7")]
     pub max_staleness_ms: u32,
 }
@@ -4112,38 +4122,39 @@ impl ::prost::Name for ReadHistory {
         "/hansard.cluster.v1.ReadHistory".into()
     }
 }
-/// A page. Entries and gaps cover from_seq to to_seq without a hole; an empty page has to_seq = the after_seq asked for.
+/// A page of history. The entries and gaps cover every seq from `from_seq` to `to_seq`. In an empty page, `to_seq` is
+/// the requested `after_seq`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct HistoryPage {
     /// The entries, ascending.
     #[prost(message, repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<Entry>,
-    /// What the principal may not see, ascending.
+    /// The ranges hidden from the principal, in ascending order.
     #[prost(message, repeated, tag = "2")]
     pub gaps: ::prost::alloc::vec::Vec<SeqGap>,
-    /// The first seq that the page speaks of; 0 if it is empty.
+    /// The first seq that the page covers; 0 if the page is empty.
     #[prost(uint64, tag = "3")]
     pub from_seq: u64,
-    /// The last seq that the page speaks of.
+    /// The last seq that the page covers.
     #[prost(uint64, tag = "4")]
     pub to_seq: u64,
-    /// The newest seq that the principal may know of.
+    /// The newest seq that is visible to the principal.
     #[prost(uint64, tag = "5")]
     pub head_seq: u64,
-    /// The principal's view ends at to_seq: the person left or was removed there, and gets nothing above it.
+    /// True if the principal left or was removed at `to_seq`, and cannot see later entries.
     #[prost(bool, tag = "6")]
     pub ended: bool,
-    /// How old the view is at most, milliseconds; 0 where none was allowed.
+    /// An upper bound on the page's age in milliseconds; 0 if no staleness was allowed.
     #[prost(uint32, tag = "7")]
     pub staleness_ms: u32,
     /// The reactions to messages of the page, ascending.
     #[prost(message, repeated, tag = "8")]
     pub reactions: ::prost::alloc::vec::Vec<MessageReactions>,
-    /// The threads that its messages have begun, ascending.
+    /// The threads whose root messages are on this page, in ascending order.
     #[prost(message, repeated, tag = "20")]
     pub threads: ::prost::alloc::vec::Vec<ThreadView>,
-    /// What the principal may see of the room, ascending: for what comes after the page, until the membership ends. Empty from nodes that do
-    /// not tell.
+    /// The ranges visible to the principal, in ascending order. They apply to later entries until the membership ends.
+    /// Older nodes leave this empty.
     #[prost(message, repeated, tag = "31")]
     pub visible: ::prost::alloc::vec::Vec<SeqRange>,
 }
@@ -4157,13 +4168,13 @@ impl ::prost::Name for HistoryPage {
         "/hansard.cluster.v1.HistoryPage".into()
     }
 }
-/// Seqs of a room.
+/// A range of seqs.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SeqRange {
-    /// The first.
+    /// The first seq.
     #[prost(uint64, tag = "1")]
     pub from_seq: u64,
-    /// The last; 0 if there is none yet.
+    /// The last seq; 0 if the range is open.
     #[prost(uint64, tag = "2")]
     pub to_seq: u64,
 }
@@ -4180,10 +4191,10 @@ impl ::prost::Name for SeqRange {
 /// The reactions to a message.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct MessageReactions {
-    /// The message.
+    /// The message's seq.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
-    /// What was reacted with.
+    /// The distinct reactions.
     #[prost(message, repeated, tag = "2")]
     pub counts: ::prost::alloc::vec::Vec<ReactionCount>,
 }
@@ -4197,16 +4208,16 @@ impl ::prost::Name for MessageReactions {
         "/hansard.cluster.v1.MessageReactions".into()
     }
 }
-/// How many people react to a message with the same.
+/// A reaction and the number of users who added it.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReactionCount {
     /// An emoji, or a word.
     #[prost(string, tag = "1")]
     pub reaction: ::prost::alloc::string::String,
-    /// How many.
+    /// The number of users.
     #[prost(uint64, tag = "2")]
     pub people: u64,
-    /// The principal is one of them.
+    /// True if the principal added this reaction.
     #[prost(bool, tag = "3")]
     pub own: bool,
 }
@@ -4220,25 +4231,25 @@ impl ::prost::Name for ReactionCount {
         "/hansard.cluster.v1.ReactionCount".into()
     }
 }
-/// A thread, as the principal may see it.
+/// A thread summary, as visible to the principal.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ThreadView {
-    /// The message that began it.
+    /// The root message's seq.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
-    /// How many replies there are.
+    /// The number of replies.
     #[prost(uint64, tag = "2")]
     pub replies: u64,
-    /// The newest of them.
+    /// The seq of the newest reply.
     #[prost(uint64, tag = "3")]
     pub last_seq: u64,
-    /// Its time, microseconds UTC.
+    /// The time of the newest reply, in microseconds UTC.
     #[prost(int64, tag = "4")]
     pub last_us: i64,
-    /// Who replied, the latest first.
+    /// The users who replied, most recent first.
     #[prost(bytes = "bytes", repeated, tag = "5")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// Replies of others above the principal's read mark.
+    /// The number of other users' replies after the principal's read mark.
     #[prost(uint64, tag = "6")]
     pub unread: u64,
 }
@@ -4252,22 +4263,22 @@ impl ::prost::Name for ThreadView {
         "/hansard.cluster.v1.ThreadView".into()
     }
 }
-/// A page of a thread, as the principal may see it.
+/// Reads a page of a thread, as visible to the principal.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadThread {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The message that began the thread.
+    /// The seq of the thread's root message.
     #[prost(uint64, tag = "2")]
     pub root_seq: u64,
-    /// Messages above this seq.
+    /// Returns messages after this seq.
     #[prost(uint64, tag = "3")]
     pub after_seq: u64,
-    /// Messages below this seq; 0: forwards.
+    /// Returns messages before this seq. If 0, pages forwards.
     #[prost(uint64, tag = "4")]
     pub before_seq: u64,
-    /// At most so many messages.
+    /// The maximum number of messages.
     #[prost(uint32, tag = "5")]
     pub limit: u32,
 }
@@ -4284,22 +4295,22 @@ impl ::prost::Name for ReadThread {
 /// A page of a thread.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ThreadPage {
-    /// The messages as they read now, ascending.
+    /// The current versions of the messages, in ascending order.
     #[prost(message, repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<Entry>,
-    /// The first seq that the page speaks of.
+    /// The first seq that the page covers.
     #[prost(uint64, tag = "2")]
     pub from_seq: u64,
-    /// The last seq that the page speaks of.
+    /// The last seq that the page covers.
     #[prost(uint64, tag = "3")]
     pub to_seq: u64,
-    /// The newest seq that the principal may know of.
+    /// The newest seq that is visible to the principal.
     #[prost(uint64, tag = "4")]
     pub head_seq: u64,
     /// The reactions to its messages, ascending.
     #[prost(message, repeated, tag = "5")]
     pub reactions: ::prost::alloc::vec::Vec<MessageReactions>,
-    /// The thread; absent if nobody has replied.
+    /// The thread summary. Absent if there are no replies.
     #[prost(message, optional, tag = "6")]
     pub thread: ::core::option::Option<ThreadView>,
 }
@@ -4313,7 +4324,7 @@ impl ::prost::Name for ThreadPage {
         "/hansard.cluster.v1.ThreadPage".into()
     }
 }
-/// A room's pinned messages, as the principal may see them.
+/// Reads the pinned messages that are visible to the principal.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadPins {
     /// The room.
@@ -4333,7 +4344,7 @@ impl ::prost::Name for ReadPins {
 /// Pinned messages.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PinPage {
-    /// As they read now, the one that was pinned last first.
+    /// The current versions of the messages, most recently pinned first.
     #[prost(message, repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<Entry>,
 }
@@ -4347,16 +4358,17 @@ impl ::prost::Name for PinPage {
         "/hansard.cluster.v1.PinPage".into()
     }
 }
-/// Messages of this shard's rooms that mention the principal, newest first.
+/// Reads the messages in this shard that mention the principal, newest first.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadMentions {
-    /// Those before this time, microseconds UTC, and room; all if there is none.
+    /// With `before_room`, the page cursor: returns mentions before this time, in microseconds UTC. Unset for the first
+    /// page.
     #[prost(int64, tag = "1")]
     pub before_us: i64,
-    /// The room.
+    /// The room part of the page cursor.
     #[prost(bytes = "bytes", tag = "2")]
     pub before_room: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
 }
@@ -4376,7 +4388,7 @@ pub struct MentionPage {
     /// Newest first.
     #[prost(message, repeated, tag = "1")]
     pub mentions: ::prost::alloc::vec::Vec<MentionView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
 }
@@ -4396,13 +4408,13 @@ pub struct MentionView {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The message as it reads now.
+    /// The current version of the message.
     #[prost(message, optional, tag = "2")]
     pub entry: ::core::option::Option<Entry>,
-    /// When it came to mention the principal, microseconds UTC.
+    /// When the principal was mentioned, in microseconds UTC.
     #[prost(int64, tag = "3")]
     pub told_us: i64,
-    /// It is above the principal's read mark.
+    /// True if the message is after the principal's read mark.
     #[prost(bool, tag = "4")]
     pub unread: bool,
 }
@@ -4416,10 +4428,10 @@ impl ::prost::Name for MentionView {
         "/hansard.cluster.v1.MentionView".into()
     }
 }
-/// How a shard's record stands, signed, and that it goes on from what the principal knows.
+/// Reads a shard's signed checkpoint, with a consistency proof from the one that the principal knows.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReadRecordCheckpoint {
-    /// The newest checkpoints that the principal knows, of all shards.
+    /// The newest checkpoint that the principal knows for each shard.
     #[prost(message, repeated, tag = "1")]
     pub known: ::prost::alloc::vec::Vec<RecordSize>,
 }
@@ -4436,19 +4448,19 @@ impl ::prost::Name for ReadRecordCheckpoint {
 /// A checkpoint.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RecordCheckpoint {
-    /// A signed note of C2SP; empty if there is none yet.
+    /// A C2SP signed note. Empty if there is no checkpoint yet.
     #[prost(string, tag = "1")]
     pub note: ::prost::alloc::string::String,
-    /// The proof of consistency with what is known, RFC 9162.
+    /// The RFC 9162 consistency proof from the known checkpoint.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub consistency: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// What the nodes sign with that vote on the shard, as C2SP's keys of notes.
+    /// The public keys of the shard's voters, in the C2SP signed-note key format.
     #[prost(string, repeated, tag = "3")]
     pub voters: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "4")]
     pub shard: ::prost::bytes::Bytes,
-    /// When the record stood so, microseconds UTC.
+    /// The checkpoint's time, in microseconds UTC.
     #[prost(int64, tag = "70")]
     pub made_us: i64,
 }
@@ -4462,37 +4474,38 @@ impl ::prost::Name for RecordCheckpoint {
         "/hansard.cluster.v1.RecordCheckpoint".into()
     }
 }
-/// What was said in the principal's rooms. Nodes pass the question on to a worker that keeps an index. All that is said here must be so.
+/// Searches the principal's rooms. The node forwards the query to a search worker. A message must match all filters.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Search {
-    /// Each must be there: words that stand one after the other. The last one may end with `*`, for all that begin so.
+    /// Phrases that must all occur. A phrase's last word may end with `*` to match a prefix.
     #[prost(string, repeated, tag = "1")]
     pub phrases: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// In these rooms; empty: in all of the principal's.
+    /// The rooms to search. If empty, all of the principal's rooms.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub rooms: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// By these people; empty: by anybody.
+    /// The senders to match. If empty, any sender.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub senders: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// Mentions one of these people or groups; 16 zeros: everybody. Empty: whomever.
+    /// Matches messages that mention one of these users or groups. 16 zero bytes stand for a mention of all members. Empty
+    /// for no filter.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub mentions: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// At this time or later, microseconds UTC; 0: whenever.
+    /// The inclusive start time in microseconds UTC; 0 for no limit.
     #[prost(int64, tag = "5")]
     pub from_us: i64,
-    /// Before this time, microseconds UTC; 0: whenever.
+    /// The exclusive end time in microseconds UTC; 0 for no limit.
     #[prost(int64, tag = "6")]
     pub until_us: i64,
-    /// What fits best comes first; else the newest.
+    /// Sorts by relevance instead of newest first.
     #[prost(bool, tag = "7")]
     pub best_first: bool,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "8")]
     pub limit: u32,
-    /// Where the page before ended, as it said; empty for the first.
+    /// The cursor from the previous page. Empty for the first page.
     #[prost(bytes = "bytes", tag = "9")]
     pub after: ::prost::bytes::Bytes,
-    /// Comes with a file. Workers of earlier releases pass over this.
+    /// Matches messages with an attachment. Older workers ignore this field.
     #[prost(bool, tag = "10")]
     pub has_file: bool,
 }
@@ -4506,19 +4519,19 @@ impl ::prost::Name for Search {
         "/hansard.cluster.v1.Search".into()
     }
 }
-/// What was found.
+/// Search results.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Found {
-    /// In the order that was asked for.
+    /// The results, in the requested order.
     #[prost(message, repeated, tag = "1")]
     pub messages: ::prost::alloc::vec::Vec<FoundMessage>,
-    /// Where the next page begins; empty if there is no more.
+    /// The cursor for the next page. Empty on the last page.
     #[prost(bytes = "bytes", tag = "2")]
     pub next: ::prost::bytes::Bytes,
-    /// All entries until then were searched, microseconds UTC.
+    /// The search covers all entries up to this time, in microseconds UTC.
     #[prost(int64, tag = "3")]
     pub searched_us: i64,
-    /// They are what an auditor's scopes show. Workers of earlier releases don't say it, as they don't know of scopes.
+    /// True if the results were filtered by an auditor's scopes. Older workers do not support scopes and never set this.
     #[prost(bool, tag = "70")]
     pub in_scope: bool,
     /// Some shards were unreachable, so their messages are missing.
@@ -4535,19 +4548,19 @@ impl ::prost::Name for Found {
         "/hansard.cluster.v1.Found".into()
     }
 }
-/// A message that was found.
+/// A search result.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FoundMessage {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The message as it reads now.
+    /// The current version of the message.
     #[prost(message, optional, tag = "2")]
     pub entry: ::core::option::Option<Entry>,
-    /// The text around what was found.
+    /// The text around the match.
     #[prost(message, repeated, tag = "3")]
     pub excerpt: ::prost::alloc::vec::Vec<Piece>,
-    /// For an auditor: what has become of the entry, as domain numbers it, from 0.
+    /// For an auditor: the domain number of the content state, starting at 0.
     #[prost(uint32, tag = "70")]
     pub state: u32,
 }
@@ -4561,22 +4574,22 @@ impl ::prost::Name for FoundMessage {
         "/hansard.cluster.v1.FoundMessage".into()
     }
 }
-/// What an auditor looks for, and why.
+/// An auditor's search, with its justification.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SearchRecord {
-    /// The look's own id, 16 bytes: tried again, it is the same look.
+    /// The id of this access, 16 bytes. Retries with the same id create one audit event.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// The number of the case.
+    /// The case number.
     #[prost(string, tag = "2")]
     pub case: ::prost::alloc::string::String,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "3")]
     pub reason: ::prost::alloc::string::String,
-    /// What is looked for, in words, for the entry.
+    /// A description of the query, for the audit event.
     #[prost(string, tag = "4")]
     pub what: ::prost::alloc::string::String,
-    /// What is looked for.
+    /// The query.
     #[prost(message, optional, tag = "5")]
     pub search: ::core::option::Option<Search>,
 }
@@ -4590,25 +4603,25 @@ impl ::prost::Name for SearchRecord {
         "/hansard.cluster.v1.SearchRecord".into()
     }
 }
-/// Which messages an auditor exports, and why.
+/// An auditor's export of messages, with its justification.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ExportMessages {
-    /// The export's own id, 16 bytes: tried again, it is the same one.
+    /// The id of this export, 16 bytes. Retries with the same id create one audit event.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// The number of the case.
+    /// The case number.
     #[prost(string, tag = "2")]
     pub case: ::prost::alloc::string::String,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "3")]
     pub reason: ::prost::alloc::string::String,
-    /// What of, in words, for the entry.
+    /// A description of the export, for the audit event.
     #[prost(string, tag = "4")]
     pub what: ::prost::alloc::string::String,
     /// The room.
     #[prost(bytes = "bytes", tag = "5")]
     pub room: ::prost::bytes::Bytes,
-    /// The messages; at most 100.
+    /// The seqs of at most 100 messages.
     #[prost(uint64, repeated, tag = "6")]
     pub seqs: ::prost::alloc::vec::Vec<u64>,
 }
@@ -4622,13 +4635,13 @@ impl ::prost::Name for ExportMessages {
         "/hansard.cluster.v1.ExportMessages".into()
     }
 }
-/// Entries of a record.
+/// Audit log entries.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RecordEntries {
-    /// In domain's format.
+    /// The entries, in domain encoding.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// The first index that was not looked at; 0 if all were.
+    /// The index at which to continue; 0 at the end.
     #[prost(uint64, tag = "2")]
     pub next: u64,
 }
@@ -4642,13 +4655,13 @@ impl ::prost::Name for RecordEntries {
         "/hansard.cluster.v1.RecordEntries".into()
     }
 }
-/// Which hashes of a record's tree.
+/// Reads subtree hashes of an audit log's Merkle tree.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadHashes {
-    /// Levels above the leaves of each subtree,
+    /// The height of each subtree above the leaves.
     #[prost(uint32, repeated, tag = "1")]
     pub heights: ::prost::alloc::vec::Vec<u32>,
-    /// and its place among those of this height. At most 1,000.
+    /// The position of each subtree among those of its height. At most 1,000.
     #[prost(uint64, repeated, tag = "2")]
     pub indexes: ::prost::alloc::vec::Vec<u64>,
 }
@@ -4665,7 +4678,7 @@ impl ::prost::Name for ReadHashes {
 /// See ReadHashes.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Hashes {
-    /// One behind the other, 32 bytes each.
+    /// The concatenated hashes, 32 bytes each.
     #[prost(bytes = "bytes", tag = "1")]
     pub hashes: ::prost::bytes::Bytes,
 }
@@ -4682,7 +4695,7 @@ impl ::prost::Name for Hashes {
 /// See NodeCall.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadSigners {
-    /// The first index that is looked at.
+    /// The index at which to start.
     #[prost(uint64, tag = "1")]
     pub from: u64,
 }
@@ -4702,7 +4715,7 @@ pub struct Piece {
     /// The text.
     #[prost(string, tag = "1")]
     pub text: ::prost::alloc::string::String,
-    /// It is what was looked for.
+    /// True if this piece matches the query.
     #[prost(bool, tag = "2")]
     pub r#match: bool,
 }
@@ -4719,37 +4732,37 @@ impl ::prost::Name for Piece {
 /// One entry of a room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Entry {
-    /// Its seq.
+    /// The entry's seq.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
-    /// Its time, microseconds UTC.
+    /// The entry's time, in microseconds UTC.
     #[prost(int64, tag = "2")]
     pub time_us: i64,
-    /// domain's record kind.
+    /// The domain number of the entry kind.
     #[prost(uint32, tag = "3")]
     pub kind: u32,
-    /// Who did it; empty for the system.
+    /// The acting user. Empty for the system.
     #[prost(bytes = "bytes", tag = "4")]
     pub actor: ::prost::bytes::Bytes,
-    /// Whom it is about.
+    /// The target user.
     #[prost(bytes = "bytes", tag = "5")]
     pub person: ::prost::bytes::Bytes,
-    /// The seq that it is about.
+    /// The target seq.
     #[prost(uint64, tag = "6")]
     pub target_seq: u64,
-    /// domain's role number.
+    /// The domain number of the role.
     #[prost(uint32, tag = "7")]
     pub role: u32,
-    /// domain's visibility number.
+    /// The domain number of the visibility.
     #[prost(uint32, tag = "8")]
     pub visibility: u32,
-    /// The content in domain's content format; empty when redacted or erased.
+    /// The content, in domain encoding. Empty if it was deleted or erased.
     #[prost(bytes = "bytes", tag = "9")]
     pub content: ::prost::bytes::Bytes,
-    /// The newest edit or redaction of it.
+    /// The seq of the entry's latest edit or deletion.
     #[prost(uint64, tag = "10")]
     pub changed_by_seq: u64,
-    /// What is known of its files, domain's number.
+    /// The scan states of the attachments, as a domain number.
     #[prost(uint32, tag = "50")]
     pub file_states: u32,
 }
@@ -4763,16 +4776,16 @@ impl ::prost::Name for Entry {
         "/hansard.cluster.v1.Entry".into()
     }
 }
-/// A file of a message that the principal may see.
+/// Requests access to an attachment of a message that the principal can see.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadFile {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The message.
+    /// The message's seq.
     #[prost(uint64, tag = "2")]
     pub seq: u64,
-    /// The file's place in it, from 1 on.
+    /// The file's position in the message, starting at 1.
     #[prost(uint32, tag = "3")]
     pub place: u32,
 }
@@ -4789,7 +4802,7 @@ impl ::prost::Name for ReadFile {
 /// A file that the principal may open.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FileView {
-    /// In domain's format, key included.
+    /// The file's metadata and key, in domain encoding.
     #[prost(string, tag = "1")]
     pub file: ::prost::alloc::string::String,
 }
@@ -4806,13 +4819,13 @@ impl ::prost::Name for FileView {
 /// Seqs that are not shown.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SeqGap {
-    /// First.
+    /// The first seq.
     #[prost(uint64, tag = "1")]
     pub from_seq: u64,
-    /// Last.
+    /// The last seq.
     #[prost(uint64, tag = "2")]
     pub to_seq: u64,
-    /// As hansard.v1.GapReason.
+    /// A hansard.v1.GapReason value.
     #[prost(uint32, tag = "3")]
     pub reason: u32,
 }
@@ -4826,7 +4839,7 @@ impl ::prost::Name for SeqGap {
         "/hansard.cluster.v1.SeqGap".into()
     }
 }
-/// A room as the principal may see it.
+/// Reads a room, as visible to the principal.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadRoom {
     /// The room.
@@ -4849,43 +4862,43 @@ pub struct RoomView {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// Its name.
+    /// The room's name.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// Its topic.
+    /// The room's topic.
     #[prost(string, tag = "3")]
     pub topic: ::prost::alloc::string::String,
-    /// domain's visibility number.
+    /// The domain number of the visibility.
     #[prost(uint32, tag = "4")]
     pub visibility: u32,
-    /// Its newest seq.
+    /// The room's newest seq.
     #[prost(uint64, tag = "5")]
     pub head_seq: u64,
     /// When it was created, microseconds UTC.
     #[prost(int64, tag = "6")]
     pub created_us: i64,
-    /// How many members it has.
+    /// The number of members.
     #[prost(uint64, tag = "7")]
     pub members: u64,
-    /// The principal's role, domain's number; 0 if not a member.
+    /// The domain number of the principal's role; 0 if not a member.
     #[prost(uint32, tag = "8")]
     pub role: u32,
-    /// direct: the other person.
+    /// For a direct message room, the other user.
     #[prost(bytes = "bytes", tag = "9")]
     pub peer: ::prost::bytes::Bytes,
-    /// The principal has left it, though it stays theirs.
+    /// True if the principal has hidden the room.
     #[prost(bool, tag = "10")]
     pub hidden: bool,
-    /// The role as which the principal is invited to come back, domain's number; 0 if not invited.
+    /// The domain number of the role with which the principal was invited back; 0 if not invited.
     #[prost(uint32, tag = "11")]
     pub invited: u32,
-    /// Closed for good.
+    /// True if the room is permanently closed.
     #[prost(bool, tag = "12")]
     pub closed: bool,
-    /// Of what the principal wants to be notified, domain's number; 0 if they have not said.
+    /// The domain number of the principal's notification preference; 0 if not set.
     #[prost(uint32, tag = "20")]
     pub notify: u32,
-    /// Somebody from outside the company is in it.
+    /// True if the room has an external member.
     #[prost(bool, tag = "45")]
     pub outside: bool,
 }
@@ -4899,19 +4912,19 @@ impl ::prost::Name for RoomView {
         "/hansard.cluster.v1.RoomView".into()
     }
 }
-/// Rooms of this shard.
+/// Lists the rooms of this shard.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanRooms {
-    /// Public ones; else the principal's.
+    /// Lists public rooms instead of the principal's.
     #[prost(bool, tag = "1")]
     pub public: bool,
-    /// Rooms above this id; empty: from the first.
+    /// Starts after this room id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
-    /// Those that the principal is invited to come back to; else as `public` says.
+    /// Lists the rooms that the principal was invited back to. Overrides `public`.
     #[prost(bool, tag = "4")]
     pub invited: bool,
 }
@@ -4931,10 +4944,10 @@ pub struct RoomPage {
     /// Ascending by id.
     #[prost(message, repeated, tag = "1")]
     pub rooms: ::prost::alloc::vec::Vec<RoomView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
-    /// With `more`: the last one that was looked at, which may not be among them. Empty: it is.
+    /// With `more`: the last room examined, if it is not the last in `rooms`.
     #[prost(bytes = "bytes", tag = "45")]
     pub last: ::prost::bytes::Bytes,
 }
@@ -4948,16 +4961,16 @@ impl ::prost::Name for RoomPage {
         "/hansard.cluster.v1.RoomPage".into()
     }
 }
-/// A room's members.
+/// Lists a room's members.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanMembers {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// Members above this id; empty: from the first.
+    /// Starts after this user id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
 }
@@ -4977,7 +4990,7 @@ pub struct MemberPage {
     /// Ascending by id.
     #[prost(message, repeated, tag = "1")]
     pub members: ::prost::alloc::vec::Vec<MemberView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
 }
@@ -4994,13 +5007,13 @@ impl ::prost::Name for MemberPage {
 /// A member.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberView {
-    /// Who.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// domain's role number.
+    /// The domain number of the role.
     #[prost(uint32, tag = "2")]
     pub role: u32,
-    /// The seq of the entry that made the person a member.
+    /// The seq of the entry that made the user a member.
     #[prost(uint64, tag = "3")]
     pub since_seq: u64,
 }
@@ -5014,16 +5027,16 @@ impl ::prost::Name for MemberView {
         "/hansard.cluster.v1.MemberView".into()
     }
 }
-/// Unread counts of the principal, in these rooms of this shard, or in all from `after` on.
+/// Reads the principal's unread counts in this shard, for the given rooms or for all rooms.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadUnread {
-    /// The rooms; empty: all.
+    /// The rooms. If empty, all rooms.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub rooms: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// Rooms above this id, when all are asked for.
+    /// If `rooms` is empty, starts after this room id.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
 }
@@ -5043,7 +5056,7 @@ pub struct UnreadPage {
     /// Ascending by room.
     #[prost(message, repeated, tag = "1")]
     pub unread: ::prost::alloc::vec::Vec<UnreadView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
 }
@@ -5057,25 +5070,25 @@ impl ::prost::Name for UnreadPage {
         "/hansard.cluster.v1.UnreadPage".into()
     }
 }
-/// A count.
+/// The unread counts of a room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UnreadView {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The mark.
+    /// The read mark.
     #[prost(uint64, tag = "2")]
     pub read_seq: u64,
     /// The room's newest seq.
     #[prost(uint64, tag = "3")]
     pub head_seq: u64,
-    /// Messages above the mark.
+    /// The number of messages after the read mark.
     #[prost(uint64, tag = "4")]
     pub messages: u64,
-    /// The messages above the mark that mention the principal.
+    /// The seqs after the read mark that mention the principal.
     #[prost(uint64, repeated, tag = "20")]
     pub mention_seqs: ::prost::alloc::vec::Vec<u64>,
-    /// Those of `messages` that are replies.
+    /// How many of `messages` are thread replies.
     #[prost(uint64, tag = "21")]
     pub thread_messages: u64,
 }
@@ -5089,7 +5102,7 @@ impl ::prost::Name for UnreadView {
         "/hansard.cluster.v1.UnreadView".into()
     }
 }
-/// A person for an issuer and a subject; drawn and recorded if there is none.
+/// Resolves an issuer and subject to a user, creating the user if necessary.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResolvePerson {
     /// The token's issuer.
@@ -5098,16 +5111,18 @@ pub struct ResolvePerson {
     /// The token's subject.
     #[prost(string, tag = "2")]
     pub subject: ::prost::alloc::string::String,
-    /// None is drawn: PERSON_UNKNOWN if there is none.
+    /// Fails with PERSON_UNKNOWN instead of creating a user.
     #[prost(bool, tag = "3")]
     pub only_known: bool,
-    /// What the person was known by before, of the same issuer: whoever has it is the same person. Empty if there is nothing else.
+    /// The user's previous subject at the same issuer, if any. An existing user with that subject is treated as the same
+    /// user.
     #[prost(string, tag = "40")]
     pub former_subject: ::prost::alloc::string::String,
-    /// Only as a quorum of meta confirms it: the router has heard of a newer epoch than it was told.
+    /// Requires a read confirmed by a quorum of `meta`. Set when an earlier reply had an older epoch than the router
+    /// knows.
     #[prost(bool, tag = "41")]
     pub confirmed: bool,
-    /// The site of the router at which the person signs in: a new id is one of that office.
+    /// The site of the router at which the user signs in. A new user is assigned to that office.
     #[prost(string, tag = "45")]
     pub site: ::prost::alloc::string::String,
 }
@@ -5121,13 +5136,13 @@ impl ::prost::Name for ResolvePerson {
         "/hansard.cluster.v1.ResolvePerson".into()
     }
 }
-/// A person.
+/// A user.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PersonView {
     /// The id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// The person's epoch.
+    /// The user's epoch.
     #[prost(uint64, tag = "2")]
     pub epoch: u64,
     /// The issuer.
@@ -5136,13 +5151,13 @@ pub struct PersonView {
     /// The subject.
     #[prost(string, tag = "4")]
     pub subject: ::prost::alloc::string::String,
-    /// Tokens issued before this are revoked, seconds since 1970.
+    /// Tokens issued before this Unix time, in seconds, are revoked.
     #[prost(int64, tag = "5")]
     pub not_before_s: i64,
-    /// The person's account in domain's format; empty if there is none.
+    /// The user's account, in domain encoding. Empty if there is none.
     #[prost(bytes = "bytes", tag = "40")]
     pub account: ::prost::bytes::Bytes,
-    /// The newest notice that the person has accepted; a bot's owner, for it.
+    /// The newest notice version accepted by the user or, for a bot, by its owner.
     #[prost(uint64, tag = "50")]
     pub notice: u64,
 }
@@ -5156,13 +5171,13 @@ impl ::prost::Name for PersonView {
         "/hansard.cluster.v1.PersonView".into()
     }
 }
-/// People by id.
+/// Reads users by id.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadPeople {
     /// The ids.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// Without those whom the rule book keeps apart from the principal.
+    /// Omits the users whom the policy separates from the principal.
     #[prost(bool, tag = "45")]
     pub only_open: bool,
 }
@@ -5176,16 +5191,16 @@ impl ::prost::Name for ReadPeople {
         "/hansard.cluster.v1.ReadPeople".into()
     }
 }
-/// A page of people.
+/// Lists users.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanPeople {
-    /// People above this id; empty: from the first.
+    /// Starts after this user id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "1")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many are looked at.
+    /// The maximum number of users to examine.
     #[prost(uint32, tag = "2")]
     pub limit: u32,
-    /// Only those with a user name who are no bots, as directories keep them; and how many there are.
+    /// Lists only directory-style users, who have a user name and are not bots, and returns their total.
     #[prost(bool, tag = "75")]
     pub users: bool,
 }
@@ -5199,19 +5214,19 @@ impl ::prost::Name for ScanPeople {
         "/hansard.cluster.v1.ScanPeople".into()
     }
 }
-/// People.
+/// A page of users.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PersonPage {
-    /// The people.
+    /// The users.
     #[prost(message, repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<PersonView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
-    /// To `find_accounts`, and to `scan_people` with `users`: where the next page goes on.
+    /// For `find_accounts`, and `scan_people` with `users`: the cursor for the next page.
     #[prost(bytes = "bytes", tag = "40")]
     pub next: ::prost::bytes::Bytes,
-    /// To `scan_people` with `users`: how many there are in all.
+    /// For `scan_people` with `users`: the total number of users.
     #[prost(uint64, tag = "75")]
     pub total: u64,
 }
@@ -5225,16 +5240,16 @@ impl ::prost::Name for PersonPage {
         "/hansard.cluster.v1.PersonPage".into()
     }
 }
-/// A command about accounts.
+/// A command that changes accounts.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ChangeMeta {
-    /// The request.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// domain's record kind.
+    /// The domain number of the entry kind.
     #[prost(uint32, tag = "2")]
     pub kind: u32,
-    /// The action's fields, in domain's format.
+    /// The action's fields, in domain encoding.
     #[prost(bytes = "bytes", tag = "3")]
     pub content: ::prost::bytes::Bytes,
 }
@@ -5248,22 +5263,22 @@ impl ::prost::Name for ChangeMeta {
         "/hansard.cluster.v1.ChangeMeta".into()
     }
 }
-/// It is done.
+/// The result of ChangeMeta.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MetaChanged {
     /// The entry's time, microseconds UTC.
     #[prost(int64, tag = "1")]
     pub time_us: i64,
-    /// The request had been done before.
+    /// True if the request was already committed.
     #[prost(bool, tag = "2")]
     pub repeated: bool,
-    /// Whom it is about, or whom it made.
+    /// The affected or newly created user.
     #[prost(message, optional, tag = "3")]
     pub person: ::core::option::Option<PersonView>,
-    /// The number of the act that it is about; 0 if none.
+    /// The number of the related approval request; 0 if there is none.
     #[prost(uint64, tag = "4")]
     pub act: u64,
-    /// Its row, as it stands now.
+    /// The approval request's current row.
     #[prost(bytes = "bytes", tag = "5")]
     pub act_row: ::prost::bytes::Bytes,
 }
@@ -5277,22 +5292,22 @@ impl ::prost::Name for MetaChanged {
         "/hansard.cluster.v1.MetaChanged".into()
     }
 }
-/// Accounts, by one of these.
+/// Finds accounts by user name, external id or query.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FindAccounts {
-    /// The user name, whatever its case.
+    /// The user name, ignoring case.
     #[prost(string, tag = "1")]
     pub user_name: ::prost::alloc::string::String,
-    /// The id that the company's directory has for the person.
+    /// The user's id in the company directory.
     #[prost(string, tag = "2")]
     pub external_id: ::prost::alloc::string::String,
-    /// The beginnings of words.
+    /// Word prefixes.
     #[prost(string, tag = "3")]
     pub query: ::prost::alloc::string::String,
-    /// With `query`: after this place, as a page before gave it.
+    /// With `query`: the cursor from the previous page.
     #[prost(bytes = "bytes", tag = "4")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "5")]
     pub limit: u32,
 }
@@ -5306,19 +5321,20 @@ impl ::prost::Name for FindAccounts {
         "/hansard.cluster.v1.FindAccounts".into()
     }
 }
-/// Credentials, by id or by whom they let in.
+/// Reads credentials by id, user or session.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadCredentials {
     /// Ids, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub ids: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// A person's. Empty: by id.
+    /// Reads this user's credentials. If empty, reads by id.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// Only as a quorum of meta confirms it: the router has heard of a newer epoch than it was told.
+    /// Requires a read confirmed by a quorum of `meta`. Set when an earlier reply had an older epoch than the router
+    /// knows.
     #[prost(bool, tag = "3")]
     pub confirmed: bool,
-    /// Or that of the browser's session which the company's sign-in calls so.
+    /// Alternatively, reads the browser credential with this session id at the identity provider.
     #[prost(string, tag = "75")]
     pub session: ::prost::alloc::string::String,
 }
@@ -5335,7 +5351,7 @@ impl ::prost::Name for ReadCredentials {
 /// Credentials.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CredentialPage {
-    /// Those that are there.
+    /// The credentials that exist.
     #[prost(message, repeated, tag = "1")]
     pub credentials: ::prost::alloc::vec::Vec<CredentialView>,
 }
@@ -5352,13 +5368,13 @@ impl ::prost::Name for CredentialPage {
 /// A credential.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CredentialView {
-    /// Its id.
+    /// The credential's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub id: ::prost::bytes::Bytes,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
-    /// Whom it lets in, where it was asked for by id.
+    /// The credential's user, if it was read by id.
     #[prost(message, optional, tag = "3")]
     pub person: ::core::option::Option<PersonView>,
 }
@@ -5372,25 +5388,25 @@ impl ::prost::Name for CredentialView {
         "/hansard.cluster.v1.CredentialView".into()
     }
 }
-/// Groups.
+/// Finds or lists groups.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadGroups {
-    /// By id.
+    /// Finds groups by id.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub groups: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// By name, whatever its case.
+    /// Finds a group by name, ignoring case.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// By the id that the company's directory has for it.
+    /// Finds a group by its id in the company directory.
     #[prost(string, tag = "3")]
     pub external_id: ::prost::alloc::string::String,
-    /// Else by page: groups above this id; with `query` after this place, as a page before gave it.
+    /// Otherwise lists the groups after this id. With `query`, the cursor from the previous page.
     #[prost(bytes = "bytes", tag = "4")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "5")]
     pub limit: u32,
-    /// The beginnings of words.
+    /// Word prefixes.
     #[prost(string, tag = "75")]
     pub query: ::prost::alloc::string::String,
 }
@@ -5407,13 +5423,13 @@ impl ::prost::Name for ReadGroups {
 /// Groups.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupPage {
-    /// Ascending by id; with `query` by what they are found by.
+    /// The groups, ordered by id, or by the matching word if there is a query.
     #[prost(message, repeated, tag = "1")]
     pub groups: ::prost::alloc::vec::Vec<GroupView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
-    /// With `query`: where the next page goes on.
+    /// With `query`: the cursor for the next page.
     #[prost(bytes = "bytes", tag = "75")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -5430,10 +5446,10 @@ impl ::prost::Name for GroupPage {
 /// A group.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GroupView {
-    /// Its id.
+    /// The group's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub group: ::prost::bytes::Bytes,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
 }
@@ -5447,19 +5463,19 @@ impl ::prost::Name for GroupView {
         "/hansard.cluster.v1.GroupView".into()
     }
 }
-/// Who is in which group.
+/// Lists group memberships.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanMemberships {
-    /// A group, for its members; or a person, for their groups.
+    /// A group id to list its members, or a user id to list the user's groups.
     #[prost(bytes = "bytes", tag = "1")]
     pub of: ::prost::bytes::Bytes,
-    /// `of` is a person.
+    /// True if `of` is a user id.
     #[prost(bool, tag = "2")]
     pub groups: bool,
-    /// Above this id.
+    /// Starts after this id.
     #[prost(bytes = "bytes", tag = "3")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "4")]
     pub limit: u32,
 }
@@ -5473,13 +5489,13 @@ impl ::prost::Name for ScanMemberships {
         "/hansard.cluster.v1.ScanMemberships".into()
     }
 }
-/// People, or groups.
+/// A page of users or groups.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MembershipPage {
     /// Ids, ascending.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub ids: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
 }
@@ -5493,19 +5509,19 @@ impl ::prost::Name for MembershipPage {
         "/hansard.cluster.v1.MembershipPage".into()
     }
 }
-/// Acts of two people, the newest first.
+/// Lists approval requests, newest first.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanActs {
-    /// Only those that wait.
+    /// Lists only pending requests.
     #[prost(bool, tag = "1")]
     pub only_open: bool,
-    /// Below this number; 0: from the newest.
+    /// Starts below this number; 0 for the newest.
     #[prost(uint64, tag = "2")]
     pub before: u64,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
-    /// This one alone; 0: a page.
+    /// Returns only the request with this number; 0 for a page.
     #[prost(uint64, tag = "4")]
     pub act: u64,
 }
@@ -5519,13 +5535,13 @@ impl ::prost::Name for ScanActs {
         "/hansard.cluster.v1.ScanActs".into()
     }
 }
-/// Acts.
+/// A page of approval requests.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ActPage {
     /// Descending by number.
     #[prost(message, repeated, tag = "1")]
     pub acts: ::prost::alloc::vec::Vec<ActView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
 }
@@ -5539,13 +5555,13 @@ impl ::prost::Name for ActPage {
         "/hansard.cluster.v1.ActPage".into()
     }
 }
-/// An act.
+/// An approval request.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ActView {
-    /// Its number.
+    /// The request's number.
     #[prost(uint64, tag = "1")]
     pub act: u64,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
 }
@@ -5559,13 +5575,13 @@ impl ::prost::Name for ActView {
         "/hansard.cluster.v1.ActView".into()
     }
 }
-/// What is kept with an account, and shown to nobody else.
+/// Reads private data stored with accounts.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadNotes {
-    /// Whose.
+    /// The user ids.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// domain's number of the kind: a client's settings, or what the company's directory says besides.
+    /// The domain number of the kind of data: client settings, or additional directory attributes.
     #[prost(uint32, tag = "2")]
     pub kind: u32,
 }
@@ -5579,10 +5595,10 @@ impl ::prost::Name for ReadNotes {
         "/hansard.cluster.v1.ReadNotes".into()
     }
 }
-/// Texts.
+/// The stored data.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct NotesPage {
-    /// In the order of the question.
+    /// The results, in the order of the request.
     #[prost(message, repeated, tag = "1")]
     pub notes: ::prost::alloc::vec::Vec<NotesView>,
 }
@@ -5596,10 +5612,10 @@ impl ::prost::Name for NotesPage {
         "/hansard.cluster.v1.NotesPage".into()
     }
 }
-/// A text.
+/// One account's stored data.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NotesView {
-    /// Grows with every change; 0 if there is none.
+    /// Increases with every change; 0 if nothing is stored.
     #[prost(uint64, tag = "1")]
     pub revision: u64,
     /// The text.
@@ -5616,35 +5632,36 @@ impl ::prost::Name for NotesView {
         "/hansard.cluster.v1.NotesView".into()
     }
 }
-/// The rule book, and what it says. Questions about others are for operators, and those about contacts for whoever approves them.
+/// Reads or evaluates the policy. Queries about other users require an operator, and queries about their contacts
+/// require a contact approver.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadPolicy {
-    /// What is asked.
+    /// The request.
     #[prost(oneof = "read_policy::About", tags = "1, 2, 3, 4, 5, 6")]
     pub about: ::core::option::Option<read_policy::About>,
 }
 /// Nested message and enum types in `ReadPolicy`.
 pub mod read_policy {
-    /// What is asked.
+    /// The request.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum About {
-        /// A version of the book; 0: the one in force.
+        /// Reads this policy version; 0 for the active policy.
         #[prost(uint64, tag = "1")]
         Version(u64),
-        /// What it says of two people.
+        /// Evaluates the policy for two users.
         #[prost(message, tag = "2")]
         Pair(super::PairAt),
-        /// Contacts.
+        /// Lists contacts.
         #[prost(message, tag = "3")]
         Contacts(super::ScanContacts),
-        /// Questions for contacts.
+        /// Contact requests.
         #[prost(message, tag = "4")]
         Asks(super::ScanAsks),
-        /// For operators: the rules of the book in force that speak of a person, by the id.
+        /// For operators: lists the active rules that apply to the user with this id.
         #[prost(bytes, tag = "5")]
         RulesOf(::prost::bytes::Bytes),
-        /// For operators: the rules that would speak of people no more by this book, in domain's format.
-        /// Empty: those of the book in force that have lately ended for people.
+        /// For operators: lists the rules that would stop applying to some users under this draft, given in domain encoding.
+        /// If empty, lists the active rules that recently stopped applying.
         #[prost(bytes, tag = "6")]
         Draft(::prost::bytes::Bytes),
     }
@@ -5659,13 +5676,13 @@ impl ::prost::Name for ReadPolicy {
         "/hansard.cluster.v1.ReadPolicy".into()
     }
 }
-/// Two people, at a time.
+/// Two users at a point in time.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PairAt {
-    /// Ids.
+    /// The two user ids.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// Microseconds UTC; 0: now.
+    /// The time in microseconds UTC; 0 for now.
     #[prost(int64, tag = "2")]
     pub at_us: i64,
 }
@@ -5679,16 +5696,16 @@ impl ::prost::Name for PairAt {
         "/hansard.cluster.v1.PairAt".into()
     }
 }
-/// Contacts that last: the principal's, or all.
+/// Lists active contacts, of the principal or of all users.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanContacts {
-    /// All.
+    /// Lists the contacts of all users.
     #[prost(bool, tag = "1")]
     pub all: bool,
-    /// After these two people; none: from the first.
+    /// Starts after this pair of users. Empty for the first page.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub after: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
 }
@@ -5702,16 +5719,16 @@ impl ::prost::Name for ScanContacts {
         "/hansard.cluster.v1.ScanContacts".into()
     }
 }
-/// Questions for contacts, the newest first: the principal's, or all that wait.
+/// Lists the principal's contact requests or all pending ones, newest first.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanAsks {
-    /// All that wait.
+    /// Lists all pending requests.
     #[prost(bool, tag = "1")]
     pub all: bool,
-    /// Below this number; 0: from the newest.
+    /// Starts below this number; 0 for the newest.
     #[prost(uint64, tag = "2")]
     pub before: u64,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
 }
@@ -5725,52 +5742,52 @@ impl ::prost::Name for ScanAsks {
         "/hansard.cluster.v1.ScanAsks".into()
     }
 }
-/// What was asked of the policy.
+/// The result of ReadPolicy.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PolicyView {
-    /// The book's version; 0 if there was none.
+    /// The policy version; 0 if there was no policy.
     #[prost(uint64, tag = "1")]
     pub version: u64,
-    /// The book, in domain's format.
+    /// The policy, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub book: ::prost::bytes::Bytes,
-    /// Since when it is in force, microseconds UTC; 0 if it never was.
+    /// When the policy was activated, in microseconds UTC; 0 if it never was.
     #[prost(int64, tag = "3")]
     pub since_us: i64,
-    /// Of two people: domain's number of what the book says.
+    /// For a pair: the domain number of the decision.
     #[prost(uint32, tag = "4")]
     pub meeting: u32,
-    /// The rule that says so; empty if none speaks of them.
+    /// The deciding rule. Empty if no rule applies.
     #[prost(string, tag = "5")]
     pub rule: ::prost::alloc::string::String,
-    /// What it tells them.
+    /// The rule's note for users.
     #[prost(string, tag = "6")]
     pub note: ::prost::alloc::string::String,
-    /// Who approves contacts: people, or else operators; at most 10.
+    /// At most 10 contact approvers: those named by the policy, or else operators.
     #[prost(bytes = "bytes", repeated, tag = "7")]
     pub approvers: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
     /// Contacts.
     #[prost(message, repeated, tag = "8")]
     pub contacts: ::prost::alloc::vec::Vec<ContactView>,
-    /// Questions for contacts.
+    /// Contact requests.
     #[prost(message, repeated, tag = "9")]
     pub asks: ::prost::alloc::vec::Vec<AskView>,
-    /// Of two people: the content rules that look at what they write to each other; for operators.
+    /// For a pair, shown only to operators: the content rules that apply to their messages.
     #[prost(message, repeated, tag = "40")]
     pub content: ::prost::alloc::vec::Vec<ContentRuleView>,
-    /// Of two people: days for which contacts are approved; 0: until they are ended.
+    /// For a pair: the days for which a contact is approved; 0 for no expiry.
     #[prost(uint32, tag = "11")]
     pub contact_days: u32,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "10")]
     pub more: bool,
-    /// The rules that speak of a person, by name.
+    /// The names of the rules that apply to the user.
     #[prost(string, repeated, tag = "12")]
     pub rules: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The rules that would end for people.
+    /// The rules that would stop applying to some users.
     #[prost(message, repeated, tag = "13")]
     pub ending: ::prost::alloc::vec::Vec<EndingRule>,
-    /// Rules that would hold messages, and people for whom nobody could release them.
+    /// The rules that would hold messages of users whom no reviewer covers.
     #[prost(message, repeated, tag = "14")]
     pub unreviewed: ::prost::alloc::vec::Vec<EndingRule>,
 }
@@ -5784,16 +5801,16 @@ impl ::prost::Name for PolicyView {
         "/hansard.cluster.v1.PolicyView".into()
     }
 }
-/// A rule that would speak of some people no more.
+/// A rule that would stop applying to some users.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EndingRule {
-    /// Its name.
+    /// The rule's name.
     #[prost(string, tag = "1")]
     pub rule: ::prost::alloc::string::String,
-    /// Of how many.
+    /// The number of affected users.
     #[prost(uint64, tag = "2")]
     pub people: u64,
-    /// Some of them.
+    /// A sample of their ids.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub some: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -5810,10 +5827,10 @@ impl ::prost::Name for EndingRule {
 /// A contact.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ContactView {
-    /// The two people.
+    /// The two user ids.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
 }
@@ -5827,13 +5844,13 @@ impl ::prost::Name for ContactView {
         "/hansard.cluster.v1.ContactView".into()
     }
 }
-/// A question for a contact.
+/// A contact request.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AskView {
-    /// Its number.
+    /// The request's number.
     #[prost(uint64, tag = "1")]
     pub ask: u64,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
 }
@@ -5847,13 +5864,13 @@ impl ::prost::Name for AskView {
         "/hansard.cluster.v1.AskView".into()
     }
 }
-/// Rooms of this shard that a book would split.
+/// Lists the rooms of this shard whose members a policy would separate.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CheckRooms {
-    /// The book, in domain's format.
+    /// The policy, in domain encoding.
     #[prost(bytes = "bytes", tag = "1")]
     pub book: ::prost::bytes::Bytes,
-    /// Rooms above this id; empty: from the first.
+    /// Starts after this room id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
 }
@@ -5867,16 +5884,16 @@ impl ::prost::Name for CheckRooms {
         "/hansard.cluster.v1.CheckRooms".into()
     }
 }
-/// Rooms that would be split.
+/// Rooms whose members the policy would separate.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SplitRooms {
     /// Ascending by id.
     #[prost(message, repeated, tag = "1")]
     pub rooms: ::prost::alloc::vec::Vec<SplitRoom>,
-    /// The last one that was looked at.
+    /// The last room examined.
     #[prost(bytes = "bytes", tag = "2")]
     pub last: ::prost::bytes::Bytes,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "3")]
     pub more: bool,
 }
@@ -5890,19 +5907,19 @@ impl ::prost::Name for SplitRooms {
         "/hansard.cluster.v1.SplitRooms".into()
     }
 }
-/// A room that would be split.
+/// A room whose members the policy would separate.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SplitRoom {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// Its name; empty for a direct one.
+    /// The room's name. Empty for a direct message room.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// How many are in it.
+    /// The number of members.
     #[prost(uint64, tag = "3")]
     pub members: u64,
-    /// Who would have to leave; of a direct talk both.
+    /// The users who would have to leave. For a direct message room, both users.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub leaving: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -5916,17 +5933,17 @@ impl ::prost::Name for SplitRoom {
         "/hansard.cluster.v1.SplitRoom".into()
     }
 }
-/// Keys that sign people's tokens. Each node remembers the newest that any router has had from the provider, so that one that starts while the
-/// provider is away has them, too.
+/// The identity provider's token signing keys. Each node caches the newest set that any router has fetched, for routers
+/// that start while the provider is unreachable.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ProviderKeys {
-    /// Where they are from, as the routers' settings say.
+    /// The source of the keys, as configured on the routers.
     #[prost(string, tag = "1")]
     pub origin: ::prost::alloc::string::String,
-    /// The key set, JSON (RFC 7517); empty if the sender knows none.
+    /// The key set as JSON (RFC 7517). Empty if the sender has none.
     #[prost(bytes = "bytes", tag = "2")]
     pub keys: ::prost::bytes::Bytes,
-    /// When the provider last told it, microseconds UTC.
+    /// When the keys were last fetched from the provider, in microseconds UTC.
     #[prost(int64, tag = "3")]
     pub told_us: i64,
 }
@@ -5940,16 +5957,16 @@ impl ::prost::Name for ProviderKeys {
         "/hansard.cluster.v1.ProviderKeys".into()
     }
 }
-/// A router would do something that one of them does for all. The leader of meta remembers who does, and no disk.
+/// Acquires or renews the lease for a job that only one router runs. The leader of `meta` keeps these leases in memory.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TakeTurn {
-    /// What it is, such as `ldap`.
+    /// The job's name, such as `ldap`.
     #[prost(string, tag = "1")]
     pub what: ::prost::alloc::string::String,
-    /// What the router has drawn for itself when it started, 16 bytes.
+    /// The random id that the router generated at start-up, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub router: ::prost::bytes::Bytes,
-    /// For how long it is its turn, if it does not ask again, seconds.
+    /// The lease duration in seconds.
     #[prost(uint32, tag = "3")]
     pub holds_s: u32,
 }
@@ -5966,7 +5983,7 @@ impl ::prost::Name for TakeTurn {
 /// See TakeTurn.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Turn {
-    /// It is this router's turn.
+    /// True if this router holds the lease.
     #[prost(bool, tag = "1")]
     pub own: bool,
 }
@@ -5980,20 +5997,20 @@ impl ::prost::Name for Turn {
         "/hansard.cluster.v1.Turn".into()
     }
 }
-/// A password is tried, or was right: counted over all routers, by the leader of meta, and on no disk.
+/// Reports a password attempt or its success. The leader of `meta` counts the attempts at all routers, in memory.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CountGuess {
-    /// By what the account is known; in small letters.
+    /// The account name, in lower case.
     #[prost(string, tag = "1")]
     pub account: ::prost::alloc::string::String,
-    /// From where.
+    /// The client's address.
     #[prost(string, tag = "2")]
     pub address: ::prost::alloc::string::String,
-    /// It was the right one: it does not count.
+    /// True if the password was correct, so that the attempt does not count.
     #[prost(bool, tag = "3")]
     pub right: bool,
-    /// The company's directory looks at it, which locks accounts after some wrong ones: so many within half an hour at most. 0: it is a password of
-    /// the cluster's own.
+    /// For a directory password, the maximum failures per half hour, since directories lock accounts after several
+    /// failures. 0 for a local password.
     #[prost(uint32, tag = "4")]
     pub most: u32,
 }
@@ -6010,7 +6027,7 @@ impl ::prost::Name for CountGuess {
 /// See CountGuess.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Guess {
-    /// For how long nothing may be tried there, milliseconds; 0: the password may be looked at.
+    /// The milliseconds to wait before the next attempt; 0 if the password may be checked now.
     #[prost(uint32, tag = "1")]
     pub wait_ms: u32,
 }
@@ -6024,14 +6041,14 @@ impl ::prost::Name for Guess {
         "/hansard.cluster.v1.Guess".into()
     }
 }
-/// The company's directory would lock people out: counted over all routers, by the leader of meta. The principal is the directory's own account, by
-/// which operators let it go on.
+/// Reports users whom the company directory would deactivate. The leader of `meta` counts them across all routers. The
+/// principal is the directory's account, which operators release to allow a blocked deprovisioning.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CountLeavers {
-    /// Whom, 16 bytes each.
+    /// The user ids, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// At most so many within an hour; 0: nobody, unless an operator says that it is right.
+    /// The maximum number of users per hour. 0 allows none without an operator's approval.
     #[prost(uint32, tag = "2")]
     pub most: u32,
 }
@@ -6048,7 +6065,7 @@ impl ::prost::Name for CountLeavers {
 /// See CountLeavers.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Leavers {
-    /// So many at once are held to be a mistake: they stay in until an operator says that it is none.
+    /// True if the limit was exceeded. The users stay active until an operator approves.
     #[prost(bool, tag = "1")]
     pub held: bool,
 }
@@ -6062,25 +6079,25 @@ impl ::prost::Name for Leavers {
         "/hansard.cluster.v1.Leavers".into()
     }
 }
-/// What somebody has sent in this shard's rooms since a time. For operators alone.
+/// Lists the messages that a user has sent in this shard since a given time. For operators only.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LookAtSent {
-    /// Who.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// Since when, microseconds UTC.
+    /// The start time, in microseconds UTC.
     #[prost(int64, tag = "2")]
     pub since_us: i64,
-    /// In rooms above this id; empty: from the first.
+    /// Starts after this room id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "3")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many rooms are looked at.
+    /// The maximum number of rooms to examine.
     #[prost(uint32, tag = "4")]
     pub limit: u32,
-    /// It is redacted, too.
+    /// Also deletes the messages.
     #[prost(bool, tag = "5")]
     pub redact: bool,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "6")]
     pub reason: ::prost::alloc::string::String,
 }
@@ -6097,10 +6114,10 @@ impl ::prost::Name for LookAtSent {
 /// See LookAtSent.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SentPage {
-    /// Rooms in which there is something, ascending.
+    /// The rooms with matching messages, in ascending order.
     #[prost(message, repeated, tag = "1")]
     pub rooms: ::prost::alloc::vec::Vec<SentIn>,
-    /// The last room that was looked at, if there may be more; empty after the last.
+    /// The last room examined. Empty on the last page.
     #[prost(bytes = "bytes", tag = "2")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -6114,19 +6131,19 @@ impl ::prost::Name for SentPage {
         "/hansard.cluster.v1.SentPage".into()
     }
 }
-/// What somebody has sent in a room.
+/// The messages that a user has sent in one room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SentIn {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// How many others are in it.
+    /// The number of other members.
     #[prost(uint64, tag = "2")]
     pub people: u64,
-    /// The other one of a direct talk.
+    /// For a direct message room, the other user.
     #[prost(bytes = "bytes", tag = "3")]
     pub peer: ::prost::bytes::Bytes,
-    /// The messages, ascending.
+    /// The messages' seqs, in ascending order.
     #[prost(uint64, repeated, tag = "4")]
     pub seqs: ::prost::alloc::vec::Vec<u64>,
 }
@@ -6140,13 +6157,13 @@ impl ::prost::Name for SentIn {
         "/hansard.cluster.v1.SentIn".into()
     }
 }
-/// Whose messages are stopped. For operators alone.
+/// Lists the users blocked by the spam throttle. For operators only.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanStopped {
-    /// People above this id; empty: from the first.
+    /// Starts after this user id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "1")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "2")]
     pub limit: u32,
 }
@@ -6163,10 +6180,10 @@ impl ::prost::Name for ScanStopped {
 /// See ScanStopped.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct StoppedPage {
-    /// Ascending by person.
+    /// Ascending by user id.
     #[prost(message, repeated, tag = "1")]
     pub stopped: ::prost::alloc::vec::Vec<StoppedView>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
 }
@@ -6180,13 +6197,13 @@ impl ::prost::Name for StoppedPage {
         "/hansard.cluster.v1.StoppedPage".into()
     }
 }
-/// What was stopped of somebody.
+/// The spam throttle's block on one user.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct StoppedView {
-    /// Who.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
 }
@@ -6203,40 +6220,40 @@ impl ::prost::Name for StoppedView {
 /// An operator's command.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Operate {
-    /// The request.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// What to do.
+    /// The command.
     #[prost(oneof = "operate::Command", tags = "2, 3, 4, 5, 6, 7, 8, 9")]
     pub command: ::core::option::Option<operate::Command>,
 }
 /// Nested message and enum types in `Operate`.
 pub mod operate {
-    /// What to do.
+    /// The command.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Command {
-        /// Ends a token, by its jti.
+        /// Revokes a token by its `jti`.
         #[prost(message, tag = "2")]
         RevokeToken(super::RevokeTokenId),
-        /// Ends a person's tokens, by the person's id.
+        /// Revokes all tokens of the user with this id.
         #[prost(bytes, tag = "3")]
         RevokePerson(::prost::bytes::Bytes),
         /// Makes a standby node active.
         #[prost(uint64, tag = "4")]
         JoinNode(u64),
-        /// Moves everything off a node.
+        /// Decommissions a node.
         #[prost(uint64, tag = "5")]
         DecommissionNode(u64),
-        /// Hands a shard's leadership over.
+        /// Transfers a shard's leadership.
         #[prost(message, tag = "6")]
         TransferLeader(super::MoveShard),
         /// Moves a replica.
         #[prost(message, tag = "7")]
         MoveReplica(super::MoveShard),
-        /// Raises the feature level to the newest that all nodes can serve.
+        /// Raises the feature level to the highest that all nodes support.
         #[prost(bool, tag = "8")]
         Upgrade(bool),
-        /// The cluster places this shard by itself again; its id or name.
+        /// Returns the shard with this id or name to automatic placement.
         #[prost(string, tag = "9")]
         RebalanceShard(::prost::alloc::string::String),
     }
@@ -6254,10 +6271,10 @@ impl ::prost::Name for Operate {
 /// A token to revoke.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RevokeTokenId {
-    /// Its jti.
+    /// The token's `jti`.
     #[prost(string, tag = "1")]
     pub token_id: ::prost::alloc::string::String,
-    /// When it expires, seconds since 1970, after which nobody needs to know of it; 0 if that was not said.
+    /// The token's expiry in Unix seconds, after which the revocation can be dropped; 0 if unknown.
     #[prost(int64, tag = "2")]
     pub expires_s: i64,
 }
@@ -6271,16 +6288,16 @@ impl ::prost::Name for RevokeTokenId {
         "/hansard.cluster.v1.RevokeTokenId".into()
     }
 }
-/// A move of a leadership or of a replica.
+/// A leadership transfer or replica move.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MoveShard {
     /// The shard's id or name.
     #[prost(string, tag = "1")]
     pub shard: ::prost::alloc::string::String,
-    /// From where; 0 for a leadership.
+    /// The source node; 0 for a leadership transfer.
     #[prost(uint64, tag = "2")]
     pub from_node: u64,
-    /// To where.
+    /// The destination node.
     #[prost(uint64, tag = "3")]
     pub to_node: u64,
 }
@@ -6294,13 +6311,14 @@ impl ::prost::Name for MoveShard {
         "/hansard.cluster.v1.MoveShard".into()
     }
 }
-/// The cluster as a node knows it.
+/// Reads this node's view of the cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadStatus {
-    /// Only as a quorum of meta confirms it: the leader of meta answers, and what was acknowledged before the question is in it.
+    /// Requires a reply from the leader of `meta`, confirmed by a quorum. It reflects everything acknowledged before the
+    /// call.
     #[prost(bool, tag = "1")]
     pub confirmed: bool,
-    /// With `measures` of each shard that is here.
+    /// Includes `measures` for each shard on this node.
     #[prost(bool, tag = "20")]
     pub measured: bool,
 }
@@ -6323,34 +6341,34 @@ pub struct Status {
     /// All nodes.
     #[prost(message, repeated, tag = "2")]
     pub nodes: ::prost::alloc::vec::Vec<NodeStatus>,
-    /// All shards that the node knows; those that it hosts with their progress.
+    /// All shards known to the node, with the progress of those that it hosts.
     #[prost(message, repeated, tag = "3")]
     pub shards: ::prost::alloc::vec::Vec<ShardStatus>,
-    /// The revision of meta's state that it speaks of.
+    /// The revision of the `meta` state that this status reflects.
     #[prost(uint64, tag = "4")]
     pub revision: u64,
-    /// The feature level in force.
+    /// The active feature level.
     #[prost(uint32, tag = "5")]
     pub level: u32,
-    /// Since when, microseconds UTC; 0 if it is the first.
+    /// When the level was activated, in microseconds UTC; 0 for the first level.
     #[prost(int64, tag = "6")]
     pub level_since_us: i64,
-    /// What the rise to the next level waits for, for people; empty if this node knows none that is higher.
+    /// A human-readable description of what blocks the next level. Empty if this node supports no higher level.
     #[prost(string, tag = "7")]
     pub upgrade_waits_for: ::prost::alloc::string::String,
-    /// What most clocks say, if it is not believed.
+    /// Set if the time reported by most clocks is not trusted.
     #[prost(message, optional, tag = "8")]
     pub doubted_time: ::core::option::Option<DoubtedTime>,
-    /// The offices that are cut off, as this node sees it.
+    /// The offices that are partitioned, from this node's point of view.
     #[prost(message, repeated, tag = "12")]
     pub cut_off: ::prost::alloc::vec::Vec<CutOffice>,
-    /// The cluster was founded for load tests.
+    /// True if the cluster was bootstrapped for load tests.
     #[prost(bool, tag = "9")]
     pub for_load_tests: bool,
     /// The offices, by site.
     #[prost(message, repeated, tag = "10")]
     pub offices: ::prost::alloc::vec::Vec<super::super::v1::Office>,
-    /// The rescues that are under way.
+    /// The forced failovers in progress.
     #[prost(message, repeated, tag = "20")]
     pub rescues: ::prost::alloc::vec::Vec<RescueStatus>,
     /// The sites of the offices in strict mode.
@@ -6376,16 +6394,16 @@ pub struct RescueStatus {
     /// The office's site.
     #[prost(string, tag = "1")]
     pub office: ::prost::alloc::string::String,
-    /// Two operators have said that it is gone.
+    /// True if two operators have declared the office destroyed or powered off.
     #[prost(bool, tag = "2")]
     pub gone: bool,
-    /// The names of the shards that have no heir yet.
+    /// The names of the shards for which no surviving replica has been chosen yet.
     #[prost(string, repeated, tag = "3")]
     pub shards: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// What they wait for, for people.
+    /// A human-readable description of what the shards are waiting for.
     #[prost(string, tag = "4")]
     pub waits_for: ::prost::alloc::string::String,
-    /// How much of the wait for the lease is left at most, milliseconds.
+    /// The maximum remaining wait for the lease, in milliseconds.
     #[prost(uint64, tag = "5")]
     pub left_ms: u64,
 }
@@ -6402,16 +6420,16 @@ impl ::prost::Name for RescueStatus {
 /// See hansard.v1.CutOffice.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CutOffice {
-    /// Its site.
+    /// The office's site.
     #[prost(string, tag = "1")]
     pub site: ::prost::alloc::string::String,
-    /// This node is in it.
+    /// True if this node is in the office.
     #[prost(bool, tag = "2")]
     pub alone: bool,
-    /// Since when there is no answer, microseconds UTC; 0 if that is not known.
+    /// When contact was lost, in microseconds UTC; 0 if unknown.
     #[prost(int64, tag = "3")]
     pub since_us: i64,
-    /// For how long its lease still runs, seconds, rounded up; absent if that is not known.
+    /// The remaining lease time in seconds, rounded up. Absent if unknown.
     #[prost(uint64, optional, tag = "4")]
     pub lease_left_s: ::core::option::Option<u64>,
 }
@@ -6428,13 +6446,13 @@ impl ::prost::Name for CutOffice {
 /// See hansard.v1.DoubtedTime.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DoubtedTime {
-    /// What most clocks say, microseconds UTC.
+    /// The time reported by most clocks, in microseconds UTC.
     #[prost(int64, tag = "1")]
     pub said_us: i64,
-    /// What is believed instead, microseconds UTC.
+    /// The trusted cluster time, in microseconds UTC.
     #[prost(int64, tag = "2")]
     pub believed_us: i64,
-    /// After how much more running the clocks are believed, microseconds.
+    /// The remaining uptime until the clocks are trusted, in microseconds.
     #[prost(int64, tag = "3")]
     pub left_us: i64,
 }
@@ -6451,28 +6469,28 @@ impl ::prost::Name for DoubtedTime {
 /// A node.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NodeStatus {
-    /// Who.
+    /// The node's identity.
     #[prost(message, optional, tag = "1")]
     pub node: ::core::option::Option<NodeInfo>,
-    /// As hansard.v1.NodeState.
+    /// A hansard.v1.NodeState value.
     #[prost(uint32, tag = "2")]
     pub state: u32,
-    /// Heard from within the election timeout.
+    /// True if there was contact within the election timeout.
     #[prost(bool, tag = "3")]
     pub reachable: bool,
-    /// The release that it runs; empty if it does not tell.
+    /// The node's release. Empty if not reported.
     #[prost(string, tag = "4")]
     pub release: ::prost::alloc::string::String,
-    /// The newest feature level that it can serve.
+    /// The highest feature level that the node supports.
     #[prost(uint32, tag = "5")]
     pub newest_level: u32,
-    /// By how much its clock is ahead of the middle one of all nodes, microseconds; negative if it is behind. Absent if it did not say.
+    /// The offset of the node's clock from the median, in microseconds; negative if it is behind. Absent if not reported.
     #[prost(int64, optional, tag = "8")]
     pub clock_ahead_us: ::core::option::Option<i64>,
-    /// Free bytes of its disk. Absent if it did not say.
+    /// The free disk space in bytes. Absent if not reported.
     #[prost(uint64, optional, tag = "9")]
     pub disk_free: ::core::option::Option<u64>,
-    /// If it is unreachable: when it was last heard, microseconds UTC. 0 if that is not known.
+    /// For an unreachable node, the time of last contact in microseconds UTC; 0 if unknown.
     #[prost(int64, tag = "10")]
     pub last_heard_us: i64,
 }
@@ -6492,7 +6510,7 @@ pub struct ShardStatus {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Its name.
+    /// The shard's name.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
     /// Its voters.
@@ -6510,37 +6528,37 @@ pub struct ShardStatus {
     /// Its placement's epoch.
     #[prost(uint64, tag = "7")]
     pub epoch: u64,
-    /// The answering node hosts it.
+    /// True if the responding node hosts a replica.
     #[prost(bool, tag = "8")]
     pub hosted: bool,
-    /// The newest entry applied, by whichever replica is furthest.
+    /// The highest applied index among the replicas.
     #[prost(uint64, tag = "9")]
     pub applied_index: u64,
-    /// The record's size there.
+    /// The audit log's size at that index.
     #[prost(uint64, tag = "10")]
     pub record_size: u64,
-    /// The record's root there.
+    /// The audit log's root hash at that index.
     #[prost(bytes = "bytes", tag = "11")]
     pub record_root: ::prost::bytes::Bytes,
-    /// What each replica has, by its own word.
+    /// The state that each replica reports.
     #[prost(message, repeated, tag = "12")]
     pub replicas: ::prost::alloc::vec::Vec<ReplicaProgress>,
-    /// Whom operators want to lead it; 0 if nobody in particular.
+    /// The leader pinned by an operator; 0 if there is none.
     #[prost(uint64, tag = "13")]
     pub ordered_leader: u64,
-    /// Voters that operators have put where they are.
+    /// The voters pinned by operators.
     #[prost(uint64, repeated, tag = "14")]
     pub ordered_voters: ::prost::alloc::vec::Vec<u64>,
-    /// The site of its office; empty if it is spread.
+    /// The site of the home office. Empty if the shard is spread over the sites.
     #[prost(string, tag = "15")]
     pub home: ::prost::alloc::string::String,
-    /// Where its voters belong, if it has a home.
+    /// The voter placement, if the shard has a home office.
     #[prost(enumeration = "super::super::v1::HomeForm", tag = "16")]
     pub form: i32,
-    /// Its replicas without a vote, as they are placed.
+    /// The non-voting replicas, according to the placement.
     #[prost(uint64, repeated, tag = "17")]
     pub observers: ::prost::alloc::vec::Vec<u64>,
-    /// What it takes and how it grows, if that was asked for and it is here.
+    /// The shard's size and growth, if requested and the shard is on this node.
     #[prost(message, optional, tag = "20")]
     pub measures: ::core::option::Option<ShardMeasures>,
 }
@@ -6554,22 +6572,22 @@ impl ::prost::Name for ShardStatus {
         "/hansard.cluster.v1.ShardStatus".into()
     }
 }
-/// What a shard takes, and how it grows.
+/// A shard's size and growth.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ShardMeasures {
-    /// Bytes of its rows on this node's disk, by what its entries weigh.
+    /// The disk usage on this node in bytes, estimated from the sizes of the entries.
     #[prost(uint64, tag = "1")]
     pub bytes: u64,
-    /// Its rooms.
+    /// The number of rooms.
     #[prost(uint64, tag = "2")]
     pub rooms: u64,
-    /// The people, of `meta`.
+    /// For `meta`, the number of users.
     #[prost(uint64, tag = "3")]
     pub people: u64,
-    /// Entries of the record within `recent_s`.
+    /// The number of entries added in the last `recent_s` seconds.
     #[prost(uint64, tag = "4")]
     pub recent_entries: u64,
-    /// The last so many seconds: 30 days, or as long as there is a record.
+    /// The length of the growth window in seconds: 30 days, or the age of the audit log if that is less.
     #[prost(uint64, tag = "5")]
     pub recent_s: u64,
 }
@@ -6583,16 +6601,16 @@ impl ::prost::Name for ShardMeasures {
         "/hansard.cluster.v1.ShardMeasures".into()
     }
 }
-/// How far a replica is.
+/// A replica's progress.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicaProgress {
-    /// Where it is.
+    /// The node that hosts the replica.
     #[prost(uint64, tag = "1")]
     pub node: u64,
-    /// The newest entry that it has applied.
+    /// The index of the last applied entry.
     #[prost(uint64, tag = "2")]
     pub applied_index: u64,
-    /// Entries that it should have applied seconds ago, and has not.
+    /// The number of entries that the replica should have applied several seconds ago.
     #[prost(uint64, tag = "3")]
     pub lacks: u64,
 }
@@ -6606,19 +6624,19 @@ impl ::prost::Name for ReplicaProgress {
         "/hansard.cluster.v1.ReplicaProgress".into()
     }
 }
-/// Feeds a room to this router.
+/// Subscribes the router to a room's feed.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Subscribe {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The shard where the router believes it to be.
+    /// The room's shard, according to the router's directory.
     #[prost(bytes = "bytes", tag = "2")]
     pub shard: ::prost::bytes::Bytes,
-    /// Entries above this seq.
+    /// Returns entries after this seq.
     #[prost(uint64, tag = "3")]
     pub after_seq: u64,
-    /// Entries from now on, whatever after_seq says.
+    /// Ignores `after_seq` and sends only new entries.
     #[prost(bool, tag = "4")]
     pub from_now: bool,
 }
@@ -6632,20 +6650,21 @@ impl ::prost::Name for Subscribe {
         "/hansard.cluster.v1.Subscribe".into()
     }
 }
-/// What happened in a subscribed room. Feeds carry every entry: the router cuts each person off at the entry that ends the
-/// person's membership.
+/// New entries of a subscribed room. A feed carries every entry. The router stops delivering to a user at the entry that
+/// ends the user's membership.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RoomFeed {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The subscription stands; entries will follow after this seq.
+    /// Confirms the subscription and gives its starting seq.
     #[prost(message, optional, tag = "2")]
     pub subscribed: ::core::option::Option<SubscribedAt>,
-    /// The entries, ascending, without holes.
+    /// Consecutive entries, in ascending order.
     #[prost(message, repeated, tag = "3")]
     pub entries: ::prost::alloc::vec::Vec<Entry>,
-    /// The subscription ended: the node does not lead the shard any more, or the room is not here. Subscribe elsewhere.
+    /// Ends the subscription, because the node no longer leads the shard or does not have the room. Subscribe at another
+    /// node.
     #[prost(message, optional, tag = "4")]
     pub ended: ::core::option::Option<super::super::super::google::rpc::Status>,
 }
@@ -6676,16 +6695,16 @@ impl ::prost::Name for SubscribedAt {
         "/hansard.cluster.v1.SubscribedAt".into()
     }
 }
-/// A request of a method of hansard.v1 that the table of methods places on nodes. From version 4 of these messages on.
+/// A hansard.v1 request that the method table assigns to nodes. Requires link protocol version 4.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Read {
     /// The method's path, such as "hansard.v1.RoomService/GetRoom".
     #[prost(string, tag = "1")]
     pub method: ::prost::alloc::string::String,
-    /// The request.
+    /// The encoded request.
     #[prost(bytes = "bytes", tag = "2")]
     pub request: ::prost::bytes::Bytes,
-    /// Drawn by the router for each read, 16 bytes: a look has one entry in the record, however often it is sent.
+    /// 16 bytes that the router generates for each read, so that retries of an audited access create one audit event.
     #[prost(bytes = "bytes", tag = "3")]
     pub request_id: ::prost::bytes::Bytes,
 }
@@ -6699,34 +6718,34 @@ impl ::prost::Name for Read {
         "/hansard.cluster.v1.Read".into()
     }
 }
-/// Something of a person's own has changed; for all their sessions.
+/// A change of a user's private state, for all of the user's sessions.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct OwnNews {
-    /// Whose it is.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// The room that it is about, if any.
+    /// The affected room, if any.
     #[prost(bytes = "bytes", tag = "2")]
     pub room: ::prost::bytes::Bytes,
-    /// What has happened.
+    /// The change.
     #[prost(oneof = "own_news::What", tags = "3, 4, 5, 6")]
     pub what: ::core::option::Option<own_news::What>,
 }
 /// Nested message and enum types in `OwnNews`.
 pub mod own_news {
-    /// What has happened.
+    /// The change.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum What {
-        /// The person has read the room up to this seq.
+        /// The user has read the room up to this seq.
         #[prost(uint64, tag = "3")]
         ReadSeq(u64),
-        /// The person was put into the room, or written to there for the first time.
+        /// The user was added to the room, or received a first message in it.
         #[prost(bool, tag = "4")]
         Added(bool),
-        /// The person has left the room, which stays theirs, when this was its newest seq.
+        /// The user hid the room when this was its newest seq.
         #[prost(uint64, tag = "5")]
         LeftSeq(u64),
-        /// As hansard.v1.OwnState: what clients should read anew.
+        /// A hansard.v1.OwnState value: the state that clients should reload.
         #[prost(int32, tag = "6")]
         Changed(i32),
     }
@@ -6741,40 +6760,40 @@ impl ::prost::Name for OwnNews {
         "/hansard.cluster.v1.OwnNews".into()
     }
 }
-/// Soft state, never in the record. Presence is said again and again, and ends when nobody does.
+/// Ephemeral state, which is never written to the audit log. Presence is refreshed periodically and otherwise expires.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Signal {
-    /// Who.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// The room for typing and for a read mark; empty for presence, which has no read_seq.
+    /// The room, for typing and read marks. Empty for presence, which has no `read_seq`.
     #[prost(bytes = "bytes", tag = "2")]
     pub room: ::prost::bytes::Bytes,
-    /// As hansard.v1.Availability; 0 for typing and for a read mark.
+    /// A hansard.v1.Availability value; 0 for typing and read marks.
     #[prost(uint32, tag = "3")]
     pub availability: u32,
-    /// When an answer can be had, seconds since 1970; 0 if not said.
+    /// When the user expects to reply, in Unix seconds; 0 if not set.
     #[prost(int64, tag = "4")]
     pub answer_at_s: i64,
-    /// The person has read the room up to this seq, which is committed; for the person's other sessions. 0 if it is no read mark.
+    /// A committed read mark, for the user's other sessions; 0 for other signals.
     #[prost(uint64, tag = "5")]
     pub read_seq: u64,
-    /// For presence: rooms, 16 bytes each, whose members are to be told of it.
+    /// For presence: the rooms whose members are notified, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "21")]
     pub rooms: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// For each of `rooms`: the person was a member at this seq.
+    /// For each of `rooms`, a seq at which the user was a member.
     #[prost(uint64, repeated, tag = "22")]
     pub member_seqs: ::prost::alloc::vec::Vec<u64>,
-    /// For presence: how long it holds if it is not said again, seconds; 0 from routers that say it once.
+    /// For presence: the time to live in seconds; 0 from routers that do not refresh it.
     #[prost(uint32, tag = "23")]
     pub holds_s: u32,
-    /// For presence: when the person said so, milliseconds since 1970; the newest holds. 0 if not said.
+    /// For presence: when the user set it, in Unix milliseconds; 0 if unknown. The newest value wins.
     #[prost(int64, tag = "24")]
     pub said_ms: i64,
-    /// With `read_seq`, up to which nothing is to be read any more: the person has left the room, which stays theirs.
+    /// True if the user has hidden the room. Everything up to `read_seq` then counts as read.
     #[prost(bool, tag = "25")]
     pub left: bool,
-    /// If set, this is all that the signal says; the other fields then repeat it for releases up to 0.2, as far as they know it.
+    /// If set, the signal's entire content. The other fields then repeat as much of it as releases up to 0.2 understand.
     #[prost(message, optional, tag = "26")]
     pub own: ::core::option::Option<OwnNews>,
 }
@@ -6788,44 +6807,47 @@ impl ::prost::Name for Signal {
         "/hansard.cluster.v1.Signal".into()
     }
 }
-/// What a router must know. Each part is whole when it is there, but for `revoked`, which grows.
+/// An update of a router's routing and revocation state. Each part that is present replaces the previous value, except
+/// `revoked`, which accumulates.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Directory {
-    /// The revision of meta's state that `placement` and `revoked` speak of; 0 while more of `revoked` is to come until then.
+    /// The `meta` revision that `placement` and `revoked` reflect; 0 while more of `revoked` will follow for that
+    /// revision.
     #[prost(uint64, tag = "1")]
     pub revision: u64,
-    /// The sender led the meta group with a quorum within the last second: this directory is fresh. Not said before the last of
-    /// `revoked`.
+    /// True if a quorum confirmed the sender as the leader of `meta` within the last second. Not set until all of
+    /// `revoked` has been sent.
     #[prost(bool, tag = "2")]
     pub fresh: bool,
-    /// Where rooms are.
+    /// The mapping of rooms to shards and nodes.
     #[prost(message, optional, tag = "3")]
     pub placement: ::core::option::Option<Placement>,
-    /// Who leads what, as far as the sender knows.
+    /// The shard leaders known to the sender.
     #[prost(message, repeated, tag = "4")]
     pub leaders: ::prost::alloc::vec::Vec<Leader>,
-    /// What was revoked since the last message; on a link's first messages, up to the first revision, all that still matters.
+    /// The revocations since the last message. A link's first messages, up to the first revision, carry all that are still
+    /// relevant.
     #[prost(message, repeated, tag = "5")]
     pub revoked: ::prost::alloc::vec::Vec<Revocation>,
-    /// Routers that are linked to the sender, for alternates over gRPC.
+    /// The gRPC addresses of the routers linked to the sender, for use as alternates.
     #[prost(string, repeated, tag = "6")]
     pub routers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The same, for alternates over WebSocket.
+    /// The WebSocket addresses of those routers.
     #[prost(string, repeated, tag = "21")]
     pub ws_routers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The same routers with their sites, one for each link; said with `routers`.
+    /// The same routers with their sites, one per link. Sent together with `routers`.
     #[prost(message, repeated, tag = "22")]
     pub linked_routers: ::prost::alloc::vec::Vec<LinkedRouter>,
-    /// To the routers of an office, from the leader of its first shard. Not said before the last of `revoked`.
+    /// Sent to an office's routers by the leader of its first shard. Not set until all of `revoked` has been sent.
     #[prost(message, optional, tag = "60")]
     pub office: ::core::option::Option<OfficeNews>,
-    /// Likewise; on a link's first such message, and whenever it has changed.
+    /// Sent like `office`, in a link's first such message and after every change.
     #[prost(message, optional, tag = "61")]
     pub office_revoked: ::core::option::Option<OfficeRevocations>,
-    /// The notice that is in force, if one was published.
+    /// The current recording notice, if one was published.
     #[prost(message, optional, tag = "50")]
     pub notice: ::core::option::Option<NoticeHead>,
-    /// The cluster was founded for load tests. Said with each `placement`; it holds from then on.
+    /// True if the cluster was bootstrapped for load tests. Sent with each `placement`, and valid from then on.
     #[prost(bool, tag = "51")]
     pub for_load_tests: bool,
 }
@@ -6839,20 +6861,20 @@ impl ::prost::Name for Directory {
         "/hansard.cluster.v1.Directory".into()
     }
 }
-/// How an office stands, as the quorum of its first shard has confirmed within the last second. Said while it is alone within its lease, and
-/// for as long as commands wait there for meta.
+/// An office's state, confirmed by a quorum of its first shard within the last second. Sent while the office is isolated
+/// within its lease, and while it has deferred commands for `meta`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct OfficeNews {
-    /// That shard, 16 bytes.
+    /// The office's first shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Since when it is alone, microseconds UTC.
+    /// When the isolation began, in microseconds UTC.
     #[prost(int64, tag = "2")]
     pub since_us: i64,
-    /// For how long it goes on alone yet; 0 if it is not alone.
+    /// The remaining lease time in milliseconds; 0 if the office is not isolated.
     #[prost(uint64, tag = "3")]
     pub left_ms: u64,
-    /// Until when people may sign in, microseconds UTC.
+    /// The time until which users may sign in, in microseconds UTC.
     #[prost(int64, tag = "4")]
     pub sign_in_until_us: i64,
 }
@@ -6866,16 +6888,16 @@ impl ::prost::Name for OfficeNews {
         "/hansard.cluster.v1.OfficeNews".into()
     }
 }
-/// All that an office has revoked while it was alone, and has not passed on to meta yet.
+/// The revocations that an office made while isolated and has not yet forwarded to `meta`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct OfficeRevocations {
     /// The office's first shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// When this last changed, microseconds UTC: the latest list takes the place of all others.
+    /// The time of the last change, in microseconds UTC. The latest list replaces all earlier ones.
     #[prost(int64, tag = "2")]
     pub changed_us: i64,
-    /// The list. The epoch of a person who is cut off is the highest number.
+    /// The revocations. A suspended user's epoch is the maximum value.
     #[prost(message, repeated, tag = "3")]
     pub revoked: ::prost::alloc::vec::Vec<Revocation>,
 }
@@ -6889,7 +6911,7 @@ impl ::prost::Name for OfficeRevocations {
         "/hansard.cluster.v1.OfficeRevocations".into()
     }
 }
-/// Where rooms are.
+/// The mapping of rooms to shards and nodes.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Placement {
     /// The nodes.
@@ -6915,7 +6937,7 @@ impl ::prost::Name for Placement {
         "/hansard.cluster.v1.Placement".into()
     }
 }
-/// A shard's place.
+/// A shard's placement.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ShardPlace {
     /// The shard, 16 bytes.
@@ -6927,13 +6949,13 @@ pub struct ShardPlace {
     /// Its voters.
     #[prost(uint64, repeated, tag = "3")]
     pub voters: ::prost::alloc::vec::Vec<u64>,
-    /// The site of its office; empty if it is spread.
+    /// The site of the home office. Empty if the shard is spread over the sites.
     #[prost(string, tag = "4")]
     pub home: ::prost::alloc::string::String,
-    /// Its replicas without a vote.
+    /// The non-voting replicas, according to the placement.
     #[prost(uint64, repeated, tag = "5")]
     pub observers: ::prost::alloc::vec::Vec<u64>,
-    /// How often it was rescued. Each rescue gives its new rooms other ids.
+    /// The number of forced failovers of the shard. Each one changes how new room ids are derived.
     #[prost(uint64, tag = "95")]
     pub rescues: u64,
 }
@@ -6993,22 +7015,22 @@ impl ::prost::Name for Leader {
         "/hansard.cluster.v1.Leader".into()
     }
 }
-/// Something revoked.
+/// A revocation.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Revocation {
     /// A token, by its jti.
     #[prost(string, tag = "1")]
     pub token_id: ::prost::alloc::string::String,
-    /// Or a person, 16 bytes.
+    /// Alternatively, a user id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// For a person: tokens issued before this are revoked, seconds since 1970.
+    /// For a user: tokens issued before this Unix time, in seconds, are revoked.
     #[prost(int64, tag = "3")]
     pub not_before_s: i64,
-    /// For a person: the person's new epoch.
+    /// For a user: the new epoch.
     #[prost(uint64, tag = "4")]
     pub epoch: u64,
-    /// For a token: when it expires, seconds since 1970; 0 if the sender does not say.
+    /// For a token: its expiry in Unix seconds; 0 if not reported.
     #[prost(int64, tag = "5")]
     pub expires_s: i64,
 }
@@ -7022,22 +7044,22 @@ impl ::prost::Name for Revocation {
         "/hansard.cluster.v1.Revocation".into()
     }
 }
-/// A published notice, but for its text.
+/// A published recording notice, without its text.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoticeHead {
-    /// Its version, from 1 on.
+    /// The version, starting at 1.
     #[prost(uint64, tag = "1")]
     pub version: u64,
-    /// Where people accept it.
+    /// The URL at which users accept the notice.
     #[prost(string, tag = "2")]
     pub address: ::prost::alloc::string::String,
     /// When it was published, microseconds UTC.
     #[prost(int64, tag = "3")]
     pub published_us: i64,
-    /// Until when tokens of before are good without it, microseconds UTC.
+    /// The time until which older tokens work without acceptance, in microseconds UTC.
     #[prost(int64, tag = "4")]
     pub programs_until_us: i64,
-    /// Who published it, and has accepted it thereby.
+    /// The publisher, who has implicitly accepted the notice.
     #[prost(bytes = "bytes", tag = "5")]
     pub published_by: ::prost::bytes::Bytes,
 }
@@ -7051,49 +7073,49 @@ impl ::prost::Name for NoticeHead {
         "/hansard.cluster.v1.NoticeHead".into()
     }
 }
-/// What an auditor wants to see, and why.
+/// An auditor's read, with its justification.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LookAtShard {
-    /// The look's own id, 16 bytes: tried again, it is the same look.
+    /// The id of this access, 16 bytes. Retries with the same id create one audit event.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// The number of the case.
+    /// The case number.
     #[prost(string, tag = "2")]
     pub case: ::prost::alloc::string::String,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "3")]
     pub reason: ::prost::alloc::string::String,
-    /// The room; empty: rooms of this shard in which something is in scope.
+    /// The room. If empty, lists the rooms of this shard that have content in scope.
     #[prost(bytes = "bytes", tag = "4")]
     pub room: ::prost::bytes::Bytes,
-    /// Entries above this seq.
+    /// Returns entries after this seq.
     #[prost(uint64, tag = "5")]
     pub after_seq: u64,
-    /// The newest entries below this seq; 0: the oldest above `after_seq`.
+    /// Returns the newest entries before this seq. If 0, returns the oldest after `after_seq`.
     #[prost(uint64, tag = "6")]
     pub before_seq: u64,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "7")]
     pub limit: u32,
-    /// As it was at this time, microseconds UTC; 0: as it is.
+    /// Shows the room as it was at this time, in microseconds UTC; 0 for now.
     #[prost(int64, tag = "8")]
     pub at_us: i64,
-    /// All that was written, redacted or not.
+    /// Shows original texts, including deleted messages.
     #[prost(bool, tag = "9")]
     pub as_written: bool,
-    /// Who was in the room, too.
+    /// Also returns the room's members.
     #[prost(bool, tag = "10")]
     pub with_people: bool,
-    /// One message and what has changed it: its seq.
+    /// Returns the versions of the message with this seq.
     #[prost(uint64, tag = "11")]
     pub version_of: u64,
-    /// Rooms above this id.
+    /// Lists the rooms after this id.
     #[prost(bytes = "bytes", tag = "12")]
     pub after_room: ::prost::bytes::Bytes,
-    /// These entries alone, each as it was written; at most 100.
+    /// Returns only these entries, as originally written. At most 100.
     #[prost(uint64, repeated, tag = "70")]
     pub seqs: ::prost::alloc::vec::Vec<u64>,
-    /// The place of a file in the one message that is asked for by its seq, from 1 on: that is opened. 0: none is.
+    /// Opens the file at this position, starting at 1, in the single requested message; 0 for no file.
     #[prost(uint32, tag = "71")]
     pub file: u32,
 }
@@ -7107,34 +7129,34 @@ impl ::prost::Name for LookAtShard {
         "/hansard.cluster.v1.LookAtShard".into()
     }
 }
-/// What a look shows.
+/// The result of LookAtShard.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LookPage {
     /// Entries, ascending.
     #[prost(message, repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<LookEntry>,
-    /// What is not shown, ascending.
+    /// The ranges that are not shown, in ascending order.
     #[prost(message, repeated, tag = "2")]
     pub gaps: ::prost::alloc::vec::Vec<SeqGap>,
-    /// The first seq that the page speaks of.
+    /// The first seq that the page covers.
     #[prost(uint64, tag = "3")]
     pub from_seq: u64,
-    /// The last one.
+    /// The last seq that the page covers.
     #[prost(uint64, tag = "4")]
     pub to_seq: u64,
-    /// The newest seq that there is, or was.
+    /// The newest seq, now or at the requested time.
     #[prost(uint64, tag = "5")]
     pub head_seq: u64,
-    /// Who was in the room then.
+    /// The room's members at that time.
     #[prost(message, repeated, tag = "6")]
     pub people: ::prost::alloc::vec::Vec<MemberView>,
-    /// How many were.
+    /// The total number of those members.
     #[prost(uint64, tag = "7")]
     pub people_count: u64,
     /// Rooms, ascending by id.
     #[prost(message, repeated, tag = "8")]
     pub rooms: ::prost::alloc::vec::Vec<LookRoom>,
-    /// More rooms may follow above this one; empty after the last.
+    /// The room id after which to continue. Empty on the last page.
     #[prost(bytes = "bytes", tag = "9")]
     pub next_room: ::prost::bytes::Bytes,
 }
@@ -7148,13 +7170,13 @@ impl ::prost::Name for LookPage {
         "/hansard.cluster.v1.LookPage".into()
     }
 }
-/// An entry in a look.
+/// An entry, as shown to an auditor.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LookEntry {
     /// The entry.
     #[prost(message, optional, tag = "1")]
     pub entry: ::core::option::Option<Entry>,
-    /// What has become of it, as domain numbers it, from 0.
+    /// The domain number of the content state, starting at 0.
     #[prost(uint32, tag = "2")]
     pub state: u32,
 }
@@ -7168,13 +7190,13 @@ impl ::prost::Name for LookEntry {
         "/hansard.cluster.v1.LookEntry".into()
     }
 }
-/// A room in a look.
+/// A room, as shown to an auditor.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LookRoom {
     /// The room.
     #[prost(message, optional, tag = "1")]
     pub room: ::core::option::Option<RoomView>,
-    /// The two people of a direct one.
+    /// For a direct message room, its two users.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub pair: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -7188,28 +7210,28 @@ impl ::prost::Name for LookRoom {
         "/hansard.cluster.v1.LookRoom".into()
     }
 }
-/// Rows of who answers for the record, by domain's table and key.
+/// Lists compliance rows by domain table and key.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanKeeping {
-    /// What: as `hansard_domain::meta::accounts::audit::Listed` numbers it.
+    /// The kind of row, as numbered by `hansard_domain::meta::accounts::audit::Listed`.
     #[prost(uint32, tag = "1")]
     pub what: u32,
-    /// Where the page before ended.
+    /// The cursor from the previous page. Empty for the first page.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
-    /// Only for the case with this number.
+    /// Filters by case number.
     #[prost(string, tag = "4")]
     pub case: ::prost::alloc::string::String,
-    /// Only of this person.
+    /// Filters by user id.
     #[prost(bytes = "bytes", tag = "5")]
     pub person: ::prost::bytes::Bytes,
-    /// Only of this kind of entry.
+    /// Filters by entry kind.
     #[prost(uint32, tag = "6")]
     pub kind: u32,
-    /// Only this one: its id.
+    /// Returns only the row with this id.
     #[prost(bytes = "bytes", tag = "7")]
     pub id: ::prost::bytes::Bytes,
 }
@@ -7229,7 +7251,7 @@ pub struct KeepingPage {
     /// The rows.
     #[prost(message, repeated, tag = "1")]
     pub rows: ::prost::alloc::vec::Vec<KeepingRow>,
-    /// Where the next page goes on; empty after the last.
+    /// The cursor for the next page. Empty on the last page.
     #[prost(bytes = "bytes", tag = "2")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -7243,13 +7265,13 @@ impl ::prost::Name for KeepingPage {
         "/hansard.cluster.v1.KeepingPage".into()
     }
 }
-/// A row, as domain encodes it.
+/// A compliance row.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct KeepingRow {
-    /// Its id or number.
+    /// The row's id or number.
     #[prost(bytes = "bytes", tag = "1")]
     pub id: ::prost::bytes::Bytes,
-    /// What it says.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
 }
@@ -7266,7 +7288,7 @@ impl ::prost::Name for KeepingRow {
 /// See NodeCall.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FollowHolds {
-    /// Those of this time of meta's at least, microseconds UTC.
+    /// The holds must be at least as recent as this `meta` time, in microseconds UTC.
     #[prost(int64, tag = "1")]
     pub time_us: i64,
 }
@@ -7280,28 +7302,28 @@ impl ::prost::Name for FollowHolds {
         "/hansard.cluster.v1.FollowHolds".into()
     }
 }
-/// Contents of a room to be erased for good.
+/// Permanently erases content in a room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EraseContents {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// These messages, with their edits.
+    /// The messages to erase, together with their edits.
     #[prost(uint64, repeated, tag = "2")]
     pub seqs: ::prost::alloc::vec::Vec<u64>,
-    /// Or what this person has said.
+    /// Alternatively, the user whose messages to erase.
     #[prost(bytes = "bytes", tag = "3")]
     pub person: ::prost::bytes::Bytes,
-    /// For a person: above this seq.
+    /// With `person`: starts after this seq.
     #[prost(uint64, tag = "4")]
     pub after_seq: u64,
     /// The legal ground.
     #[prost(string, tag = "5")]
     pub ground: ::prost::alloc::string::String,
-    /// The intent's id.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "6")]
     pub request_id: ::prost::bytes::Bytes,
-    /// Judged by what meta has of this time at least, microseconds UTC.
+    /// The erasure is checked against a `meta` state at least as recent as this time, in microseconds UTC.
     #[prost(int64, tag = "7")]
     pub time_us: i64,
 }
@@ -7318,19 +7340,19 @@ impl ::prost::Name for EraseContents {
 /// See EraseContents.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ErasedContents {
-    /// How many messages are gone.
+    /// The number of erased messages.
     #[prost(uint64, tag = "1")]
     pub erased: u64,
-    /// Messages that a hold keeps.
+    /// The messages preserved by a legal hold.
     #[prost(uint64, repeated, tag = "2")]
     pub held_seqs: ::prost::alloc::vec::Vec<u64>,
-    /// For a person: where to go on; 0 when all is done.
+    /// With `person`: the seq after which to continue; 0 if the erasure is complete.
     #[prost(uint64, tag = "3")]
     pub next_seq: u64,
-    /// Messages that must be kept for longer, unless two people say otherwise.
+    /// The messages within a minimum retention period, whose erasure needs two-person approval.
     #[prost(uint64, repeated, tag = "4")]
     pub early_seqs: ::prost::alloc::vec::Vec<u64>,
-    /// Messages that nobody may erase before their time.
+    /// The messages within a strict minimum retention period.
     #[prost(uint64, repeated, tag = "5")]
     pub locked_seqs: ::prost::alloc::vec::Vec<u64>,
 }
@@ -7347,13 +7369,13 @@ impl ::prost::Name for ErasedContents {
 /// A content rule.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ContentRuleView {
-    /// Its name.
+    /// The rule's name.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// Its answer, as books name it.
+    /// The rule's action, as named in policy files.
     #[prost(string, tag = "2")]
     pub answer: ::prost::alloc::string::String,
-    /// What it tells the writer.
+    /// The note shown to the author.
     #[prost(string, tag = "3")]
     pub note: ::prost::alloc::string::String,
 }
@@ -7367,28 +7389,28 @@ impl ::prost::Name for ContentRuleView {
         "/hansard.cluster.v1.ContentRuleView".into()
     }
 }
-/// What an auditor wants of the review queue, and why.
+/// A reviewer's request to the review queue, with its justification.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AskReview {
-    /// The look's own id, 16 bytes; of a decision: the intent's.
+    /// The id of this access, 16 bytes. For a decision, the caller's request id.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
-    /// The number of the case.
+    /// The case number.
     #[prost(string, tag = "2")]
     pub case: ::prost::alloc::string::String,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "3")]
     pub reason: ::prost::alloc::string::String,
-    /// What was decided, in place of what waits.
+    /// Lists decided items instead of pending items.
     #[prost(bool, tag = "4")]
     pub decided: bool,
-    /// After this number, as the page before said; 0: from the first.
+    /// The cursor from the previous page; 0 for the first page.
     #[prost(uint64, tag = "5")]
     pub after: u64,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "6")]
     pub limit: u32,
-    /// Decides about something; nothing is listed then.
+    /// Decides on an item instead of listing items.
     #[prost(message, optional, tag = "7")]
     pub decide: ::core::option::Option<DecideReview>,
 }
@@ -7408,10 +7430,10 @@ pub struct DecideReview {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The number in the shard's queue.
+    /// The item's number in the shard's queue.
     #[prost(uint64, tag = "2")]
     pub item: u64,
-    /// As hansard.v1.ReviewDecision.
+    /// A hansard.v1.ReviewDecision value.
     #[prost(uint32, tag = "3")]
     pub decision: u32,
 }
@@ -7428,13 +7450,13 @@ impl ::prost::Name for DecideReview {
 /// See AskReview.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReviewPage {
-    /// What is in scope.
+    /// The items within the reviewer's scopes.
     #[prost(message, repeated, tag = "1")]
     pub items: ::prost::alloc::vec::Vec<ReviewView>,
-    /// The next page goes on after this number; 0 after the last.
+    /// The cursor for the next page; 0 on the last page.
     #[prost(uint64, tag = "2")]
     pub next: u64,
-    /// Of something that was released: where it is now.
+    /// For a released item, its new entry.
     #[prost(message, optional, tag = "3")]
     pub released: ::core::option::Option<Proposed>,
 }
@@ -7448,22 +7470,22 @@ impl ::prost::Name for ReviewPage {
         "/hansard.cluster.v1.ReviewPage".into()
     }
 }
-/// Something in the queue.
+/// An item in the review queue.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReviewView {
-    /// Its number.
+    /// The item's number in the shard's queue.
     #[prost(uint64, tag = "1")]
     pub item: u64,
-    /// The row in domain's format.
+    /// The row, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: ::prost::bytes::Bytes,
-    /// What was written, in domain's content format; empty if it is erased.
+    /// The content, in domain encoding. Empty if it was erased.
     #[prost(bytes = "bytes", tag = "3")]
     pub content: ::prost::bytes::Bytes,
-    /// The room's name; empty for a direct talk.
+    /// The room's name. Empty for a direct message room.
     #[prost(string, tag = "4")]
     pub room_name: ::prost::alloc::string::String,
-    /// Of a direct talk the other person.
+    /// For a direct message room, the other user.
     #[prost(bytes = "bytes", tag = "5")]
     pub peer: ::prost::bytes::Bytes,
 }
@@ -7477,16 +7499,16 @@ impl ::prost::Name for ReviewView {
         "/hansard.cluster.v1.ReviewView".into()
     }
 }
-/// For records officers: the shard's files that nobody can open, or the release of one.
+/// For records officers: lists the shard's quarantined files, or releases one.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Quarantine {
-    /// Where to go on, from the page before.
+    /// The cursor from the previous page. Empty for the first page.
     #[prost(bytes = "bytes", tag = "1")]
     pub after: ::prost::bytes::Bytes,
-    /// At most so many.
+    /// The maximum number of results.
     #[prost(uint32, tag = "2")]
     pub limit: u32,
-    /// Instead: releases a file.
+    /// Releases a file instead of listing files.
     #[prost(message, optional, tag = "3")]
     pub release: ::core::option::Option<ReleaseFile>,
 }
@@ -7500,22 +7522,22 @@ impl ::prost::Name for Quarantine {
         "/hansard.cluster.v1.Quarantine".into()
     }
 }
-/// A file that no scanner can look into is to be opened.
+/// Releases an unscannable file.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReleaseFile {
-    /// The intent's id.
+    /// The request id.
     #[prost(bytes = "bytes", tag = "1")]
     pub request_id: ::prost::bytes::Bytes,
     /// The room.
     #[prost(bytes = "bytes", tag = "2")]
     pub room: ::prost::bytes::Bytes,
-    /// The message.
+    /// The message's seq.
     #[prost(uint64, tag = "3")]
     pub seq: u64,
-    /// The file's place in it, from 1 on.
+    /// The file's position in the message, starting at 1.
     #[prost(uint32, tag = "4")]
     pub place: u32,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "5")]
     pub reason: ::prost::alloc::string::String,
 }
@@ -7535,7 +7557,7 @@ pub struct QuarantinePage {
     /// The files.
     #[prost(message, repeated, tag = "1")]
     pub files: ::prost::alloc::vec::Vec<QuarantinedFile>,
-    /// Where to go on; empty at the end.
+    /// The cursor for the next page. Empty on the last page.
     #[prost(bytes = "bytes", tag = "2")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -7549,31 +7571,31 @@ impl ::prost::Name for QuarantinePage {
         "/hansard.cluster.v1.QuarantinePage".into()
     }
 }
-/// A file that nobody can open.
+/// A quarantined file. It cannot be opened.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QuarantinedFile {
     /// The room.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The file's place in its message, from 1 on.
+    /// The file's position in its message, starting at 1.
     #[prost(uint32, tag = "2")]
     pub place: u32,
     /// The message, without its content.
     #[prost(message, optional, tag = "3")]
     pub message: ::core::option::Option<Entry>,
-    /// The entry that says so.
+    /// The entry with the scanner's verdict.
     #[prost(message, optional, tag = "4")]
     pub verdict: ::core::option::Option<Entry>,
     /// The file's name.
     #[prost(string, tag = "5")]
     pub name: ::prost::alloc::string::String,
-    /// Its size.
+    /// The size in bytes.
     #[prost(uint64, tag = "6")]
     pub bytes: u64,
     /// Its media type.
     #[prost(string, tag = "7")]
     pub media_type: ::prost::alloc::string::String,
-    /// The SHA-256 of what it holds.
+    /// The SHA-256 of the content.
     #[prost(bytes = "bytes", tag = "8")]
     pub sha256: ::prost::bytes::Bytes,
 }
@@ -7587,13 +7609,13 @@ impl ::prost::Name for QuarantinedFile {
         "/hansard.cluster.v1.QuarantinedFile".into()
     }
 }
-/// For records officers, who erase there: the next room in which somebody has done something.
+/// Finds the next room in which a user has entries, for erasure by a records officer.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FindNextRoom {
-    /// Who.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// Above this id; empty: the first.
+    /// Starts after this room id. Empty to find the first room.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
 }
@@ -7610,7 +7632,7 @@ impl ::prost::Name for FindNextRoom {
 /// See FindNextRoom.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NextRoom {
-    /// Empty if there is none.
+    /// The room's id. Empty if there is none.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
 }
@@ -7624,22 +7646,22 @@ impl ::prost::Name for NextRoom {
         "/hansard.cluster.v1.NextRoom".into()
     }
 }
-/// Tries a rule book on what an operator's scopes show of a shard. The look is committed first.
+/// Dry-runs a policy on the part of a shard within an operator's scopes. The audit event is committed first.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RehearseRooms {
-    /// The book, in domain's format.
+    /// The policy, in domain encoding.
     #[prost(bytes = "bytes", tag = "1")]
     pub book: ::prost::bytes::Bytes,
-    /// Rooms above this id; empty: from the first.
+    /// Starts after this room id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
-    /// How many days back.
+    /// The number of past days to evaluate.
     #[prost(uint32, tag = "3")]
     pub days: u32,
     /// The case.
     #[prost(string, tag = "4")]
     pub case: ::prost::alloc::string::String,
-    /// Why.
+    /// The reason, for the audit log.
     #[prost(string, tag = "5")]
     pub reason: ::prost::alloc::string::String,
 }
@@ -7656,19 +7678,19 @@ impl ::prost::Name for RehearseRooms {
 /// See RehearseRooms.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Rehearsal {
-    /// Rooms that would be split, and in which something was said.
+    /// The rooms with recent messages whose members the policy would separate.
     #[prost(message, repeated, tag = "1")]
     pub rooms: ::prost::alloc::vec::Vec<RehearsedRoom>,
-    /// Content rules that would have found something.
+    /// The content rules that would have matched.
     #[prost(message, repeated, tag = "2")]
     pub rules: ::prost::alloc::vec::Vec<RehearsedRule>,
-    /// Messages that were looked at.
+    /// The number of messages evaluated.
     #[prost(uint64, tag = "3")]
     pub messages: u64,
-    /// A room had more than were looked at.
+    /// True if a room had more messages than were evaluated.
     #[prost(bool, tag = "4")]
     pub is_partial: bool,
-    /// The room above which to go on; empty at the shard's end.
+    /// The room id after which to continue. Empty at the end of the shard.
     #[prost(bytes = "bytes", tag = "5")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -7682,16 +7704,16 @@ impl ::prost::Name for Rehearsal {
         "/hansard.cluster.v1.Rehearsal".into()
     }
 }
-/// What a rule book would have done in a room.
+/// The dry run's result for one room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RehearsedRoom {
-    /// The room, and who would have to leave.
+    /// The room and the users who would have to leave it.
     #[prost(message, optional, tag = "1")]
     pub room: ::core::option::Option<SplitRoom>,
-    /// Their messages.
+    /// The number of those users' messages.
     #[prost(uint64, tag = "2")]
     pub stopped: u64,
-    /// Those of others.
+    /// The number of other members' messages.
     #[prost(uint64, tag = "3")]
     pub unread: u64,
 }
@@ -7705,16 +7727,16 @@ impl ::prost::Name for RehearsedRoom {
         "/hansard.cluster.v1.RehearsedRoom".into()
     }
 }
-/// What a content rule would have done.
+/// The dry run's result for one content rule.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RehearsedRule {
-    /// Its name.
+    /// The rule's name.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// Its answer, as books name it.
+    /// The rule's action, as named in policy files.
     #[prost(string, tag = "2")]
     pub answer: ::prost::alloc::string::String,
-    /// In how many messages it would have found something.
+    /// The number of messages that would have matched.
     #[prost(uint64, tag = "3")]
     pub messages: u64,
 }
@@ -7809,7 +7831,8 @@ pub mod edge_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Calls and subscriptions up, replies, room feeds and the directory down; both ways in batches.
+        /// Opens a link. The router sends calls and subscriptions. The node sends replies, room feeds and directory updates.
+        /// Both sides send batches.
         pub async fn link(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::LinkRequest>,
@@ -7855,7 +7878,8 @@ pub mod edge_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// Calls and subscriptions up, replies, room feeds and the directory down; both ways in batches.
+        /// Opens a link. The router sends calls and subscriptions. The node sends replies, room feeds and directory updates.
+        /// Both sides send batches.
         async fn link(
             &self,
             request: tonic::Request<tonic::Streaming<super::LinkRequest>>,
@@ -8027,10 +8051,10 @@ pub mod edge_service_server {
 /// See ChangePush.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ChangePushRequest {
-    /// The number of the entry's kind: push_sender_set or push_expired.
+    /// The number of the entry kind: push_sender_set or push_expired.
     #[prost(uint32, tag = "1")]
     pub kind: u32,
-    /// The action, in domain's format.
+    /// The action, in domain encoding.
     #[prost(bytes = "bytes", tag = "2")]
     pub content: ::prost::bytes::Bytes,
 }
@@ -8047,13 +8071,13 @@ impl ::prost::Name for ChangePushRequest {
 /// See ChangePush.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ChangePushResponse {
-    /// Whether the answerer leads meta.
+    /// True if the responder leads `meta`.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Nothing was done, since the cluster's feature level is too low.
+    /// True if nothing was done because the cluster's feature level is too low.
     #[prost(bool, tag = "3")]
     pub too_early: bool,
 }
@@ -8073,19 +8097,19 @@ pub struct ListNotifiedRequest {
     /// The shard.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The first index of its record to look at.
+    /// The first audit log index to examine.
     #[prost(uint64, tag = "2")]
     pub from: u64,
-    /// The first that is not looked at.
+    /// The end index, exclusive.
     #[prost(uint64, tag = "3")]
     pub to: u64,
-    /// Older entries are passed over, microseconds UTC.
+    /// Skips entries older than this time, in microseconds UTC.
     #[prost(int64, tag = "4")]
     pub since_us: i64,
-    /// Reminders are listed that come due from then on, microseconds UTC.
+    /// Lists reminders due at or after this time, in microseconds UTC.
     #[prost(int64, tag = "5")]
     pub reminders_from_us: i64,
-    /// And before then.
+    /// Lists reminders due before this time, in microseconds UTC.
     #[prost(int64, tag = "6")]
     pub reminders_until_us: i64,
 }
@@ -8102,22 +8126,23 @@ impl ::prost::Name for ListNotifiedRequest {
 /// See ListNotified.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListNotifiedResponse {
-    /// Entries of the record.
+    /// The number of entries in the audit log.
     #[prost(uint64, tag = "1")]
     pub entries: u64,
-    /// The first index that was not looked at.
+    /// The first index that was not examined.
     #[prost(uint64, tag = "2")]
     pub next: u64,
-    /// Who has a subscription, and an unread message among these entries that notifies them. Of meta: who asked for a test.
+    /// The subscribed users to notify of an unread message among these entries. For `meta`, the users who requested a
+    /// test.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
     /// The reminders.
     #[prost(message, repeated, tag = "4")]
     pub reminders: ::prost::alloc::vec::Vec<PushReminder>,
-    /// Anybody at all has a subscription.
+    /// True if any user has a subscription.
     #[prost(bool, tag = "5")]
     pub in_use: bool,
-    /// As `people`, and not among them: one of their messages is urgent.
+    /// Like `people`, but for users with an urgent message. The two lists are disjoint.
     #[prost(bytes = "bytes", repeated, tag = "6")]
     pub urgent: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8134,13 +8159,13 @@ impl ::prost::Name for ListNotifiedResponse {
 /// A reminder of a saved message.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PushReminder {
-    /// Whose.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
     /// When it is due, microseconds UTC.
     #[prost(int64, tag = "2")]
     pub remind_us: i64,
-    /// Somebody else has chosen that time, by asking for a confirmation.
+    /// True if another user chose the time, by requesting a read confirmation.
     #[prost(bool, tag = "3")]
     pub imposed: bool,
 }
@@ -8157,7 +8182,7 @@ impl ::prost::Name for PushReminder {
 /// See ReadSubscribers.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadSubscribersRequest {
-    /// At most 100.
+    /// At most 100 user ids.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8174,7 +8199,7 @@ impl ::prost::Name for ReadSubscribersRequest {
 /// See ReadSubscribers.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReadSubscribersResponse {
-    /// Those of them who have a subscription.
+    /// The requested users who have a subscription.
     #[prost(message, repeated, tag = "1")]
     pub subscribers: ::prost::alloc::vec::Vec<Subscriber>,
 }
@@ -8188,19 +8213,19 @@ impl ::prost::Name for ReadSubscribersResponse {
         "/hansard.cluster.v1.ReadSubscribersResponse".into()
     }
 }
-/// Somebody who gets pushes.
+/// A user with push subscriptions.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Subscriber {
-    /// The person.
+    /// The user's id.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// They have said that they are busy now.
+    /// True if the user's current status is busy.
     #[prost(bool, tag = "2")]
     pub busy: bool,
-    /// What their clients keep with the account, such as quiet hours.
+    /// The user's client settings, such as quiet hours.
     #[prost(string, tag = "3")]
     pub settings: ::prost::alloc::string::String,
-    /// Their subscriptions, in domain's format.
+    /// The user's subscriptions, in domain encoding.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub subscriptions: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8233,13 +8258,13 @@ pub struct ListReplicasResponse {
     /// The cluster, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub cluster: ::prost::bytes::Bytes,
-    /// All nodes that are not gone.
+    /// All nodes that are not decommissioned.
     #[prost(message, repeated, tag = "2")]
     pub nodes: ::prost::alloc::vec::Vec<NodeInfo>,
-    /// All shards, that of the cluster itself first.
+    /// All shards, `meta` first.
     #[prost(message, repeated, tag = "3")]
     pub shards: ::prost::alloc::vec::Vec<ShardReplicas>,
-    /// The cluster has offices, whose replicas know their age: what was found may be read there.
+    /// True if the cluster has offices whose replicas track their staleness, so that search results can be read locally.
     #[prost(bool, tag = "20")]
     pub near_reads: bool,
 }
@@ -8253,22 +8278,23 @@ impl ::prost::Name for ListReplicasResponse {
         "/hansard.cluster.v1.ListReplicasResponse".into()
     }
 }
-/// Where a shard is.
+/// A shard's placement.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ShardReplicas {
-    /// 16 bytes.
+    /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
     /// The nodes that have a replica.
     #[prost(uint64, repeated, tag = "2")]
     pub nodes: ::prost::alloc::vec::Vec<u64>,
-    /// The one that leads; 0 if unknown.
+    /// The leader; 0 if unknown.
     #[prost(uint64, tag = "3")]
     pub leader: u64,
-    /// The term in which it went on after its last rescue; 0 if there was none. What was read of it before may be given up.
+    /// The term in which the shard resumed after its last forced failover; 0 if there was none. Entries read before then
+    /// may have been lost.
     #[prost(uint64, tag = "4")]
     pub rescued_term: u64,
-    /// Those that have one without a vote, besides.
+    /// The additional nodes that have a non-voting replica.
     #[prost(uint64, repeated, tag = "20")]
     pub observers: ::prost::alloc::vec::Vec<u64>,
 }
@@ -8288,7 +8314,7 @@ pub struct FollowRecordRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The first index that is wanted; it may be the record's end.
+    /// The first index to return. It may equal the audit log's size.
     #[prost(uint64, tag = "2")]
     pub from: u64,
 }
@@ -8305,7 +8331,7 @@ impl ::prost::Name for FollowRecordRequest {
 /// See FollowRecord.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FollowRecordResponse {
-    /// The next entries, in domain's format.
+    /// The next entries, in domain encoding.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8339,19 +8365,19 @@ impl ::prost::Name for ReadCursorsRequest {
 /// See ReadCursors.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReadCursorsResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Entries of the record.
+    /// The number of entries in the audit log.
     #[prost(uint64, tag = "3")]
     pub entries: u64,
-    /// The cursors that the shard keeps.
+    /// The cursors stored in the shard.
     #[prost(message, repeated, tag = "4")]
     pub cursors: ::prost::alloc::vec::Vec<WorkerCursor>,
-    /// The least that the time can be, whatever a clock says, microseconds UTC; 0 if that is not known.
+    /// A safe lower bound on the current time, even if a clock is wrong, in microseconds UTC; 0 if unknown.
     #[prost(int64, tag = "5")]
     pub surely_us: i64,
 }
@@ -8365,19 +8391,19 @@ impl ::prost::Name for ReadCursorsResponse {
         "/hansard.cluster.v1.ReadCursorsResponse".into()
     }
 }
-/// How far a worker has come.
+/// A worker's position in an audit log.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WorkerCursor {
     /// The worker's name.
     #[prost(string, tag = "1")]
     pub worker: ::prost::alloc::string::String,
-    /// The shard whose record it is, 16 bytes.
+    /// The shard whose audit log the cursor refers to, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub shard: ::prost::bytes::Bytes,
-    /// The first entry that it has not done.
+    /// The index of the first unprocessed entry.
     #[prost(uint64, tag = "3")]
     pub index: u64,
-    /// When it moved last, microseconds UTC.
+    /// When the cursor last advanced, in microseconds UTC.
     #[prost(int64, tag = "4")]
     pub moved_us: i64,
 }
@@ -8394,13 +8420,13 @@ impl ::prost::Name for WorkerCursor {
 /// See MoveCursor.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MoveCursorRequest {
-    /// The shard that keeps the cursor, 16 bytes.
+    /// The shard that stores the cursor, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub keeper: ::prost::bytes::Bytes,
-    /// Whose cursor it is. Its worker, shard and index count.
+    /// The cursor. Only `worker`, `shard` and `index` are used.
     #[prost(message, optional, tag = "2")]
     pub cursor: ::core::option::Option<WorkerCursor>,
-    /// There is to be none any more.
+    /// Deletes the cursor instead.
     #[prost(bool, tag = "3")]
     pub end: bool,
 }
@@ -8417,13 +8443,13 @@ impl ::prost::Name for MoveCursorRequest {
 /// See MoveCursor.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MoveCursorResponse {
-    /// Whether the answerer leads the shard that keeps the cursor, and it is done.
+    /// True if the responder leads the shard that stores the cursor and has applied the change.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Where the cursor is now.
+    /// The cursor's resulting index.
     #[prost(uint64, tag = "3")]
     pub index: u64,
 }
@@ -8457,13 +8483,13 @@ impl ::prost::Name for ReadCheckpointRequest {
 /// See ReadCheckpoint.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadCheckpointResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// The checkpoint, a signed note of C2SP; empty if there is none yet.
+    /// The checkpoint, as a C2SP signed note. Empty if there is none yet.
     #[prost(string, tag = "3")]
     pub note: ::prost::alloc::string::String,
 }
@@ -8483,7 +8509,7 @@ pub struct ReadTreeRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// What is wanted: at most 1,024 runs, and 65,536 hashes in all.
+    /// The requested runs: at most 1,024, with at most 65,536 hashes in total.
     #[prost(message, repeated, tag = "2")]
     pub subtrees: ::prost::alloc::vec::Vec<Subtrees>,
 }
@@ -8503,10 +8529,10 @@ pub struct Subtrees {
     /// Levels above the leaves: each has 2^height entries.
     #[prost(uint32, tag = "1")]
     pub height: u32,
-    /// The place of the first among all of this height.
+    /// The position of the first subtree among those of this height.
     #[prost(uint64, tag = "2")]
     pub first: u64,
-    /// How many.
+    /// The number of subtrees.
     #[prost(uint32, tag = "3")]
     pub count: u32,
 }
@@ -8523,7 +8549,7 @@ impl ::prost::Name for Subtrees {
 /// See ReadTree.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadTreeResponse {
-    /// For each run its hashes, one behind the other; fewer than asked for where the replica ends before.
+    /// The concatenated hashes of each run. A run is short if the replica's log ends within it.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub hashes: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8540,10 +8566,10 @@ impl ::prost::Name for ReadTreeResponse {
 /// See ListAddressees.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListAddresseesRequest {
-    /// Those with these ids, 16 bytes each, whether or not they have an address; none: by page.
+    /// The users to return even if they have no address, 16 bytes each. If empty, users are listed by page.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// From the page before; empty for the first.
+    /// The cursor from the previous page. Empty for the first page.
     #[prost(bytes = "bytes", tag = "2")]
     pub after: ::prost::bytes::Bytes,
 }
@@ -8560,16 +8586,16 @@ impl ::prost::Name for ListAddresseesRequest {
 /// See ListAddressees.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListAddresseesResponse {
-    /// Whether the answerer leads meta.
+    /// True if the responder leads `meta`.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// The people.
+    /// The users.
     #[prost(message, repeated, tag = "3")]
     pub people: ::prost::alloc::vec::Vec<Addressee>,
-    /// For the next page; empty on the last.
+    /// The token for the next page. Empty on the last page.
     #[prost(bytes = "bytes", tag = "4")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -8583,34 +8609,34 @@ impl ::prost::Name for ListAddresseesResponse {
         "/hansard.cluster.v1.ListAddresseesResponse".into()
     }
 }
-/// Somebody who can be written to.
+/// An e-mail recipient.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Addressee {
-    /// The person, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// What they are called.
+    /// The user's name.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// Their address.
+    /// The user's e-mail address.
     #[prost(string, tag = "3")]
     pub email: ::prost::alloc::string::String,
-    /// Their language, such as "de-DE".
+    /// The user's locale, such as "de-DE".
     #[prost(string, tag = "4")]
     pub locale: ::prost::alloc::string::String,
-    /// Their time zone, by its IANA name.
+    /// The IANA name of the user's time zone.
     #[prost(string, tag = "5")]
     pub time_zone: ::prost::alloc::string::String,
-    /// What they have set about such e-mails, in domain's words.
+    /// The user's digest settings, in domain encoding.
     #[prost(string, tag = "6")]
     pub wish: ::prost::alloc::string::String,
-    /// Since when they have an account, microseconds UTC.
+    /// When the account was created, in microseconds UTC.
     #[prost(int64, tag = "7")]
     pub since_us: i64,
-    /// When they were last told, microseconds UTC; 0 for never.
+    /// When the last digest was sent, in microseconds UTC; 0 for never.
     #[prost(int64, tag = "8")]
     pub told_us: i64,
-    /// Of the note that says so, for NoteDigest.
+    /// The revision of that digest record, for NoteDigest.
     #[prost(uint64, tag = "9")]
     pub revision: u64,
 }
@@ -8630,7 +8656,7 @@ pub struct ReadWaitingRequest {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The people, 16 bytes each; at most 100.
+    /// At most 100 user ids, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8647,13 +8673,13 @@ impl ::prost::Name for ReadWaitingRequest {
 /// See ReadWaiting.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReadWaitingResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// In the order of the question.
+    /// The results, in the order of the request.
     #[prost(message, repeated, tag = "3")]
     pub people: ::prost::alloc::vec::Vec<WaitingOf>,
 }
@@ -8667,19 +8693,19 @@ impl ::prost::Name for ReadWaitingResponse {
         "/hansard.cluster.v1.ReadWaitingResponse".into()
     }
 }
-/// What waits for a person.
+/// A user's unread messages.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WaitingOf {
-    /// The person, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// When they last read anything in the shard's rooms, microseconds UTC; 0 if that is not known.
+    /// When the user last read anything in this shard, in microseconds UTC; 0 if unknown.
     #[prost(int64, tag = "2")]
     pub read_us: i64,
-    /// Since when something waits, microseconds UTC; 0 if nothing does.
+    /// The time of the oldest unread message, in microseconds UTC; 0 if there is none.
     #[prost(int64, tag = "3")]
     pub oldest_us: i64,
-    /// The rooms where something does.
+    /// The rooms with unread messages.
     #[prost(message, repeated, tag = "4")]
     pub rooms: ::prost::alloc::vec::Vec<WaitingRoom>,
 }
@@ -8693,19 +8719,19 @@ impl ::prost::Name for WaitingOf {
         "/hansard.cluster.v1.WaitingOf".into()
     }
 }
-/// A room where something waits.
+/// A room with unread messages.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WaitingRoom {
-    /// Its name; empty for a direct one.
+    /// The room's name. Empty for a direct message room.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// Direct: the other person.
+    /// For a direct message room, the other user.
     #[prost(bytes = "bytes", tag = "2")]
     pub peer: ::prost::bytes::Bytes,
-    /// Unread messages.
+    /// The number of unread messages.
     #[prost(uint64, tag = "3")]
     pub messages: u64,
-    /// Those of them that mention the person.
+    /// The number of unread messages that mention the user.
     #[prost(uint64, tag = "4")]
     pub mentions: u64,
 }
@@ -8739,13 +8765,13 @@ impl ::prost::Name for ListRemindedRequest {
 /// See ListReminded.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListRemindedResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// The people with the 1,000 oldest of them, 16 bytes each.
+    /// The users with the 1,000 oldest due reminders, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -8765,10 +8791,10 @@ pub struct ClaimRemindersRequest {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Whose, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// If there are any, these are ended, and none is claimed. At most 1,000.
+    /// If not empty, completes these reminders and claims none. At most 1,000.
     #[prost(message, repeated, tag = "3")]
     pub end: ::prost::alloc::vec::Vec<ClaimedReminder>,
 }
@@ -8791,7 +8817,7 @@ pub struct ClaimedReminder {
     /// The message's seq.
     #[prost(uint64, tag = "2")]
     pub seq: u64,
-    /// The time that the person has chosen, microseconds UTC.
+    /// The reminder time, in microseconds UTC.
     #[prost(int64, tag = "3")]
     pub remind_us: i64,
 }
@@ -8808,13 +8834,13 @@ impl ::prost::Name for ClaimedReminder {
 /// See ClaimReminders.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ClaimRemindersResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Those that this call has claimed.
+    /// The reminders that this call claimed.
     #[prost(message, repeated, tag = "3")]
     pub claimed: ::prost::alloc::vec::Vec<ClaimedReminder>,
 }
@@ -8831,13 +8857,13 @@ impl ::prost::Name for ClaimRemindersResponse {
 /// See NoteDigest.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteDigestRequest {
-    /// Whom, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
-    /// The revision of the note that was read.
+    /// The revision returned by ListAddressees.
     #[prost(uint64, tag = "2")]
     pub revision: u64,
-    /// When they are told, microseconds UTC.
+    /// The send time, in microseconds UTC.
     #[prost(int64, tag = "3")]
     pub told_us: i64,
 }
@@ -8854,13 +8880,13 @@ impl ::prost::Name for NoteDigestRequest {
 /// See NoteDigest.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteDigestResponse {
-    /// Whether the answerer leads meta.
+    /// True if the responder leads `meta`.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// It is noted; else somebody else was faster.
+    /// True if the digest was recorded. False if another worker recorded one first.
     #[prost(bool, tag = "3")]
     pub noted: bool,
 }
@@ -8877,7 +8903,7 @@ impl ::prost::Name for NoteDigestResponse {
 /// See MailReset.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MailResetRequest {
-    /// Whom it is for, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub person: ::prost::bytes::Bytes,
     /// The SHA-256 of the link's secret, 32 bytes.
@@ -8897,13 +8923,13 @@ impl ::prost::Name for MailResetRequest {
 /// See MailReset.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MailResetResponse {
-    /// Whether the answerer leads meta.
+    /// True if the responder leads `meta`.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Whom to write to, and nobody else; absent if no link may go there.
+    /// The only permitted recipient. Absent if the link may not be e-mailed.
     #[prost(message, optional, tag = "3")]
     pub addressee: ::core::option::Option<Addressee>,
 }
@@ -8923,16 +8949,16 @@ pub struct ReadSightsRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// The person, 16 bytes.
+    /// The user's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// Rooms above this id; empty: from the first.
+    /// Starts after this room id. Empty for the first page.
     #[prost(bytes = "bytes", tag = "3")]
     pub after: ::prost::bytes::Bytes,
-    /// These rooms, also those that the person has left or hidden; empty: all that are on the person's list.
+    /// The rooms to return, even if the user has left or hidden them. If empty, all rooms in the user's list.
     #[prost(bytes = "bytes", repeated, tag = "4")]
     pub rooms: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// As an auditor: rooms in which the person's scopes of now show something.
+    /// For an auditor: returns the rooms with content in the auditor's current scopes.
     #[prost(message, optional, tag = "70")]
     pub looking: ::core::option::Option<Looking>,
 }
@@ -8946,13 +8972,13 @@ impl ::prost::Name for ReadSightsRequest {
         "/hansard.cluster.v1.ReadSightsRequest".into()
     }
 }
-/// An auditor's look whose entry is committed.
+/// An audited access whose audit event is already committed.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Looking {
-    /// The number of the case.
+    /// The case number.
     #[prost(string, tag = "1")]
     pub case: ::prost::alloc::string::String,
-    /// When the entry was made, microseconds UTC: the scopes of then count.
+    /// The time of the audit event, in microseconds UTC. The scopes at that time apply.
     #[prost(int64, tag = "2")]
     pub time_us: i64,
 }
@@ -8972,10 +8998,10 @@ pub struct ReadSightsResponse {
     /// Ascending by room.
     #[prost(message, repeated, tag = "1")]
     pub rooms: ::prost::alloc::vec::Vec<RoomSight>,
-    /// There may be more.
+    /// True if more pages may follow.
     #[prost(bool, tag = "2")]
     pub more: bool,
-    /// For an auditor: where to go on; empty if there is no more.
+    /// For an auditor: the cursor for the next page. Empty on the last page.
     #[prost(bytes = "bytes", tag = "70")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -8989,13 +9015,13 @@ impl ::prost::Name for ReadSightsResponse {
         "/hansard.cluster.v1.ReadSightsResponse".into()
     }
 }
-/// What a person may read of a room.
+/// The parts of a room that a user may read.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RoomSight {
     /// The room, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The seqs, ascending.
+    /// The visible ranges, in ascending order.
     #[prost(message, repeated, tag = "2")]
     pub visible: ::prost::alloc::vec::Vec<SeqRange>,
 }
@@ -9015,16 +9041,16 @@ pub struct ReadMessagesRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Who wants to see them, 16 bytes.
+    /// The reader's user id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// Which; at most 100.
+    /// The messages to read, at most 100.
     #[prost(message, repeated, tag = "3")]
     pub messages: ::prost::alloc::vec::Vec<MessagePlace>,
-    /// How old the view may be, milliseconds. 0, and for auditors: only the leader answers, once a quorum has confirmed it.
+    /// The acceptable staleness in milliseconds. If 0, and for auditors, only the leader responds, confirmed by a quorum.
     #[prost(uint32, tag = "4")]
     pub max_staleness_ms: u32,
-    /// As an auditor: each as it was written.
+    /// For an auditor: returns each message as originally written.
     #[prost(message, optional, tag = "70")]
     pub looking: ::core::option::Option<Looking>,
 }
@@ -9038,13 +9064,13 @@ impl ::prost::Name for ReadMessagesRequest {
         "/hansard.cluster.v1.ReadMessagesRequest".into()
     }
 }
-/// Where a message is.
+/// A reference to a message.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MessagePlace {
     /// The room, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// Its seq there.
+    /// The message's seq.
     #[prost(uint64, tag = "2")]
     pub seq: u64,
 }
@@ -9061,13 +9087,13 @@ impl ::prost::Name for MessagePlace {
 /// See ReadMessages.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReadMessagesResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Those that the person may see, each as it reads now.
+    /// The current versions of the messages that the user may see.
     #[prost(message, repeated, tag = "3")]
     pub messages: ::prost::alloc::vec::Vec<ShownMessage>,
 }
@@ -9081,16 +9107,16 @@ impl ::prost::Name for ReadMessagesResponse {
         "/hansard.cluster.v1.ReadMessagesResponse".into()
     }
 }
-/// A message as somebody sees it.
+/// A message, as visible to a user.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ShownMessage {
     /// The room, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// The message. changed_by_seq names the entry that its text is from; 0: it is its own.
+    /// The message. `changed_by_seq` identifies the edit that supplied the text, or is 0 for the original text.
     #[prost(message, optional, tag = "2")]
     pub entry: ::core::option::Option<Entry>,
-    /// For an auditor: what has become of the entry, as domain numbers it, from 0.
+    /// For an auditor: the domain number of the content state, starting at 0.
     #[prost(uint32, tag = "70")]
     pub state: u32,
 }
@@ -9104,34 +9130,35 @@ impl ::prost::Name for ShownMessage {
         "/hansard.cluster.v1.ShownMessage".into()
     }
 }
-/// See AnswerSearches: at first the worker says who it is, then how far it is, at least every second, and answers.
+/// See AnswerSearches. The worker first identifies itself. It then sends results, and reports its progress at least
+/// every second.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AnswerSearchesRequest {
     /// The worker's name.
     #[prost(string, tag = "1")]
     pub worker: ::prost::alloc::string::String,
-    /// Its site.
+    /// The worker's site.
     #[prost(string, tag = "2")]
     pub site: ::prost::alloc::string::String,
-    /// All entries until then are in its index, microseconds UTC; 0 while it does not know.
+    /// The index covers all entries up to this time, in microseconds UTC; 0 while unknown.
     #[prost(int64, tag = "3")]
     pub searched_us: i64,
-    /// The question that is answered; 0: none.
+    /// The id of the query being answered; 0 for a progress report.
     #[prost(uint64, tag = "4")]
     pub id: u64,
-    /// The answer.
+    /// The outcome.
     #[prost(oneof = "answer_searches_request::Answer", tags = "5, 6")]
     pub answer: ::core::option::Option<answer_searches_request::Answer>,
 }
 /// Nested message and enum types in `AnswerSearchesRequest`.
 pub mod answer_searches_request {
-    /// The answer.
+    /// The outcome.
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Answer {
-        /// What was found.
+        /// Search results.
         #[prost(message, tag = "5")]
         Found(super::Found),
-        /// Why there is no answer.
+        /// The error.
         #[prost(message, tag = "6")]
         Refused(super::super::super::super::google::rpc::Status),
     }
@@ -9149,19 +9176,19 @@ impl ::prost::Name for AnswerSearchesRequest {
 /// See AnswerSearches.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AnswerSearchesResponse {
-    /// Unique on this stream; 0: nothing is asked, the node only says that it lives.
+    /// The query's id, unique on this stream; 0 for a heartbeat.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// For whom, 16 bytes.
+    /// The searching user, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
-    /// What is looked for.
+    /// The query.
     #[prost(message, optional, tag = "3")]
     pub search: ::core::option::Option<Search>,
-    /// How long the asker waits, milliseconds.
+    /// The time until the caller's deadline, in milliseconds.
     #[prost(uint32, tag = "4")]
     pub deadline_ms: u32,
-    /// An auditor looks, in scope.
+    /// Set for an auditor's search, which is limited to the auditor's scopes.
     #[prost(message, optional, tag = "70")]
     pub looking: ::core::option::Option<Looking>,
 }
@@ -9187,10 +9214,10 @@ pub struct JudgeFileRequest {
     /// The room, 16 bytes.
     #[prost(bytes = "bytes", tag = "3")]
     pub room: ::prost::bytes::Bytes,
-    /// The message.
+    /// The message's seq.
     #[prost(uint64, tag = "4")]
     pub seq: u64,
-    /// What is said, in domain's format.
+    /// The verdict, in domain encoding.
     #[prost(string, tag = "5")]
     pub verdict: ::prost::alloc::string::String,
 }
@@ -9207,13 +9234,13 @@ impl ::prost::Name for JudgeFileRequest {
 /// See JudgeFile.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JudgeFileResponse {
-    /// Whether the answerer leads the shard, and it is done.
+    /// True if the responder leads the shard and has recorded the verdict.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// There is no such file any more: its message was erased.
+    /// True if the file no longer exists because its message was erased.
     #[prost(bool, tag = "3")]
     pub gone: bool,
 }
@@ -9233,7 +9260,7 @@ pub struct ListUnsaidFilesRequest {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// From the page before; not set for the first.
+    /// The cursor from the previous page. Unset for the first page.
     #[prost(message, optional, tag = "2")]
     pub after: ::core::option::Option<UnsaidPlace>,
 }
@@ -9247,13 +9274,13 @@ impl ::prost::Name for ListUnsaidFilesRequest {
         "/hansard.cluster.v1.ListUnsaidFilesRequest".into()
     }
 }
-/// Where a look at a shard's review queue goes on.
+/// A cursor in a shard's review queue.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UnsaidPlace {
-    /// Whether at what is decided.
+    /// True if the cursor is among the decided items.
     #[prost(bool, tag = "1")]
     pub decided: bool,
-    /// After this number.
+    /// Continues after this item number.
     #[prost(uint64, tag = "2")]
     pub item: u64,
 }
@@ -9270,16 +9297,16 @@ impl ::prost::Name for UnsaidPlace {
 /// See ListUnsaidFiles.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListUnsaidFilesResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
     /// The files' ids, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub files: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// For the next page; not set on the last.
+    /// The cursor for the next page. Unset on the last page.
     #[prost(message, optional, tag = "4")]
     pub next: ::core::option::Option<UnsaidPlace>,
 }
@@ -9299,10 +9326,10 @@ pub struct ListUnsaidRequest {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Who wrote it, 16 bytes each.
+    /// The authors, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// From the page before; not set for the first.
+    /// The cursor from the previous page. Unset for the first page.
     #[prost(message, optional, tag = "3")]
     pub after: ::core::option::Option<UnsaidPlace>,
 }
@@ -9319,16 +9346,16 @@ impl ::prost::Name for ListUnsaidRequest {
 /// See ListUnsaid.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListUnsaidResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// Rows of the review queue, in domain's format.
+    /// Review queue rows, in domain encoding.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub items: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// For the next page; not set on the last.
+    /// The cursor for the next page. Unset on the last page.
     #[prost(message, optional, tag = "4")]
     pub next: ::core::option::Option<UnsaidPlace>,
 }
@@ -9348,13 +9375,13 @@ pub struct ListAttachedRequest {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Who uploaded the files, 16 bytes.
+    /// The uploader's user id, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
     /// The files' ids, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub files: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// From the page before; empty for the first.
+    /// The cursor from the previous page. Empty for the first page.
     #[prost(bytes = "bytes", tag = "4")]
     pub after: ::prost::bytes::Bytes,
 }
@@ -9371,16 +9398,16 @@ impl ::prost::Name for ListAttachedRequest {
 /// See ListAttached.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListAttachedResponse {
-    /// Whether the answerer leads the shard.
+    /// True if the responder leads the shard.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
     /// The messages.
     #[prost(message, repeated, tag = "3")]
     pub messages: ::prost::alloc::vec::Vec<MessageWithFiles>,
-    /// For the next page; empty on the last.
+    /// The token for the next page. Empty on the last page.
     #[prost(bytes = "bytes", tag = "4")]
     pub next: ::prost::bytes::Bytes,
 }
@@ -9400,13 +9427,13 @@ pub struct MessageWithFiles {
     /// Its room, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
-    /// Its seq.
+    /// The message's seq.
     #[prost(uint64, tag = "2")]
     pub seq: u64,
     /// The ids of all its files, 16 bytes each.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub files: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// It was held before it was said.
+    /// True if the message was held for review before delivery.
     #[prost(bool, tag = "4")]
     pub was_held: bool,
 }
@@ -9423,22 +9450,23 @@ impl ::prost::Name for MessageWithFiles {
 /// See NoteExport.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteExportRequest {
-    /// Drawn by the worker, 16 bytes: the same export is noted once.
+    /// 16 bytes generated by the worker, so that retries record the export only once.
     #[prost(bytes = "bytes", tag = "1")]
     pub request: ::prost::bytes::Bytes,
     /// The worker's name.
     #[prost(string, tag = "2")]
     pub worker: ::prost::alloc::string::String,
-    /// The number of the case that it is for; empty if it is for none.
+    /// The case number, if any.
     #[prost(string, tag = "3")]
     pub case: ::prost::alloc::string::String,
-    /// Why.
+    /// The reason for the export.
     #[prost(string, tag = "4")]
     pub reason: ::prost::alloc::string::String,
-    /// What is exported, in words.
+    /// A description of the exported data.
     #[prost(string, tag = "5")]
     pub what: ::prost::alloc::string::String,
-    /// Only how much was said within a time is counted and handed on: refused unless two people have let it, and the time is over.
+    /// Set for an export of usage statistics only. It is refused unless two people have approved it and the period has
+    /// ended.
     #[prost(message, optional, tag = "6")]
     pub counting: ::core::option::Option<Counting>,
 }
@@ -9452,13 +9480,13 @@ impl ::prost::Name for NoteExportRequest {
         "/hansard.cluster.v1.NoteExportRequest".into()
     }
 }
-/// Of what time it is counted how much was said.
+/// The period that usage statistics cover.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Counting {
-    /// From then on, microseconds UTC.
+    /// The inclusive start time, in microseconds UTC.
     #[prost(int64, tag = "1")]
     pub from_us: i64,
-    /// Before then.
+    /// The exclusive end time, in microseconds UTC.
     #[prost(int64, tag = "2")]
     pub until_us: i64,
 }
@@ -9475,13 +9503,13 @@ impl ::prost::Name for Counting {
 /// See NoteExport.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteExportResponse {
-    /// Whether the answerer leads meta.
+    /// True if the responder leads `meta`.
     #[prost(bool, tag = "1")]
     pub done: bool,
-    /// Otherwise who leads it; 0 if nobody is known.
+    /// If `done` is false, the current leader; 0 if unknown.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// It was judged whether that may be counted: earlier releases don't.
+    /// True if the node checked the permission for `counting`. Older releases do not check it.
     #[prost(bool, tag = "3")]
     pub counts: bool,
 }
@@ -9506,7 +9534,7 @@ pub mod record_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Served by every node to the holders of a worker's certificate.
+    /// Served by every node. Requires a worker certificate.
     #[derive(Debug, Clone)]
     pub struct RecordServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -9576,7 +9604,7 @@ pub mod record_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Where the shards are, as the answerer knows it.
+        /// Returns the shard placement known to the responder.
         pub async fn list_replicas(
             &mut self,
             request: impl tonic::IntoRequest<super::ListReplicasRequest>,
@@ -9603,8 +9631,8 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// A shard's record from an index on, in order and without holes, from the answerer's replica. What is at its end is sent as it is applied.
-        /// An empty message comes every second, also where there is nothing new.
+        /// Streams consecutive audit log entries from the responder's replica, starting at an index. New entries are sent as
+        /// they are applied. An empty message is sent every second as a heartbeat.
         pub async fn follow_record(
             &mut self,
             request: impl tonic::IntoRequest<super::FollowRecordRequest>,
@@ -9631,7 +9659,7 @@ pub mod record_service_client {
                 );
             self.inner.server_streaming(req, path, codec).await
         }
-        /// How long a record is, and how far workers have come, as its leader knows and a quorum has confirmed.
+        /// Returns an audit log's size and the workers' cursors. The leader responds, confirmed by a quorum.
         pub async fn read_cursors(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadCursorsRequest>,
@@ -9658,7 +9686,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Says how far a worker has come. A cursor never moves back; saying it again changes nothing.
+        /// Advances a worker's cursor. A cursor never moves back, so the call is idempotent.
         pub async fn move_cursor(
             &mut self,
             request: impl tonic::IntoRequest<super::MoveCursorRequest>,
@@ -9685,7 +9713,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// The rooms of a person in a shard and what the person may read of them, as the answerer's replica knows it.
+        /// Returns a user's rooms in a shard and the ranges that the user may read, from the responder's replica.
         pub async fn read_sights(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadSightsRequest>,
@@ -9712,7 +9740,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Messages as a person may see them now, as their shard's leader knows and a quorum has confirmed.
+        /// Returns messages as currently visible to a user. The leader responds, confirmed by a quorum.
         pub async fn read_messages(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadMessagesRequest>,
@@ -9739,7 +9767,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Offers to answer searches: the node passes on what routers ask, the worker answers by id in any order.
+        /// Registers a search worker. The node forwards queries from routers, and the worker responds by id, in any order.
         pub async fn answer_searches(
             &mut self,
             request: impl tonic::IntoStreamingRequest<
@@ -9768,7 +9796,8 @@ pub mod record_service_client {
                 );
             self.inner.streaming(req, path, codec).await
         }
-        /// How a record stands, signed by the nodes that keep it: as its leader has gathered it, at most a second after the last entry.
+        /// Returns the signed checkpoint that the shard's leader has collected. It is created at most a second after the last
+        /// entry.
         pub async fn read_checkpoint(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadCheckpointRequest>,
@@ -9795,7 +9824,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Hashes of a record's tree, from the answerer's replica: what proofs and tiles are made of.
+        /// Returns Merkle tree hashes from the responder's replica, for building proofs and tiles.
         pub async fn read_tree(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadTreeRequest>,
@@ -9820,7 +9849,7 @@ pub mod record_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.RecordService", "ReadTree"));
             self.inner.unary(req, path, codec).await
         }
-        /// People who can be written to by e-mail, by page; or those who are asked for.
+        /// Lists the users who can receive e-mail, or returns specific users.
         pub async fn list_addressees(
             &mut self,
             request: impl tonic::IntoRequest<super::ListAddresseesRequest>,
@@ -9847,7 +9876,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// What waits for people in a shard's rooms: numbers and places, no texts.
+        /// Returns users' unread counts by room in a shard, without message text.
         pub async fn read_waiting(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadWaitingRequest>,
@@ -9874,7 +9903,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Notes that somebody is told by e-mail that something waits, before they are: of two that would tell them one may.
+        /// Records a digest e-mail before it is sent. If two workers try to send the same digest, only one succeeds.
         pub async fn note_digest(
             &mut self,
             request: impl tonic::IntoRequest<super::NoteDigestRequest>,
@@ -9901,7 +9930,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Who has a reminder of a saved message in a shard that is due, and that no worker holds.
+        /// Lists the users with due, unclaimed reminders for saved messages in a shard.
         pub async fn list_reminded(
             &mut self,
             request: impl tonic::IntoRequest<super::ListRemindedRequest>,
@@ -9928,7 +9957,8 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Claims a person's due reminders in a shard for ten minutes, before they are sent: of two workers one gets each. Or ends them, once they are.
+        /// Claims a user's due reminders in a shard for ten minutes, so that only one worker sends each. Also completes them
+        /// after sending.
         pub async fn claim_reminders(
             &mut self,
             request: impl tonic::IntoRequest<super::ClaimRemindersRequest>,
@@ -9955,7 +9985,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Makes the link by which somebody chooses another password, if an operator has asked for it and it may go to the person's own e-mail address.
+        /// Creates a password reset link, if an operator requested one and it may be sent to the user's own e-mail address.
         pub async fn mail_reset(
             &mut self,
             request: impl tonic::IntoRequest<super::MailResetRequest>,
@@ -9982,7 +10012,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Records what a scanner says of a file. What is known already changes nothing.
+        /// Records a scanner's verdict on a file. Repeating a known verdict has no effect.
         pub async fn judge_file(
             &mut self,
             request: impl tonic::IntoRequest<super::JudgeFileRequest>,
@@ -10009,7 +10039,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Files of messages that were held and never said: they wait for a reviewer, or one has rejected them. By page.
+        /// Lists the attachments of held messages that were never delivered, because they await review or were rejected.
         pub async fn list_unsaid_files(
             &mut self,
             request: impl tonic::IntoRequest<super::ListUnsaidFilesRequest>,
@@ -10039,7 +10069,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// What people wrote that was held and never said: it waits for a reviewer, or one has rejected it. By page.
+        /// Lists held messages that were never delivered, because they await review or were rejected.
         pub async fn list_unsaid(
             &mut self,
             request: impl tonic::IntoRequest<super::ListUnsaidRequest>,
@@ -10066,7 +10096,8 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// A person's messages in a shard that have any of some files, by page: asked before a file is deleted that seems to be in none.
+        /// Lists a user's messages in a shard that have any of the given files. Called before an apparently orphaned file is
+        /// deleted.
         pub async fn list_attached(
             &mut self,
             request: impl tonic::IntoRequest<super::ListAttachedRequest>,
@@ -10093,7 +10124,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Notes that a worker hands the record on, before it reads it: records officers see who has what.
+        /// Records an export before the worker reads any data, so that records officers can see who has a copy.
         pub async fn note_export(
             &mut self,
             request: impl tonic::IntoRequest<super::NoteExportRequest>,
@@ -10120,7 +10151,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Publishes the push worker's key, or ends a subscription that its push service has given up.
+        /// Publishes the push worker's key, or removes a subscription that its push service reports as expired.
         pub async fn change_push(
             &mut self,
             request: impl tonic::IntoRequest<super::ChangePushRequest>,
@@ -10147,7 +10178,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Whom a part of a shard's record notifies, from the answerer's replica.
+        /// Lists the users to notify for a range of a shard's audit log, from the responder's replica.
         pub async fn list_notified(
             &mut self,
             request: impl tonic::IntoRequest<super::ListNotifiedRequest>,
@@ -10174,7 +10205,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Where pushes to these people go, from the answerer's replica of meta.
+        /// Returns users' push subscriptions, from the responder's replica of `meta`.
         pub async fn read_subscribers(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadSubscribersRequest>,
@@ -10219,7 +10250,7 @@ pub mod record_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with RecordServiceServer.
     #[async_trait]
     pub trait RecordService: std::marker::Send + std::marker::Sync + 'static {
-        /// Where the shards are, as the answerer knows it.
+        /// Returns the shard placement known to the responder.
         async fn list_replicas(
             &self,
             request: tonic::Request<super::ListReplicasRequest>,
@@ -10233,8 +10264,8 @@ pub mod record_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// A shard's record from an index on, in order and without holes, from the answerer's replica. What is at its end is sent as it is applied.
-        /// An empty message comes every second, also where there is nothing new.
+        /// Streams consecutive audit log entries from the responder's replica, starting at an index. New entries are sent as
+        /// they are applied. An empty message is sent every second as a heartbeat.
         async fn follow_record(
             &self,
             request: tonic::Request<super::FollowRecordRequest>,
@@ -10242,7 +10273,7 @@ pub mod record_service_server {
             tonic::Response<Self::FollowRecordStream>,
             tonic::Status,
         >;
-        /// How long a record is, and how far workers have come, as its leader knows and a quorum has confirmed.
+        /// Returns an audit log's size and the workers' cursors. The leader responds, confirmed by a quorum.
         async fn read_cursors(
             &self,
             request: tonic::Request<super::ReadCursorsRequest>,
@@ -10250,7 +10281,7 @@ pub mod record_service_server {
             tonic::Response<super::ReadCursorsResponse>,
             tonic::Status,
         >;
-        /// Says how far a worker has come. A cursor never moves back; saying it again changes nothing.
+        /// Advances a worker's cursor. A cursor never moves back, so the call is idempotent.
         async fn move_cursor(
             &self,
             request: tonic::Request<super::MoveCursorRequest>,
@@ -10258,7 +10289,7 @@ pub mod record_service_server {
             tonic::Response<super::MoveCursorResponse>,
             tonic::Status,
         >;
-        /// The rooms of a person in a shard and what the person may read of them, as the answerer's replica knows it.
+        /// Returns a user's rooms in a shard and the ranges that the user may read, from the responder's replica.
         async fn read_sights(
             &self,
             request: tonic::Request<super::ReadSightsRequest>,
@@ -10266,7 +10297,7 @@ pub mod record_service_server {
             tonic::Response<super::ReadSightsResponse>,
             tonic::Status,
         >;
-        /// Messages as a person may see them now, as their shard's leader knows and a quorum has confirmed.
+        /// Returns messages as currently visible to a user. The leader responds, confirmed by a quorum.
         async fn read_messages(
             &self,
             request: tonic::Request<super::ReadMessagesRequest>,
@@ -10280,7 +10311,7 @@ pub mod record_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// Offers to answer searches: the node passes on what routers ask, the worker answers by id in any order.
+        /// Registers a search worker. The node forwards queries from routers, and the worker responds by id, in any order.
         async fn answer_searches(
             &self,
             request: tonic::Request<tonic::Streaming<super::AnswerSearchesRequest>>,
@@ -10288,7 +10319,8 @@ pub mod record_service_server {
             tonic::Response<Self::AnswerSearchesStream>,
             tonic::Status,
         >;
-        /// How a record stands, signed by the nodes that keep it: as its leader has gathered it, at most a second after the last entry.
+        /// Returns the signed checkpoint that the shard's leader has collected. It is created at most a second after the last
+        /// entry.
         async fn read_checkpoint(
             &self,
             request: tonic::Request<super::ReadCheckpointRequest>,
@@ -10296,7 +10328,7 @@ pub mod record_service_server {
             tonic::Response<super::ReadCheckpointResponse>,
             tonic::Status,
         >;
-        /// Hashes of a record's tree, from the answerer's replica: what proofs and tiles are made of.
+        /// Returns Merkle tree hashes from the responder's replica, for building proofs and tiles.
         async fn read_tree(
             &self,
             request: tonic::Request<super::ReadTreeRequest>,
@@ -10304,7 +10336,7 @@ pub mod record_service_server {
             tonic::Response<super::ReadTreeResponse>,
             tonic::Status,
         >;
-        /// People who can be written to by e-mail, by page; or those who are asked for.
+        /// Lists the users who can receive e-mail, or returns specific users.
         async fn list_addressees(
             &self,
             request: tonic::Request<super::ListAddresseesRequest>,
@@ -10312,7 +10344,7 @@ pub mod record_service_server {
             tonic::Response<super::ListAddresseesResponse>,
             tonic::Status,
         >;
-        /// What waits for people in a shard's rooms: numbers and places, no texts.
+        /// Returns users' unread counts by room in a shard, without message text.
         async fn read_waiting(
             &self,
             request: tonic::Request<super::ReadWaitingRequest>,
@@ -10320,7 +10352,7 @@ pub mod record_service_server {
             tonic::Response<super::ReadWaitingResponse>,
             tonic::Status,
         >;
-        /// Notes that somebody is told by e-mail that something waits, before they are: of two that would tell them one may.
+        /// Records a digest e-mail before it is sent. If two workers try to send the same digest, only one succeeds.
         async fn note_digest(
             &self,
             request: tonic::Request<super::NoteDigestRequest>,
@@ -10328,7 +10360,7 @@ pub mod record_service_server {
             tonic::Response<super::NoteDigestResponse>,
             tonic::Status,
         >;
-        /// Who has a reminder of a saved message in a shard that is due, and that no worker holds.
+        /// Lists the users with due, unclaimed reminders for saved messages in a shard.
         async fn list_reminded(
             &self,
             request: tonic::Request<super::ListRemindedRequest>,
@@ -10336,7 +10368,8 @@ pub mod record_service_server {
             tonic::Response<super::ListRemindedResponse>,
             tonic::Status,
         >;
-        /// Claims a person's due reminders in a shard for ten minutes, before they are sent: of two workers one gets each. Or ends them, once they are.
+        /// Claims a user's due reminders in a shard for ten minutes, so that only one worker sends each. Also completes them
+        /// after sending.
         async fn claim_reminders(
             &self,
             request: tonic::Request<super::ClaimRemindersRequest>,
@@ -10344,7 +10377,7 @@ pub mod record_service_server {
             tonic::Response<super::ClaimRemindersResponse>,
             tonic::Status,
         >;
-        /// Makes the link by which somebody chooses another password, if an operator has asked for it and it may go to the person's own e-mail address.
+        /// Creates a password reset link, if an operator requested one and it may be sent to the user's own e-mail address.
         async fn mail_reset(
             &self,
             request: tonic::Request<super::MailResetRequest>,
@@ -10352,7 +10385,7 @@ pub mod record_service_server {
             tonic::Response<super::MailResetResponse>,
             tonic::Status,
         >;
-        /// Records what a scanner says of a file. What is known already changes nothing.
+        /// Records a scanner's verdict on a file. Repeating a known verdict has no effect.
         async fn judge_file(
             &self,
             request: tonic::Request<super::JudgeFileRequest>,
@@ -10360,7 +10393,7 @@ pub mod record_service_server {
             tonic::Response<super::JudgeFileResponse>,
             tonic::Status,
         >;
-        /// Files of messages that were held and never said: they wait for a reviewer, or one has rejected them. By page.
+        /// Lists the attachments of held messages that were never delivered, because they await review or were rejected.
         async fn list_unsaid_files(
             &self,
             request: tonic::Request<super::ListUnsaidFilesRequest>,
@@ -10368,7 +10401,7 @@ pub mod record_service_server {
             tonic::Response<super::ListUnsaidFilesResponse>,
             tonic::Status,
         >;
-        /// What people wrote that was held and never said: it waits for a reviewer, or one has rejected it. By page.
+        /// Lists held messages that were never delivered, because they await review or were rejected.
         async fn list_unsaid(
             &self,
             request: tonic::Request<super::ListUnsaidRequest>,
@@ -10376,7 +10409,8 @@ pub mod record_service_server {
             tonic::Response<super::ListUnsaidResponse>,
             tonic::Status,
         >;
-        /// A person's messages in a shard that have any of some files, by page: asked before a file is deleted that seems to be in none.
+        /// Lists a user's messages in a shard that have any of the given files. Called before an apparently orphaned file is
+        /// deleted.
         async fn list_attached(
             &self,
             request: tonic::Request<super::ListAttachedRequest>,
@@ -10384,7 +10418,7 @@ pub mod record_service_server {
             tonic::Response<super::ListAttachedResponse>,
             tonic::Status,
         >;
-        /// Notes that a worker hands the record on, before it reads it: records officers see who has what.
+        /// Records an export before the worker reads any data, so that records officers can see who has a copy.
         async fn note_export(
             &self,
             request: tonic::Request<super::NoteExportRequest>,
@@ -10392,7 +10426,7 @@ pub mod record_service_server {
             tonic::Response<super::NoteExportResponse>,
             tonic::Status,
         >;
-        /// Publishes the push worker's key, or ends a subscription that its push service has given up.
+        /// Publishes the push worker's key, or removes a subscription that its push service reports as expired.
         async fn change_push(
             &self,
             request: tonic::Request<super::ChangePushRequest>,
@@ -10400,7 +10434,7 @@ pub mod record_service_server {
             tonic::Response<super::ChangePushResponse>,
             tonic::Status,
         >;
-        /// Whom a part of a shard's record notifies, from the answerer's replica.
+        /// Lists the users to notify for a range of a shard's audit log, from the responder's replica.
         async fn list_notified(
             &self,
             request: tonic::Request<super::ListNotifiedRequest>,
@@ -10408,7 +10442,7 @@ pub mod record_service_server {
             tonic::Response<super::ListNotifiedResponse>,
             tonic::Status,
         >;
-        /// Where pushes to these people go, from the answerer's replica of meta.
+        /// Returns users' push subscriptions, from the responder's replica of `meta`.
         async fn read_subscribers(
             &self,
             request: tonic::Request<super::ReadSubscribersRequest>,
@@ -10417,7 +10451,7 @@ pub mod record_service_server {
             tonic::Status,
         >;
     }
-    /// Served by every node to the holders of a worker's certificate.
+    /// Served by every node. Requires a worker certificate.
     #[derive(Debug)]
     pub struct RecordServiceServer<T> {
         inner: Arc<T>,
@@ -11578,7 +11612,7 @@ pub mod record_service_server {
 /// See HoldShards.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HoldShardsRequest {
-    /// Random; the release names it.
+    /// A random id for this pause, to pass to ReleaseShards.
     #[prost(uint64, tag = "1")]
     pub hold: u64,
 }
@@ -11595,13 +11629,13 @@ impl ::prost::Name for HoldShardsRequest {
 /// See HoldShards.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct HoldShardsResponse {
-    /// The shards that stand still, which may be none.
+    /// The paused shards. May be empty.
     #[prost(message, repeated, tag = "1")]
     pub shards: ::prost::alloc::vec::Vec<HeldShard>,
-    /// The answerer's clock, microseconds UTC: nothing in these shards is dated later. 0 while that clock is wrong.
+    /// The node's time in microseconds UTC. No entry in these shards is later. 0 while the node's clock is wrong.
     #[prost(int64, tag = "2")]
     pub now_us: i64,
-    /// The feature level in force.
+    /// The active feature level.
     #[prost(uint64, tag = "3")]
     pub level: u64,
 }
@@ -11615,22 +11649,22 @@ impl ::prost::Name for HoldShardsResponse {
         "/hansard.cluster.v1.HoldShardsResponse".into()
     }
 }
-/// Where a shard stands.
+/// The position of a paused shard.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HeldShard {
-    /// 16 bytes.
+    /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Of the newest entry of its log.
+    /// The term of the last Raft log entry.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// Of the same.
+    /// The index of the last Raft log entry.
     #[prost(uint64, tag = "3")]
     pub index: u64,
-    /// Entries of its record.
+    /// The number of audit log entries.
     #[prost(uint64, tag = "4")]
     pub record_size: u64,
-    /// The root over them, 32 bytes.
+    /// The audit log's root hash, 32 bytes.
     #[prost(bytes = "bytes", tag = "5")]
     pub record_root: ::prost::bytes::Bytes,
 }
@@ -11647,7 +11681,7 @@ impl ::prost::Name for HeldShard {
 /// See ReleaseShards.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReleaseShardsRequest {
-    /// As in the request to hold them.
+    /// The id that was passed to HoldShards.
     #[prost(uint64, tag = "1")]
     pub hold: u64,
 }
@@ -11664,7 +11698,7 @@ impl ::prost::Name for ReleaseShardsRequest {
 /// See ReleaseShards.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReleaseShardsResponse {
-    /// They have stood still all the time.
+    /// True if the shards stayed paused until this call.
     #[prost(bool, tag = "1")]
     pub held: bool,
 }
@@ -11698,7 +11732,7 @@ impl ::prost::Name for ReadRowsRequest {
 /// See ReadRows.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadRowsResponse {
-    /// The next chunk. The first one says where in the log the rows stand.
+    /// The next chunk. The first chunk has the Raft log position of the rows.
     #[prost(bytes = "bytes", tag = "1")]
     pub chunk: ::prost::bytes::Bytes,
 }
@@ -11718,10 +11752,10 @@ pub struct ReadLogRequest {
     /// The shard's id, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
     pub shard: ::prost::bytes::Bytes,
-    /// Entries after this index
+    /// The start index, exclusive.
     #[prost(uint64, tag = "2")]
     pub after: u64,
-    /// up to this one; 0: up to the newest.
+    /// The end index, inclusive; 0 for the newest entry.
     #[prost(uint64, tag = "3")]
     pub to: u64,
 }
@@ -11738,7 +11772,7 @@ impl ::prost::Name for ReadLogRequest {
 /// See ReadLog.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadLogResponse {
-    /// The next entries, as the log has them.
+    /// The next entries, in the log's encoding.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
 }
@@ -11763,7 +11797,7 @@ pub mod backup_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Served by every node to the holders of a worker's certificate.
+    /// Served by every node. Requires a worker certificate.
     #[derive(Debug, Clone)]
     pub struct BackupServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -11833,8 +11867,8 @@ pub mod backup_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Has the shards that the answerer leads stand still for a moment, and says where once all that was under way is done. While all
-        /// nodes hold, all shards stand at one moment. Ends by itself after a second.
+        /// Pauses the shards that this node leads, waits for proposals in flight, and returns the shards' positions. Pausing
+        /// on all nodes gives a consistent point across all shards. The pause expires after a second.
         pub async fn hold_shards(
             &mut self,
             request: impl tonic::IntoRequest<super::HoldShardsRequest>,
@@ -11861,7 +11895,7 @@ pub mod backup_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Lets them go on.
+        /// Resumes the paused shards.
         pub async fn release_shards(
             &mut self,
             request: impl tonic::IntoRequest<super::ReleaseShardsRequest>,
@@ -11888,7 +11922,7 @@ pub mod backup_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// A shard's rows as the answerer has applied them, in the chunks that replicas send to each other.
+        /// Streams a shard's applied rows, in the chunk format of snapshots.
         pub async fn read_rows(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadRowsRequest>,
@@ -11913,8 +11947,8 @@ pub mod backup_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.BackupService", "ReadRows"));
             self.inner.server_streaming(req, path, codec).await
         }
-        /// Entries of a shard's log, in order and without holes, as far as the answerer has applied them. OUT_OF_RANGE: the log begins
-        /// later by now, so the rows are needed.
+        /// Streams consecutive Raft log entries, up to the last applied entry. OUT_OF_RANGE means that the log has been
+        /// compacted; use ReadRows instead.
         pub async fn read_log(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadLogRequest>,
@@ -11954,8 +11988,8 @@ pub mod backup_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with BackupServiceServer.
     #[async_trait]
     pub trait BackupService: std::marker::Send + std::marker::Sync + 'static {
-        /// Has the shards that the answerer leads stand still for a moment, and says where once all that was under way is done. While all
-        /// nodes hold, all shards stand at one moment. Ends by itself after a second.
+        /// Pauses the shards that this node leads, waits for proposals in flight, and returns the shards' positions. Pausing
+        /// on all nodes gives a consistent point across all shards. The pause expires after a second.
         async fn hold_shards(
             &self,
             request: tonic::Request<super::HoldShardsRequest>,
@@ -11963,7 +11997,7 @@ pub mod backup_service_server {
             tonic::Response<super::HoldShardsResponse>,
             tonic::Status,
         >;
-        /// Lets them go on.
+        /// Resumes the paused shards.
         async fn release_shards(
             &self,
             request: tonic::Request<super::ReleaseShardsRequest>,
@@ -11977,7 +12011,7 @@ pub mod backup_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// A shard's rows as the answerer has applied them, in the chunks that replicas send to each other.
+        /// Streams a shard's applied rows, in the chunk format of snapshots.
         async fn read_rows(
             &self,
             request: tonic::Request<super::ReadRowsRequest>,
@@ -11988,14 +12022,14 @@ pub mod backup_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// Entries of a shard's log, in order and without holes, as far as the answerer has applied them. OUT_OF_RANGE: the log begins
-        /// later by now, so the rows are needed.
+        /// Streams consecutive Raft log entries, up to the last applied entry. OUT_OF_RANGE means that the log has been
+        /// compacted; use ReadRows instead.
         async fn read_log(
             &self,
             request: tonic::Request<super::ReadLogRequest>,
         ) -> std::result::Result<tonic::Response<Self::ReadLogStream>, tonic::Status>;
     }
-    /// Served by every node to the holders of a worker's certificate.
+    /// Served by every node. Requires a worker certificate.
     #[derive(Debug)]
     pub struct BackupServiceServer<T> {
         inner: Arc<T>,
