@@ -28,7 +28,7 @@ macro_rules! read_as_of {
         let wrapped = ReadAsOfRequest { read: Some(Asked::$read(request.clone())) };
         match $client.call("hansard.v1.MessageService/ReadAsOf", &wrapped, None).await {
             Ok(ReadAsOfResponse { read: Some(Answer::$read(answer)), as_of }) => Ok(AsOf { answer, as_of }),
-            Ok(_) => Err(ClientError::Protocol("the answer is to another read".into())),
+            Ok(_) => Err(ClientError::Protocol("the response does not match the requested read".into())),
             Err(error) if error.reason() == Some(reason::METHOD_UNKNOWN) => {
                 let method = concat!("hansard.v1.", $service, "/", stringify!($read));
                 $client.call(method, &request, None).await.map(|answer| AsOf { answer, as_of: None })

@@ -11,7 +11,7 @@ use hansard_proto::{
 use prost::Message;
 use prost_types::Any;
 
-use crate::{Client, ClientError, rooms::required};
+use crate::{Client, ClientError, Draft, rooms::required};
 
 /// A request that was acknowledged.
 #[derive(Clone)]
@@ -29,18 +29,8 @@ impl Change {
         let Send { request_id, room, text, thread_seq, mentions, mention_all, mention_groups, automatic, confirmed } =
             send;
         let files = Vec::new();
-        Some(Self::Send(SendMessageRequest {
-            request_id,
-            room,
-            text,
-            thread_seq,
-            mentions,
-            mention_all,
-            mention_groups,
-            automatic,
-            files,
-            confirmed,
-        }))
+        let draft = Draft { text, thread_seq, mentions, mention_all, mention_groups, automatic, files, confirmed };
+        Some(Self::Send(draft.into_request(request_id, room)))
     }
 
     /// Reads the body of a call. Returns `None` for all other methods.

@@ -72,5 +72,5 @@ fn left_out(before: &[Checkpoint], shown: &BTreeSet<Origin>) -> Option<Refused> 
     let is_here =
         |known: &&Checkpoint| shown.is_empty() || shown.iter().any(|origin| origin.cluster == known.origin.cluster);
     let lacks = before.iter().filter(is_here).find(|known| !shown.contains(&known.origin))?;
-    Some(Refused::Older { log: format!("the record of shard {}", lacks.origin.shard), size: 0, known: lacks.size })
+    Some(Refused::Older { log: format!("the audit log of shard {}", lacks.origin.shard), size: 0, known: lacks.size })
 }

@@ -108,7 +108,7 @@ impl Client {
     pub async fn connect(config: Config) -> Result<Self, ClientError> {
         let core = Core::new(&config);
         let (connected, standing) = oneshot::channel();
-        let last_error = Arc::new(Mutex::new("none answered".to_owned()));
+        let last_error = Arc::new(Mutex::new("no router responded".to_owned()));
         let deadline = config.connect_deadline;
         let client = Self { handle: Handle::new(&core, &config), request: None };
         // The task has a handle of its own, so that the session still ends with the program's last clone.
@@ -179,7 +179,7 @@ impl Client {
         if draft.files.is_empty() {
             return self.send_frame(id, draft.frame(id, room), deadline).await;
         }
-        let request = draft.request(id, room);
+        let request = draft.clone().into_request(id.to_string(), room.to_owned());
         let response: SendMessageResponse =
             self.call("hansard.v1.MessageService/SendMessage", &request, Some(&request.request_id)).await?;
         let Commit { room, seq, time, .. } = required(response.commit, "commit")?;
@@ -196,7 +196,7 @@ impl Client {
                 }
                 Ok(Receipt { request_id: id, room, seq, time, attempts })
             }
-            Answer::Reply(_) => Err(ClientError::Protocol("a send was answered by a reply".into())),
+            Answer::Reply(_) => Err(ClientError::Protocol("expected an ack for a send, but received a reply".into())),
         }
     }
 
@@ -246,7 +246,7 @@ impl Client {
                 }
                 Ok(body)
             }
-            Answer::Ack { .. } => Err(ClientError::Protocol("a call was answered by an ack".into())),
+            Answer::Ack { .. } => Err(ClientError::Protocol("expected a reply to a call, but received an ack".into())),
         }
     }
 
@@ -281,7 +281,7 @@ impl Client {
 
     /// Follows a room. A client follows a room once at a time.
     pub fn follow(&self, room: &str, start: Start) -> Result<Follow, ClientError> {
-        let room = id::canonical(room).ok_or_else(|| ClientError::Invalid(format!("{room:?} is no room id")))?;
+        let room = id::canonical(room).ok_or_else(|| ClientError::Invalid(format!("{room:?} is not a valid room id")))?;
         let core = self.handle.core.clone();
         let (id, items, shared, buffer) = core.add_follow(&room, start)?;
         Ok(Follow { core, room, id, items, shared, buffer })
@@ -328,6 +328,6 @@ impl Client {
 }
 
 fn too_many() -> ClientError {
-    let message = "too many requests were under way until the deadline; nothing was sent";
+    let message = "timed out because too many requests are in flight; nothing was sent";
     ClientError::Refused(Box::new(Detail::local("TOO_MANY_IN_FLIGHT", message)))
 }

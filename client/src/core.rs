@@ -363,7 +363,7 @@ impl Core {
         match frame {
             Frame::Ack(Ack { request_id, room, seq, time, provisional, .. }) => match request_id.parse::<RequestId>() {
                 Ok(id) => state.requests.settle(Key::Frame(id), Answer::Ack { room, seq, time, provisional }),
-                Err(_) => return Some(Control::Broken("an ack without a request id")),
+                Err(_) => return Some(Control::Broken("received an ack without a request id")),
             },
             Frame::Refusal(refusal) => {
                 let status = refusal.status.unwrap_or_else(no_reason);
@@ -384,7 +384,7 @@ impl Core {
             Frame::Followed(followed) => state.follows.followed(&followed),
             Frame::Unfollowed(ended) => state.follow_ended(&ended.room, ended.status.as_ref()),
             Frame::Reconnect(reconnect) => return Some(Control::Reconnect(reconnect)),
-            Frame::Welcome(_) => return Some(Control::Broken("a second welcome")),
+            Frame::Welcome(_) => return Some(Control::Broken("received a second welcome frame")),
             Frame::Pong(pong) => self.pongs.send_modify(|nonce| *nonce = pong.nonce),
             signal @ (Frame::Typing(_) | Frame::Presence(_) | Frame::ReadMark(_) | Frame::OwnChange(_)) => {
                 drop(state);
@@ -448,7 +448,7 @@ impl State {
         match outcome {
             Some(reply::Outcome::Body(body)) => self.requests.settle(key, Answer::Reply(body)),
             Some(reply::Outcome::Status(status)) => self.fail(key, status),
-            None => self.requests.reject(key, ClientError::Protocol("a reply without an outcome".into())),
+            None => self.requests.reject(key, ClientError::Protocol("received a reply without an outcome".into())),
         }
     }
 
@@ -466,5 +466,5 @@ fn encode(frame: connect_request::Frame) -> Bytes {
 }
 
 fn no_reason() -> Status {
-    status::new(Code::Internal, "INTERNAL", "the server refused without a reason")
+    status::new(Code::Internal, "INTERNAL", "the server refused the request without giving a reason")
 }

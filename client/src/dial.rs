@@ -93,7 +93,7 @@ pub(crate) async fn dial(
             DialError::Busy(why, after) => DialError::Busy(format!("{address}: {why}"), after),
             other => other,
         }),
-        Err(_) => Err(DialError::Lost(format!("{address}: no welcome within {WELCOME_TIMEOUT:?}"))),
+        Err(_) => Err(DialError::Lost(format!("{address}: no welcome frame within {WELCOME_TIMEOUT:?}"))),
     }
 }
 
@@ -120,12 +120,12 @@ async fn connect_to(endpoint: &Endpoint, config: &Config, address: &str) -> Resu
     };
     // The endpoint's own timeout ends with the TCP connection.
     let connected = tokio::time::timeout(CONNECT_TIMEOUT + HANDSHAKE_TIMEOUT, connecting).await;
-    let late = |_| DialError::Lost(format!("{address}: the connection was not secured within {HANDSHAKE_TIMEOUT:?}"));
+    let late = |_| DialError::Lost(format!("{address}: the TLS handshake timed out after {HANDSHAKE_TIMEOUT:?}"));
     connected.map_err(late)?.map_err(|error| {
         let why = format!("{address}: {}", causes(&error));
         match why {
             why if why.contains(DISTRUST) => DialError::Absent(format!(
-                "{why}; if its authority is one of your own, name the file with its certificate (--ca, `ca_pem`)"
+                "{why}; if the router uses a private CA, specify its certificate file (--ca, `ca_pem`)"
             )),
             why if is_absence(&error) => DialError::Absent(why),
             why => DialError::Lost(why),
@@ -175,7 +175,7 @@ async fn open(core: &Arc<Core>, config: &Config, channel: Channel, token: String
         Some(connect_response::Frame::Welcome(welcome)) => Ok(Session { welcome, frames }),
         Some(connect_response::Frame::Refusal(refusal)) => Err(refused(refusal.status.unwrap_or_default())),
         Some(connect_response::Frame::Reconnect(reconnect)) => Err(refused(reconnect.status.unwrap_or_default())),
-        _ => Err(DialError::Lost("the first frame was no welcome".into())),
+        _ => Err(DialError::Lost("the router's first frame was not a welcome".into())),
     }
 }
 
@@ -187,7 +187,7 @@ fn ended(error: &tonic::Status) -> DialError {
 /// 403 and 404 while it is being configured: those speak of the proxy, and of now.
 fn refused(status: Status) -> DialError {
     match status::code_of(&status) {
-        code if !is_ours(&status) => DialError::Lost(format!("{code}, not by a router: {}", status.message)),
+        code if !is_ours(&status) => DialError::Lost(format!("{code} (this error is not from a router): {}", status.message)),
         _ if status::has_reason(&status, hansard_proto::reason::OFFICE_ALONE) => DialError::OfficeAlone(status),
         Code::Unauthenticated => DialError::Unauthenticated(status),
         Code::InvalidArgument | Code::PermissionDenied | Code::Unimplemented | Code::FailedPrecondition => {

@@ -75,11 +75,9 @@ impl Draft {
         Self { confirmed: true, ..self }
     }
 
-    /// The call, which takes files as well.
-    pub(crate) fn request(&self, id: RequestId, room: &str) -> SendMessageRequest {
-        let Self { text, thread_seq, mentions, mention_all, mention_groups, automatic, files, confirmed } =
-            self.clone();
-        let (request_id, room) = (id.to_string(), room.to_owned());
+    /// Builds the unary request, which unlike the `send` frame supports files.
+    pub(crate) fn into_request(self, request_id: String, room: String) -> SendMessageRequest {
+        let Self { text, thread_seq, mentions, mention_all, mention_groups, automatic, files, confirmed } = self;
         SendMessageRequest {
             request_id,
             room,

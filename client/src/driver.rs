@@ -90,7 +90,7 @@ impl Driver {
     /// Runs until the client is closed or can't go on.
     pub(crate) async fn run(mut self) {
         if self.addresses.is_empty() {
-            let why = "no router is known; give at least one, such as http://127.0.0.1:7000";
+            let why = "no router is configured; specify at least one, such as http://127.0.0.1:7000";
             self.core.end(ClientError::Invalid(why.into()));
         }
         let mut last = LastRouter::default();
@@ -120,13 +120,13 @@ impl Driver {
     fn not_connected(&mut self, error: DialError) -> ControlFlow<(), Duration> {
         match error {
             DialError::Lost(why) => {
-                tracing::debug!(%why, "no session");
+                tracing::debug!(%why, "failed to open a session");
                 self.absent = 0;
                 self.remember(why);
                 ControlFlow::Continue(self.backoff.next())
             }
             DialError::Busy(why, after) => {
-                tracing::debug!(%why, ?after, "no session yet");
+                tracing::debug!(%why, ?after, "router is busy; retrying");
                 self.absent = 0;
                 self.remember(why);
                 ControlFlow::Continue(self.backoff.next().max(after.min(MAX_HINTED_WAIT)))
@@ -142,7 +142,7 @@ impl Driver {
                 self.not_connected(DialError::Busy(status.message, after))
             }
             DialError::Absent(why) => {
-                tracing::debug!(%why, "nobody listens");
+                tracing::debug!(%why, "router is unreachable");
                 self.absent += 1;
                 let give_up = self.config.absent_deadline.is_some_and(|deadline| self.begun.elapsed() >= deadline);
                 if give_up && self.connected.is_some() && self.absent >= self.addresses.len() {
@@ -219,7 +219,7 @@ impl Driver {
             self.best_site = ranking.first().map(|best| (best.clone(), Instant::now()));
             self.addresses.prefer(ranking);
             if outdone {
-                tracing::debug!(from = site, "the session moves to a nearer site");
+                tracing::debug!(from = site, "moving the session to a nearer site");
                 return End::Outdone;
             }
         }
@@ -274,7 +274,7 @@ async fn read(core: &Core, mut session: Session) -> End {
                 match pulse.beat(now, || core.still_watched()) {
                     Beat::Quiet => {}
                     Beat::Ping => core.send_soft(connect_request::Frame::Ping(Ping { nonce: dice::random() })),
-                    Beat::Dead => return End::Lost(format!("silence for {:?}", now - pulse.heard)),
+                    Beat::Dead => return End::Lost(format!("received nothing from the router for {:?}", now - pulse.heard)),
                 }
             }
         }

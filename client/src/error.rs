@@ -35,7 +35,7 @@ pub enum ClientError {
     },
     /// The token is missing, forged, expired or revoked. A new one is needed. Whether an earlier try of the same request was done,
     /// repeating it with the new token will tell.
-    #[error("not admitted ({}): {}; get a new token", .0.reason, .0.message)]
+    #[error("authentication failed ({}): {}; get a new token", .0.reason, .0.message)]
     Unauthenticated(Box<Detail>),
     /// No router could be reached within the connect deadline.
     #[error("no router can be reached: {0}")]
@@ -44,10 +44,10 @@ pub enum ClientError {
     #[error("the client is closed")]
     Closed,
     /// The server said something that this client does not understand.
-    #[error("protocol error: {0}; are client and server of versions that fit?")]
+    #[error("protocol error: {0}; check that the client and server versions are compatible")]
     Protocol(String),
     /// What was asked for makes no sense; nothing was sent.
-    #[error("invalid: {0}")]
+    #[error("invalid request: {0}")]
     Invalid(String),
 }
 

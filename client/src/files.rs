@@ -60,7 +60,7 @@ impl Client {
             piece.clear();
             (&mut *file).take(PIECE as u64).read_to_end(&mut piece).await.map_err(unreadable)?;
             if piece.is_empty() {
-                return Err(ClientError::Invalid(format!("{name} has become shorter while it was read")));
+                return Err(ClientError::Invalid(format!("{name} was truncated while it was being read")));
             }
             let go_on = |request: Builder| {
                 let kind = "application/offset+octet-stream";
@@ -76,7 +76,7 @@ impl Client {
                 }
             };
             let now = text(&told, "upload-offset")?.parse();
-            let now = now.map_err(|_| ClientError::Protocol("an upload's offset is no number".into()))?;
+            let now = now.map_err(|_| ClientError::Protocol("the upload offset in the response is not a number".into()))?;
             if now > offset {
                 line.got_through();
             }
@@ -153,12 +153,12 @@ fn encoded(text: &str) -> String {
 }
 
 fn unreadable(error: std::io::Error) -> ClientError {
-    ClientError::Invalid(format!("the file: {error}"))
+    ClientError::Invalid(format!("file I/O failed: {error}"))
 }
 
 fn text(answer: &Response<Body>, name: &str) -> Result<String, ClientError> {
     let value = answer.headers().get(name).and_then(|value| value.to_str().ok());
-    value.map(str::to_owned).ok_or_else(|| ClientError::Protocol(format!("the answer has no {name}")))
+    value.map(str::to_owned).ok_or_else(|| ClientError::Protocol(format!("the response has no {name}")))
 }
 
 /// Why there is no answer.
@@ -250,7 +250,7 @@ impl<'a> Line<'a> {
             Some(status) if is_retryable(&status) => Lost::Line(status.message),
             Some(status) => Lost::Refused(ClientError::from_status(&status, None)),
             // Somebody on the way speaks, or nobody could say more.
-            None => Lost::Line(format!("the answer is {code}")),
+            None => Lost::Line(format!("unexpected HTTP status {code}")),
         })
     }
 }

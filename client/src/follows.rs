@@ -139,10 +139,10 @@ impl Follows {
         most: usize,
     ) -> Result<(u64, mpsc::Receiver<Item>, Arc<Shared>), ClientError> {
         if self.by_room.contains_key(room) {
-            return Err(ClientError::Invalid(format!("this client follows room {room} already")));
+            return Err(ClientError::Invalid(format!("this client already follows room {room}")));
         }
         if self.by_room.len() >= most {
-            return Err(ClientError::Invalid(format!("a client follows at most {most} rooms")));
+            return Err(ClientError::Invalid(format!("a client can follow at most {most} rooms")));
         }
         let (items, receiver) = mpsc::channel(buffer);
         let shared = Arc::new(Shared::default());

@@ -23,7 +23,7 @@ pub struct RequestId(u128);
 
 /// The text was no id.
 #[derive(Debug, thiserror::Error)]
-#[error("{0:?} is no id: write 32 hexadecimal digits, or a UUID")]
+#[error("{0:?} is not a valid id: expected 32 hexadecimal digits or a UUID")]
 pub struct BadId(String);
 
 impl RequestId {
@@ -34,7 +34,7 @@ impl RequestId {
         static COUNT: AtomicU64 = AtomicU64::new(0);
         let process = PROCESS.get_or_init(|| dice::random::<u128>() >> COUNTER_BITS);
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        assert!(count >> COUNTER_BITS == 0, "a process has no use for so many ids");
+        assert!(count >> COUNTER_BITS == 0, "a process never exhausts its request id counter");
         Self(process << COUNTER_BITS | u128::from(count))
     }
 

@@ -91,8 +91,8 @@ async fn by_any<Response: Message + Default>(
 ) -> Result<Response, ClientError> {
     let token = config.token.get().await.map_err(ClientError::Invalid)?;
     let token: MetadataValue<Ascii> =
-        format!("Bearer {token}").parse().map_err(|_| ClientError::Invalid("the token is none".to_owned()))?;
-    let mut why = "no router was named".to_owned();
+        format!("Bearer {token}").parse().map_err(|_| ClientError::Invalid("the token contains invalid characters".to_owned()))?;
+    let mut why = "no router is configured".to_owned();
     for router in &config.routers {
         match connect(config, router).await {
             Ok(channel) => {

@@ -81,7 +81,7 @@ impl Requests {
         deadline: Instant,
     ) -> Result<oneshot::Receiver<Outcome>, ClientError> {
         let Entry::Vacant(place) = self.pending.entry(key) else {
-            return Err(ClientError::Invalid("a request with this id is under way already".into()));
+            return Err(ClientError::Invalid("a request with this id is already in flight".into()));
         };
         let expected = match self.owed.entry(key) {
             Entry::Vacant(_) => 0,
@@ -222,7 +222,7 @@ fn owe(owed: &mut HashMap<Key, Owed>, key: Key, pending: &Pending) {
 
 /// What the server says, too, of an id that is used for something else.
 fn reused() -> ClientError {
-    let why = "this request id was used for something else a moment ago; nothing was sent: take another id";
+    let why = "this request id was just used for a different request; nothing was sent, so use a new id";
     ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, why)))
 }
 
@@ -240,8 +240,8 @@ fn expired(key: Key, pending: Pending) -> (oneshot::Sender<Outcome>, ClientError
     let error = match pending.last {
         // Whatever the newest attempt came to, an earlier one may be under way still.
         Some(status) => ClientError::Unknown { detail: Box::new(Detail::of(&status)), request_id },
-        None if pending.sent == 0 => unknown("NOT_SENT", "no session stood before the deadline", request_id),
-        None => unknown("DEADLINE_EXCEEDED", "no answer before the deadline", request_id),
+        None if pending.sent == 0 => unknown("NOT_SENT", "no session was established before the deadline", request_id),
+        None => unknown("DEADLINE_EXCEEDED", "no response before the deadline", request_id),
     };
     (pending.reply, error)
 }

@@ -15,7 +15,7 @@ use crate::{Client, ClientError};
 
 /// A field that every server fills in.
 pub(crate) fn required<T>(field: Option<T>, name: &str) -> Result<T, ClientError> {
-    field.ok_or_else(|| ClientError::Protocol(format!("the answer has no {name}")))
+    field.ok_or_else(|| ClientError::Protocol(format!("the response has no {name}")))
 }
 
 impl Client {

@@ -18,7 +18,7 @@ impl Client {
             draft.clone();
         if automatic || !files.is_empty() {
             return Err(ClientError::Invalid(
-                "a message that has files or is automatic can't be scheduled: send it now".into(),
+                "automatic messages and messages with files cannot be scheduled; send it now instead".into(),
             ));
         }
         let request = ScheduleMessageRequest {

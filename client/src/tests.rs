@@ -149,7 +149,7 @@ async fn a_router_that_falls_silent_in_the_handshake_is_given_up() {
     config.ca_pem = Some(Vec::new());
     config.connect_deadline = Duration::from_secs(60);
     let error = Client::connect(config).await.err().unwrap();
-    assert!(matches!(&error, ClientError::Unreachable(why) if why.contains("not secured")), "{error}");
+    assert!(matches!(&error, ClientError::Unreachable(why) if why.contains("handshake timed out")), "{error}");
 }
 
 // Promise protocol-is-enough: What a proxy says is no final answer; an address where nothing listens is reported at

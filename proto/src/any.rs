@@ -10,7 +10,7 @@ const PREFIX: &str = "type.googleapis.com/";
 #[derive(Debug, thiserror::Error)]
 pub enum AnyError {
     /// It holds something else.
-    #[error("the body is a {found:?}; this call takes a {expected}")]
+    #[error("wrong body type {found:?}: expected {expected}")]
     OtherType {
         /// The type's full name as it was sent.
         found: String,
@@ -18,7 +18,7 @@ pub enum AnyError {
         expected: String,
     },
     /// Its bytes are not such a message.
-    #[error("the body is no valid {expected}: {source}")]
+    #[error("the body is not a valid {expected}: {source}")]
     Malformed {
         /// The type's full name.
         expected: String,
@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn says_what_it_found() {
         let error = unpack::<GetRoomRequest>(&pack(&Ping { nonce: 7 })).unwrap_err();
-        assert_eq!(error.to_string(), "the body is a \"hansard.v1.Ping\"; this call takes a hansard.v1.GetRoomRequest");
+        assert_eq!(error.to_string(), "wrong body type \"hansard.v1.Ping\": expected hansard.v1.GetRoomRequest");
         let mut broken = pack(&Ping { nonce: 7 });
         broken.value = vec![0xff];
         assert!(matches!(unpack::<Ping>(&broken), Err(AnyError::Malformed { .. })));

@@ -12,7 +12,7 @@ use crate::{reason, v1};
 pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
     let Some(at) = at else { return Ok(0) };
     let us = at.seconds.checked_mul(1_000_000).and_then(|us| us.checked_add(i64::from(at.nanos) / 1_000));
-    let bad = || field(reason::INVALID_ARGUMENT, name, format!("`{name}` is no time that can be"));
+    let bad = || field(reason::INVALID_ARGUMENT, name, format!("`{name}` is not a valid time"));
     us.filter(|us| *us > 0).ok_or_else(bad)
 }
 
@@ -20,11 +20,11 @@ pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
 pub fn look(look: Option<v1::Look>) -> Checked<v1::Look> {
     let look = look.unwrap_or_default();
     for (name, value, what) in [
-        ("look.case", &look.case, "the number of the case that it is for"),
-        ("look.reason", &look.reason, "why you look"),
+        ("look.case", &look.case, "a case number"),
+        ("look.reason", &look.reason, "a reason"),
     ] {
         if value.trim().is_empty() {
-            let text = format!("`{name}` is missing: every look says {what}");
+            let text = format!("`{name}` is missing: every audited access requires {what}");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
         }
     }
@@ -40,13 +40,13 @@ pub fn shard(name: &str, text: &str) -> Checked<ShardId> {
 
 /// The error for a field that names no shard.
 pub fn unknown_shard(name: &str) -> fields::InvalidField {
-    field(reason::BAD_ID, name, "`shard` must be a shard's id; GetClusterStatus lists them")
+    field(reason::BAD_ID, name, "`shard` must be a shard id, as listed by GetClusterStatus")
 }
 
 /// The shards and sizes of the checkpoints that the caller has.
 pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId, u64)>> {
     if known.len() > MAX_SHARDS + 1 {
-        return Err(field(reason::INVALID_ARGUMENT, "known", "`known` has more checkpoints than a cluster has shards"));
+        return Err(field(reason::INVALID_ARGUMENT, "known", "`known` has more checkpoints than a cluster can have shards"));
     }
     known.iter().map(|known| Ok((shard("known", &known.shard)?, known.size))).collect()
 }
@@ -56,7 +56,7 @@ pub fn deeds(asked: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
     let kind = |name: &str| {
         let acts = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
         let found = AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(acts).find(|kind| kind.name() == name);
-        found.ok_or_else(|| field(reason::INVALID_ARGUMENT, "kind", "`kind` is none that is listed here"))
+        found.ok_or_else(|| field(reason::INVALID_ARGUMENT, "kind", "`kind` is not a supported audit event kind"))
     };
     let kind = (!asked.kind.is_empty()).then(|| kind(&asked.kind)).transpose()?;
     let person = (!asked.person.is_empty()).then(|| fields::person("person", &asked.person)).transpose()?;

@@ -35,7 +35,7 @@ pub fn field(reason: &str, name: &str, message: impl Into<String>) -> InvalidFie
 /// Builds the error for a field that is longer than `limit` (of `unit`).
 pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> InvalidField {
     let metadata = [("field", name.to_owned()), ("limit", limit.to_string()), ("found", found.to_string())];
-    let message = format!("`{name}` has {found} {unit}; at most {limit} are taken");
+    let message = format!("`{name}` has {found} {unit}; at most {limit} are allowed");
     InvalidField(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
 }
 
@@ -47,7 +47,7 @@ pub fn is_invalid_field(status: &Status) -> bool {
 
 /// The error for a page token that cannot be read.
 pub fn bad_page_token() -> InvalidField {
-    field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave")
+    field(reason::BAD_PAGE, "page_token", "`page_token` is invalid; use the `next_page_token` of the previous response")
 }
 
 /// Parses a page token; `None` for the empty one, which asks for the first page.
@@ -97,7 +97,7 @@ pub fn person_or(caller: PersonId, name: &str, text: &str) -> Checked<PersonId> 
 /// The number of an act or of a question for a contact.
 pub fn number(name: &str, text: &str) -> Checked<u64> {
     let number = text.parse().ok().filter(|number| *number > 0);
-    number.ok_or_else(|| field(reason::BAD_ID, name, format!("`{name}` is no number as the lists have them")))
+    number.ok_or_else(|| field(reason::BAD_ID, name, format!("`{name}` is not a valid number; use the number from the corresponding list")))
 }
 
 /// The beginnings of words by which people or groups are found; may be empty.
@@ -108,7 +108,7 @@ pub fn query(text: &str) -> Checked<&str> {
 /// A request id; every mutating call needs one.
 pub fn request(text: &str) -> Checked<RequestId> {
     text.parse().map_err(|_| {
-        let wanted = "`request_id` must be 128 random bits as 32 hexadecimal digits or a UUID, drawn once per intent";
+        let wanted = "`request_id` must be 32 hexadecimal digits or a UUID; generate 128 random bits once per operation";
         field(reason::BAD_REQUEST_ID, "request_id", wanted)
     })
 }
@@ -163,7 +163,8 @@ pub fn text(text: &str) -> Checked<&str> {
 pub fn name(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let wanted =
-            "`name` must have 1 to 128 bytes, no control characters, and no blanks or invisible ones at its ends";
+            "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
+             invisible character";
         return Err(field(reason::BAD_NAME, "name", wanted));
     }
     bounded(reason::BAD_NAME, "name", text, MAX_NAME_BYTES)
@@ -183,7 +184,8 @@ pub fn why(text: &str) -> Checked<&str> {
 pub fn reaction(text: &str) -> Checked<&str> {
     if !is_visible(text) || text.len() > MAX_REACTION_BYTES {
         let wanted =
-            "`reaction` must be an emoji or a word, of 1 to 40 bytes, without control characters or invisible ends";
+            "`reaction` must be an emoji or a word of 1 to 40 bytes without control characters, and must not start \
+             or end with an invisible character";
         return Err(field(reason::BAD_REACTION, "reaction", wanted));
     }
     Ok(text)
@@ -193,7 +195,7 @@ pub fn reaction(text: &str) -> Checked<&str> {
 pub fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     if !text.is_empty() && !is_visible(text) {
         let wanted =
-            format!("`{name}` must be a line without control characters, or blanks or invisible ones at its ends");
+            format!("`{name}` must be one line without control characters or leading or trailing blanks");
         return Err(field(reason::BAD_NAME, name, wanted));
     }
     bounded(reason::TEXT_TOO_LONG, name, text, limit)
@@ -216,7 +218,7 @@ pub fn settings(text: &str) -> Checked<&str> {
 /// Validates an optional expiry time, and returns it in seconds since 1970.
 pub fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64>> {
     match at.map(|at| at.seconds) {
-        Some(seconds) if seconds <= 0 => Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` is long ago"))),
+        Some(seconds) if seconds <= 0 => Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` is in the past"))),
         seconds => Ok(seconds),
     }
 }
@@ -232,7 +234,8 @@ pub fn subject(text: &str) -> Checked<&str> {
 /// Validates the subject of a new person, which must not have control characters or invisible ends.
 pub fn new_subject(text: &str) -> Checked<&str> {
     if !is_visible(text) {
-        let wanted = "nobody has this `subject`, and nobody gets one with control characters, or with blanks or invisible ones at its ends";
+        let wanted = "no user has this `subject`, and a new subject must not contain control characters \
+                      or start or end with a space or an invisible character";
         return Err(field(reason::BAD_SUBJECT, "subject", wanted));
     }
     subject(text)
@@ -288,7 +291,7 @@ pub fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
 /// Checks that a page is requested in only one direction.
 pub fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
     match after_seq != 0 && before_seq != 0 {
-        true => Err(field(reason::BAD_PAGE, "before_seq", "give `after_seq` or `before_seq`, not both")),
+        true => Err(field(reason::BAD_PAGE, "before_seq", "set either `after_seq` or `before_seq`, not both")),
         false => Ok(()),
     }
 }

@@ -16,7 +16,7 @@ pub const MAX_DEPTH: usize = 16;
 #[derive(Debug, thiserror::Error)]
 pub enum JsonError {
     /// The text is no JSON, or not that of this message.
-    #[error("not the JSON of a {message}: {source}")]
+    #[error("invalid JSON for {message}: {source}")]
     Text {
         /// The message's full name.
         message: String,
@@ -25,21 +25,21 @@ pub enum JsonError {
     },
     /// A text holds half of a character.
     #[error(
-        "a text holds half of a character (a surrogate alone, \\ud800 to \\udfff), as is left of an emoji where a text is cut by \
-         JavaScript's length: cut between characters ({0})"
+        "a string contains half of a character (an unpaired surrogate, \\ud800 to \\udfff); truncate text at \
+         character boundaries, because JavaScript's string length can split an emoji ({0})"
     )]
     HalfCharacter(serde_json::Error),
     /// It nests too deeply.
-    #[error("the message nests deeper than {MAX_DEPTH} levels")]
+    #[error("the message is nested deeper than {MAX_DEPTH} levels")]
     TooDeep,
     /// An `Any` holds a type that is none of ours, or bytes that are none of its type.
-    #[error("an Any holds no valid {0:?}")]
+    #[error("an Any field does not contain a valid {0:?}")]
     Any(String),
     /// The message is none of ours.
-    #[error("{0} is no message of this package")]
+    #[error("unknown message type {0}")]
     UnknownMessage(String),
     /// The binary form is broken.
-    #[error("not the binary form of a {message}: {source}")]
+    #[error("invalid protobuf encoding of {message}: {source}")]
     Binary {
         /// The message's full name.
         message: String,

@@ -166,15 +166,16 @@ impl From<tonic::Status> for Status {
 /// What a call is told that needs more than an office has which is cut off. An earlier try may have been done.
 pub fn office_alone(site: &str) -> Status {
     let text = format!(
-        "the office {site} is isolated, and this request needs another office; this attempt did nothing, so try again when the link is back"
+        "the office {site} is isolated, and this request needs another office; this attempt had no effect, so try \
+         again when the WAN link is restored"
     );
     retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(1))
 }
 
 /// What is told to whoever signs in at an office that has been cut off for longer than people may.
 pub fn sign_in_over() -> Status {
-    let text = "this office has been cut off from the rest of the company for too long to let anybody sign in: sign in when \
-                the line is back";
+    let text = "sign-in is unavailable because this office has been isolated for too long; \
+                try again when the WAN link is restored";
     retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(5))
 }
 

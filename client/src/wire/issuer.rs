@@ -37,7 +37,7 @@ impl Issuer {
         let der = PrivatePkcs8KeyDer::from_pem_slice(pem).ok();
         let key = der.and_then(|der| Ed25519KeyPair::from_pkcs8(der.secret_pkcs8_der()).ok()).ok_or_else(|| {
             ClientError::Invalid(
-                "the issuer's key is no private Ed25519 key in PEM; take the one of `hansard token issue`".into(),
+                "the issuer's key is not an Ed25519 private key in PEM; use the key of `hansard token issue`".into(),
             )
         })?;
         // Routers know the key by its thumbprint (RFC 7638), which hashes these members in this order.

@@ -59,19 +59,19 @@ pub enum Event {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
     /// Too much waits to be written: 4 MiB on a trunk, or 256 frames on a socket.
-    #[error("the router does not read as fast as this is sent; try again later")]
+    #[error("the send queue is full because the router is not keeping up; try again later")]
     Full,
     /// A session with this number is open.
-    #[error("the number is in use; wait for the event that its session is closed")]
+    #[error("the session number is in use; wait for its Closed event before reusing it")]
     InUse,
     /// No session with this number is open, or it is being closed.
     #[error("no session with this number is open")]
     NotOpen,
     /// The frame has more than 512 KiB.
-    #[error("the frame is too large; routers take 64 KiB")]
+    #[error("the frame is too large; the limit is 64 KiB")]
     TooLarge,
     /// The trunk has ended, or all was aborted.
-    #[error("the connection has ended; connect again")]
+    #[error("the connection is closed; reconnect")]
     Ended,
 }
 
@@ -191,7 +191,7 @@ fn bounded(frame: Vec<u8>) -> Result<Vec<u8>, WireError> {
 }
 
 fn aborted() -> Status {
-    status::new(Code::Cancelled, ABORTED, "the client has dropped the connection")
+    status::new(Code::Cancelled, ABORTED, "the client aborted the connection")
 }
 
 fn lost(why: impl Into<String>) -> Status {

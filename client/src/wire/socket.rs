@@ -55,7 +55,7 @@ impl Target {
         sources: Vec<IpAddr>,
         tickets: impl FnOnce() -> Result<Arc<Tickets>, ClientError>,
     ) -> Result<Self, ClientError> {
-        let invalid = || ClientError::Invalid(format!("{address:?}: write ws://host:port or wss://host:port"));
+        let invalid = || ClientError::Invalid(format!("invalid address {address:?}: expected ws://host:port or wss://host:port"));
         let base = address.trim_end_matches('/').trim_end_matches(PATH);
         let uri: Uri = format!("{base}{PATH}").parse().map_err(|_| invalid())?;
         let host = uri.host().ok_or_else(invalid)?.trim_matches(['[', ']']);
@@ -86,7 +86,7 @@ impl Target {
     /// Connects to the first of the host's addresses that answers.
     async fn tcp(&self, number: u32) -> io::Result<TcpStream> {
         let source = (number as usize).checked_rem(self.sources.len()).map(|index| self.sources[index]);
-        let mut failure = io::Error::other("the host has no address of the source address's family");
+        let mut failure = io::Error::other("the host has no address with the same IP version as the source address");
         for &address in &self.addresses {
             if source.is_some_and(|source| source.is_ipv4() != address.is_ipv4()) {
                 continue;
@@ -121,7 +121,7 @@ impl Socket {
         let end = match connected.map(|connected| connected.map(StreamExt::split)) {
             Ok(Ok((sink, stream))) => self.talk(sink, stream).await,
             Ok(Err(error)) => failed(error.to_string()),
-            Err(_) => failed(format!("not connected within {CONNECT_TIMEOUT:?}")),
+            Err(_) => failed(format!("connection timed out after {CONNECT_TIMEOUT:?}")),
         };
         let end = (!self.frames.is_closed()).then_some(end);
         // If nobody reads events any more, nobody needs to know.
@@ -148,7 +148,7 @@ impl Socket {
                         let _ = events.send((*number, Event::Frame(frame))).await;
                     }
                     Some(Ok(Message::Close(Some(close)))) => return closed(&close, last),
-                    Some(Ok(Message::Close(None))) | None => return lost("the router has closed the socket"),
+                    Some(Ok(Message::Close(None))) | None => return lost("the router closed the socket"),
                     // The library answers Pings by itself.
                     Some(Ok(_)) => {}
                     Some(Err(error)) => return lost(error.to_string()),
@@ -167,7 +167,7 @@ impl Socket {
         }
         // After a close, to drop a socket with unread frames would reset it, and the router could lose what was written
         // last. After an error, what the router said before tells more than the error does.
-        timeout(CLOSE_TIMEOUT, reading).await.unwrap_or_else(|_| lost("the socket takes nothing any more"))
+        timeout(CLOSE_TIMEOUT, reading).await.unwrap_or_else(|_| lost("cannot write to the socket"))
     }
 }
 
@@ -184,9 +184,9 @@ fn farewell(frame: &Frame) -> Option<Status> {
 fn closed(close: &CloseFrame, farewell: Option<Status>) -> Status {
     let reason = close.reason.as_str();
     if reason.is_empty() {
-        return lost(format!("the router has closed the socket with the code {}", close.code));
+        return lost(format!("the router closed the socket with code {}", close.code));
     }
     let code = if close.code == CloseCode::Away { Code::Unavailable } else { Code::FailedPrecondition };
     let farewell = farewell.filter(|status| status::has_reason(status, reason));
-    farewell.unwrap_or_else(|| status::new(code, reason, "the router has closed the socket"))
+    farewell.unwrap_or_else(|| status::new(code, reason, "the router closed the socket"))
 }

@@ -35,7 +35,7 @@ impl Tickets {
             None => rustls_native_certs::load_native_certs().certs,
         });
         if roots.is_empty() {
-            let advice = "no authority is trusted; name a PEM file with a certificate (--ca, `ca_pem`)";
+            let advice = "no trusted CA certificates found; specify a PEM certificate file (--ca, `ca_pem`)";
             return Err(ClientError::Invalid(advice.into()));
         }
         let template = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))

@@ -70,7 +70,7 @@ impl Trunk {
             }
             DialError::Fatal(error) => error,
         })?;
-        let late = |_| ClientError::Unreachable(format!("{address}: no answer within {OPEN_TIMEOUT:?}"));
+        let late = |_| ClientError::Unreachable(format!("{address}: no response within {OPEN_TIMEOUT:?}"));
         let messages = tokio::time::timeout(OPEN_TIMEOUT, self.open(channel, &shared)).await.map_err(late)??;
         let reader = Reader { shared: shared.clone(), messages, ending: None };
         Ok(halves(shared, Source::Trunk(Box::new(reader))))
@@ -80,7 +80,7 @@ impl Trunk {
         let state = shared.state.clone();
         let mut request = Request::new(poll_fn(move |context| lock(&state).poll_message(context).map(Some)));
         let bearer = format!("Bearer {}", self.credential).parse();
-        let bearer = bearer.map_err(|_| ClientError::Invalid("the trunk's credential is not one line".into()))?;
+        let bearer = bearer.map_err(|_| ClientError::Invalid("the trunk credential contains a line break or another invalid character".into()))?;
         request.metadata_mut().insert("authorization", bearer);
         let mut client = Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
         client.ready().await.map_err(|error| ClientError::Unreachable(dial::causes(&error)))?;
@@ -161,10 +161,10 @@ impl Reader {
             match message.map_err(|error| status::from_tonic(&error)) {
                 Ok(Some(message)) => {
                     if state.receive(&message, batch).is_none() {
-                        state.end(lost("the router sent something that is malformed, or of no open session"));
+                        state.end(lost("the router sent a malformed frame, or a frame for a session that is not open"));
                     }
                 }
-                Ok(None) => state.end(lost("the router has ended the trunk")),
+                Ok(None) => state.end(lost("the router closed the trunk")),
                 Err(status) if dial::is_ours(&status) => state.end(status),
                 Err(status) => state.end(lost(status.message)),
             }

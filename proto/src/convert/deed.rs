@@ -30,14 +30,14 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
         Some(AuditAction::SetLeast { of, least }) => (String::new(), None, least_words(*of, *least)),
         Some(AuditAction::AskErasure { ground, room, person, what, .. }) => {
             let id = ErasureId::derive(*room, *person, what);
-            let what = person.map_or_else(|| format!("messages {what}"), |person| format!("all of {person}"));
+            let what = person.map_or_else(|| format!("messages {what}"), |person| format!("all messages of {person}"));
             (ground.clone(), Some(*room), format!("early erasure {id}: {what}"))
         }
         Some(AuditAction::PublishNotice { address, .. }) => (String::new(), None, address.clone()),
         Some(AuditAction::AcceptNotice { version }) => (String::new(), None, format!("version {version}")),
         Some(AuditAction::SaveCollection { name, note, .. }) => (note.clone(), None, format!("collection {name}")),
         Some(AuditAction::Collect { name, messages, out, note, .. }) => {
-            let how = if *out { "out of" } else { "into" };
+            let how = if *out { "removed from" } else { "added to" };
             (note.clone(), None, format!("{} messages {how} collection {name}", messages.len()))
         }
         None => (String::new(), None, act.map(act_words).or_else(|| account_words(&entry)).unwrap_or_default()),
@@ -58,21 +58,21 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
 fn account_words(entry: &RecordEntry) -> Option<String> {
     let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
     if let AccountAction::LinkSubject { person, subject, .. } = action {
-        return Some(format!("{person} signs in as {subject}, too"));
+        return Some(format!("{person} signs in as {subject} (additional subject)"));
     }
     let AccountAction::ChangeAccount { person, changes, .. } = action else { return None };
     Some(if changes.has(Attribute::Cut) {
-        format!("cut off {person}")
+        format!("suspended {person}")
     } else if changes.has(Attribute::Inactive) {
         format!("locked out {person}")
     } else if changes.speaks_of(Attribute::Inactive) {
-        format!("let {person} in again")
+        format!("reactivated {person}")
     } else if changes.speaks_of(Attribute::Ends) {
         let ends = changes.number(Attribute::Ends).map(clamped_timestamp);
-        format!("let the account of {person} end {}", ends.map_or("never".to_owned(), |ends| format!("at {ends}")))
+        format!("set the account of {person} to {}", ends.map_or("never expire".to_owned(), |ends| format!("expire at {ends}")))
     } else {
         let zone = changes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default();
-        format!("moved {person} to the zone {}", zone.name())
+        format!("moved {person} to zone {}", zone.name())
     })
 }
 
@@ -80,13 +80,13 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
 fn act_words(act: Deed) -> String {
     match act {
         Deed::GiveScope(scope) => format!("scope {scope}"),
-        Deed::LiftHold(hold) => format!("the end of hold {hold}"),
+        Deed::LiftHold(hold) => format!("lift hold {hold}"),
         Deed::KeepLess { of, rule } => retention_words(of, rule),
         Deed::SetLeast { of, least } => least_words(of, least),
         Deed::EraseEarly(erasure) => format!("early erasure {erasure}"),
-        Deed::ResetPassword(person) => format!("a link for another password of {person}"),
-        Deed::LockOut(person) => format!("locking out {person}, whom the directory has switched off"),
-        Deed::ChangeSignIns(directory) => format!("{directory} changes for a day by what names people sign in"),
+        Deed::ResetPassword(person) => format!("password reset link for {person}"),
+        Deed::LockOut(person) => format!("lock out {person} (deactivated in the directory)"),
+        Deed::ChangeSignIns(directory) => format!("allow {directory} to change sign-in names for one day"),
         Deed::SetOperator { .. }
         | Deed::SetOfficer { .. }
         | Deed::PutUpBook { .. }
@@ -98,8 +98,8 @@ fn act_words(act: Deed) -> String {
 }
 
 fn least_words(of: RetentionTarget, least: Option<LeastTime>) -> String {
-    let strict = if least.is_some_and(|least| least.strict) { ", strictly" } else { "" };
-    format!("at least: {}{strict}", retention_words(of, least.map(|least| least.seconds)))
+    let strict = if least.is_some_and(|least| least.strict) { ", strict" } else { "" };
+    format!("minimum retention for {}{strict}", retention_words(of, least.map(|least| least.seconds)))
 }
 
 fn retention_words(of: RetentionTarget, rule: Option<u64>) -> String {
@@ -110,7 +110,7 @@ fn retention_words(of: RetentionTarget, rule: Option<u64>) -> String {
     };
     match rule {
         None => format!("{of}: no rule"),
-        Some(0) => format!("{of}: for ever"),
+        Some(0) => format!("{of}: keep indefinitely"),
         Some(seconds) => format!("{of}: {seconds} s"),
     }
 }

@@ -58,7 +58,7 @@ impl TryFrom<&wire::Entry> for Entry {
             seq: entry.seq,
             time_us: entry.time_us,
             kind: kind
-                .ok_or_else(|| ConvertError::new("kind", format!("{} is no kind that is known here", entry.kind)))?,
+                .ok_or_else(|| ConvertError::new("kind", format!("unknown entry kind {}", entry.kind)))?,
             actor: optional_id_of_bytes("actor", &entry.actor)?.unwrap_or(PersonId::SYSTEM),
             person: optional_id_of_bytes("person", &entry.person)?,
             target: (entry.target_seq != 0).then_some(entry.target_seq),
@@ -179,7 +179,7 @@ fn file_verdict(said: Verdict) -> v1::FileVerdict {
 }
 
 fn number(field: &'static str, number: u32) -> Result<i32, ConvertError> {
-    i32::try_from(number).map_err(|_| ConvertError::new(field, format!("{number} is no number of an enum")))
+    i32::try_from(number).map_err(|_| ConvertError::new(field, format!("{number} is not a valid enum value")))
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ impl TryFrom<&cluster::v1::SeqGap> for Gap {
 
     fn try_from(gap: &cluster::v1::SeqGap) -> Result<Self, ConvertError> {
         if gap.from_seq == 0 || gap.from_seq > gap.to_seq {
-            return Err(ConvertError::new("from_seq", "a gap starts at 1 or later, and not after its end"));
+            return Err(ConvertError::new("from_seq", "a gap must start at seq 1 or later, and not after its end"));
         }
         Ok(Self { from: gap.from_seq, to: gap.to_seq, reason: reason_of(gap.reason)? })
     }
@@ -33,7 +33,7 @@ fn reason_of(number: u32) -> Result<GapReason, ConvertError> {
     let all =
         [GapReason::Withheld, GapReason::BeforeMembership, GapReason::Retention, GapReason::Erased, GapReason::Lost];
     let found = all.into_iter().find(|reason| *reason as u32 == number);
-    found.ok_or_else(|| ConvertError::new("reason", format!("{number} is not the reason of a gap")))
+    found.ok_or_else(|| ConvertError::new("reason", format!("{number} is not a valid gap reason")))
 }
 
 #[cfg(test)]

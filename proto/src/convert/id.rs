@@ -53,13 +53,13 @@ pub fn bytes<T: WireId>(id: T) -> Bytes {
 
 /// An id that a client wrote into `field`.
 pub fn id_of_text<T: WireId>(field: &'static str, text: &str) -> Result<T, ConvertError> {
-    T::parse(text).ok_or_else(|| ConvertError::new(field, "32 hexadecimal digits are wanted, or a UUID"))
+    T::parse(text).ok_or_else(|| ConvertError::new(field, "expected 32 hexadecimal digits or a UUID"))
 }
 
 /// An id that a node or router wrote into `field`.
 pub fn id_of_bytes<T: WireId>(field: &'static str, bytes: &[u8]) -> Result<T, ConvertError> {
     let raw = <[u8; 16]>::try_from(bytes);
-    raw.map(T::of).map_err(|_| ConvertError::new(field, format!("16 bytes are wanted, not {}", bytes.len())))
+    raw.map(T::of).map_err(|_| ConvertError::new(field, format!("expected 16 bytes, found {}", bytes.len())))
 }
 
 /// An id that may be absent: no bytes at all.

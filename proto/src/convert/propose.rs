@@ -76,12 +76,12 @@ pub fn action_of(propose: &Propose) -> Result<Action, ConvertError> {
         let alone = room.is_empty() && person.is_empty() && [*number, *role, *visibility] == [0; 3] && *target_seq == 0;
         return match action.place() {
             Some(_) if alone => Ok(action),
-            Some(_) => Err(ConvertError::new("encoded_action", "the action is said twice")),
-            None => Err(ConvertError::new("encoded_action", "this is no action in a room")),
+            Some(_) => Err(ConvertError::new("encoded_action", "the action is set both encoded and as separate fields")),
+            None => Err(ConvertError::new("encoded_action", "not a room action")),
         };
     }
     let action = read(propose)?;
-    let canonical = fields(&action).expect("only actions in rooms are read");
+    let canonical = fields(&action).expect("only room actions are decoded");
     let person: &[u8] = canonical.person.as_ref().map_or(&[], |person| person.as_bytes());
     let extra = [
         ("person", person != propose.person),
@@ -90,7 +90,7 @@ pub fn action_of(propose: &Propose) -> Result<Action, ConvertError> {
         ("visibility", canonical.visibility != propose.visibility),
     ];
     match extra.into_iter().find(|(_, differs)| *differs) {
-        Some((field, _)) => Err(ConvertError::new(field, "this action does not have it")),
+        Some((field, _)) => Err(ConvertError::new(field, "must not be set for this action")),
         None => Ok(action),
     }
 }
@@ -120,7 +120,7 @@ fn read(propose: &Propose) -> Result<Action, ConvertError> {
         Some(Kind::Removed) => Action::Remove { room, person: person(propose)? },
         Some(Kind::Role) => Action::SetRole { room, person: person(propose)?, role: role(propose)? },
         Some(Kind::Topic) => Action::SetTopic { room },
-        _ => return Err(ConvertError::new("action", format!("{} is no action in a room", propose.action))),
+        _ => return Err(ConvertError::new("action", format!("{} is not a room action", propose.action))),
     })
 }
 

@@ -41,7 +41,7 @@ pub fn micros(field: &'static str, time: &prost_types::Timestamp) -> Result<i64,
     }
     let seconds = time.seconds.checked_mul(MICROS);
     let sum = seconds.and_then(|us| us.checked_add(i64::from(time.nanos) / 1_000));
-    sum.ok_or_else(|| ConvertError::new(field, "no time that microseconds can hold"))
+    sum.ok_or_else(|| ConvertError::new(field, "the time is out of range"))
 }
 
 /// A duration as a message; longer than 10,000 years is cut.
