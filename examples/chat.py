@@ -1,9 +1,9 @@
-"""A client of Hansard in 100 lines of Python's standard library, written from docs/protocol.md alone.
+"""A Hansard client in 100 lines, using only the Python standard library. See docs/integrate/tutorial.md.
 
     HANSARD_TOKEN=… python3 examples/chat.py ROOM ws://127.0.0.1:7501/v1/connect
 
-Says in the room what it reads, a line a message, and prints what is said there. When its connection breaks it goes on
-elsewhere: it misses nothing, and nothing is said twice. At the end of its input it ends, once all is answered."""
+Sends each line of standard input to the room and prints the room's events. If the connection fails, it resumes at
+another router without losing or duplicating messages. It exits when input has ended and every send has a response."""
 import base64
 import json
 import os
@@ -17,11 +17,11 @@ import time
 import urllib.parse
 import uuid
 
-AGAIN = {1, 2, 4, 8, 10, 13, 14}  # codes after which the same frame is sent again
+AGAIN = {1, 2, 4, 8, 10, 13, 14}  # gRPC codes after which the frame is resent
 
 
 class Session:
-    """A WebSocket whose messages are frames."""
+    """A minimal WebSocket connection that carries one JSON frame per message."""
     def __init__(self, url):
         at = urllib.parse.urlsplit(url)
         self.sock = socket.create_connection((at.hostname, at.port or (443 if at.scheme == "wss" else 80)), 10)
@@ -39,7 +39,7 @@ class Session:
 
     def read(self):
         if not (more := self.sock.recv(65536)):
-            raise ConnectionError("the connection ended")
+            raise ConnectionError("the connection was closed")
         self.buffer += more
 
     def write(self, opcode, data):
@@ -51,7 +51,7 @@ class Session:
         self.write(1, json.dumps(frame).encode())
 
     def frames(self):
-        """Those that have come, each as its kind and its fields. Answers the router's Pings."""
+        """Yields the received frames as (kind, fields), and answers the router's Pings."""
         while len(self.buffer) > 1:
             size, start = self.buffer[1] & 127, 2
             if size > 125:
@@ -85,7 +85,7 @@ def chat(room, urls, token):
                     session.read()
                     heard = time.monotonic()
                 elif time.monotonic() > heard + 60:
-                    raise ConnectionError("the router is silent")
+                    raise ConnectionError("received nothing from the router for 60 s")
                 for kind, frame in session.frames():
                     status = frame.get("status", {})
                     if kind == "welcome":
@@ -98,13 +98,13 @@ def chat(room, urls, token):
                     elif "requestId" in frame and status.get("code") in AGAIN:
                         time.sleep(0.1)
                         session.say(send=unanswered[frame.get("requestIdAsSent", frame["requestId"])])
-                    elif "requestId" in frame:  # acked, or refused for good
+                    elif "requestId" in frame:  # acked, or permanently refused
                         del unanswered[frame.get("requestIdAsSent", frame["requestId"])]
                         print(end=f"refused: {status['message']}\n" if status else "", file=sys.stderr)
                     elif status and (kind != "reconnect" or status["code"] == 16):
-                        sys.exit(status["message"])  # the room is closed to this person, or a new token is needed
+                        sys.exit(status["message"])  # no access to the room, or a new token is needed
         except OSError as error:
-            print(f"{urls[0]}: {error}; going on elsewhere", file=sys.stderr)
+            print(f"{urls[0]}: {error}; trying the next router", file=sys.stderr)
             urls = urls[1:] + urls[:1]
             time.sleep(random.uniform(0.05, 1))
 

@@ -75,7 +75,7 @@ fn generated_code_is_up_to_date() {
         }
         assert!(
             fs::read(&old).ok().as_deref() == Some(&new[..]),
-            "{} is not what the .proto files say; run `make gen`",
+            "{} does not match the .proto files; run `make gen`",
             old.display()
         );
     }

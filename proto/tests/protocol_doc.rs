@@ -1,4 +1,4 @@
-//! The protocol's pages say what is true: the manual's conversation can be typed, and the reference names every reason.
+//! Checks the protocol documentation: the example frames are valid, and the reference lists every error reason.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,8 +10,8 @@ use hansard_domain::Refusal;
 use hansard_proto::methods::{METHODS, Scope};
 use hansard_proto::{json, pool, status, v1};
 
-const MANUAL: &str = "docs/protocol.md";
-const REFERENCE: &str = "docs/protocol-reference.md";
+const MANUAL: &str = "docs/integrate/websocket.md";
+const REFERENCE: &str = "docs/integrate/protocol-reference.md";
 
 fn read(path: &str) -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
@@ -71,7 +71,7 @@ fn for_operators() -> BTreeSet<String> {
     blocks.filter_map(method).collect()
 }
 
-/// `make gen` writes them anew.
+/// `make gen` regenerates the tables.
 #[test]
 fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
     let page = read(REFERENCE);
@@ -90,7 +90,7 @@ fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
             Scope::Operate => "`operate`",
             Scope::Unrestricted => "unrestricted",
         };
-        let also = if theirs.is_empty() { String::new() } else { format!("; for operators {}", theirs.join(" ")) };
+        let also = if theirs.is_empty() { String::new() } else { format!("; operators only: {}", theirs.join(" ")) };
         let said = format!("{}{also}", all.join(" "));
         format!("| `{service}` | {scope} | {} |", said.trim_start_matches("; "))
     });
@@ -103,13 +103,13 @@ fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
         format!("| `{}` | {code} ({}) | {refusal} |", refusal.reason(), status.code)
     });
     let written = with_rows(&page, "| service | token | methods |\n|---|---|---|\n", &methods.collect::<Vec<_>>());
-    let head = "### Of requests, by the room's rules\n| reason | code | meaning |\n|---|---|---|\n";
+    let head = "### Refused requests\n| reason | code | meaning |\n|---|---|---|\n";
     let written = with_rows(&written, head, &refusals.collect::<Vec<_>>());
     if std::env::var_os("HANSARD_GEN").is_some() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join(REFERENCE);
         return fs::write(path, written).unwrap();
     }
-    assert!(written == page, "the tables of {REFERENCE} are not what the code says; run `make gen`");
+    assert!(written == page, "the tables of {REFERENCE} are out of date; run `make gen`");
 }
 
 #[test]
@@ -120,7 +120,7 @@ fn every_other_reason_is_named() {
         let mut found = 0;
         for line in source.lines().filter(|line| line.starts_with("pub") && line.contains(" const ")) {
             let reason = line.split('"').nth(1).unwrap();
-            assert!(page.contains(&format!("`{reason}`")), "{REFERENCE} does not speak of {reason}");
+            assert!(page.contains(&format!("`{reason}`")), "{REFERENCE} does not list {reason}");
             found += 1;
         }
         assert!(found > 10, "{file} has {found} reasons");

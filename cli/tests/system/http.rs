@@ -1,4 +1,4 @@
-//! Calls by HTTP, as docs/protocol.md shows them.
+//! Runs the commands in docs/integrate/http.md and docs/integrate/tutorial.md.
 
 use std::{
     os::unix::fs::symlink,
@@ -21,11 +21,20 @@ fn is_shown(line: &str, shown: &str) -> bool {
 
 #[test]
 fn what_the_page_types_into_a_shell_answers_as_it_shows() {
+    run_page("docs/integrate/http.md", 4);
+}
+
+#[test]
+fn integration_tutorial_sends_a_message_with_the_example_client() {
+    run_page("docs/integrate/tutorial.md", 1);
+}
+
+/// Runs a page's console blocks in one shell, and compares the output with the `output_lines` lines that they show.
+fn run_page(path: &str, output_lines: usize) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let page = std::fs::read_to_string(root.join("docs/protocol.md")).unwrap();
-    let section = page.split_once("## Calls by HTTP\n").unwrap().1;
-    let example = section.split_once("```console\n").unwrap().1.split_once("```").unwrap().0;
-    let (typed, shown): (Vec<&str>, Vec<&str>) = example.lines().partition(|line| line.starts_with("$ "));
+    let page = std::fs::read_to_string(root.join(path)).unwrap();
+    let blocks = page.split("```console\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
+    let (typed, shown): (Vec<&str>, Vec<&str>) = blocks.flat_map(str::lines).partition(|line| line.starts_with("$ "));
     let script: Vec<&str> = typed.iter().map(|line| &line[2..]).collect();
 
     // A working directory as after `make up`.
@@ -33,11 +42,12 @@ fn what_the_page_types_into_a_shell_answers_as_it_shows() {
     std::fs::create_dir_all(place.path().join("target/release")).unwrap();
     symlink(env!("CARGO_BIN_EXE_hansard"), place.path().join("target/release/hansard")).unwrap();
     symlink(shared().data(), place.path().join("data")).unwrap();
+    symlink(root.join("examples"), place.path().join("examples")).unwrap();
     let mut shell = Command::new("bash");
     shell.args(["-euo", "pipefail", "-c", &script.join("\n")]).current_dir(place.path()).stdin(Stdio::null());
     let output = shell.output().unwrap();
     let (said, failed) = (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success() && shown.len() > 3, "{said}\n{failed}");
+    assert!(output.status.success() && shown.len() == output_lines, "{said}\n{failed}");
     assert_eq!(said.lines().count(), shown.len(), "{said}\n{failed}");
     for (line, shown) in said.lines().zip(shown) {
         assert!(is_shown(line, shown), "the page shows {shown}\nand the router says {line}");
