@@ -1,4 +1,4 @@
-//! Every command of docs/messaging.md works, in the order in which it stands there.
+//! Runs the commands of docs/use/command-line.md in their documented order.
 
 use serde_json::json;
 
@@ -12,7 +12,7 @@ fn every_command_of_the_messaging_manual_works() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let [alice, bob, ..] = ["alice", "bob", "carol", "dana"].map(|name| User::new(&cluster, name));
     bob.api.ok("PersonService/SetProfile", json!({"timeZone": "Asia/Kolkata"}));
-    let commands = commands(include_str!("../../../../docs/messaging.md"));
+    let commands = commands(include_str!("../../../../docs/use/command-line.md"));
     assert!(commands.len() >= 30, "{commands:?}");
     for typed in commands {
         let who = if typed.contains("# as bob") { &bob } else { &alice };
