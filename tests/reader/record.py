@@ -1,10 +1,10 @@
-"""What entries of the cluster's own record say, read by the tables of docs/evidence.md and by nothing else."""
+"""What entries of the cluster's own record say, read by the tables of docs/comply/entry-format.md and by nothing else."""
 
 import functools
 import pathlib
 import re
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "evidence.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "comply" / "entry-format.md"
 
 
 @functools.cache
@@ -70,17 +70,17 @@ class Reader:
                 return {self.count(): self.take(self.count()).hex() for _ in range(self.count())}
             case _ if form in whole:
                 return [self.read(part) for part in whole[form].split()]
-        raise ValueError(f"docs/evidence.md does not say what {form} is")
+        raise ValueError(f"docs/comply/entry-format.md does not say what {form} is")
 
 
 def said(kind: str, content: bytes) -> dict[str, object]:
     """What an entry of this kind says, by name. Nothing may be left over."""
     forms = table("kind").get(kind)
     if forms is None:
-        raise ValueError(f"docs/evidence.md does not say what {kind} says")
+        raise ValueError(f"docs/comply/entry-format.md does not say what {kind} says")
     reader = Reader(content)
-    forms = re.sub(r"\([^)]*\)", "", forms.split(". ")[0].rstrip("."))
+    forms = forms.split(". ")[0].strip("`")
     values = {name: reader.read(form) for name, form in (part.split() for part in forms.split(",") if part.strip() != "nothing")}
     if reader.data:
-        raise ValueError(f"{len(reader.data)} bytes more than docs/evidence.md says")
+        raise ValueError(f"{len(reader.data)} bytes more than docs/comply/entry-format.md says")
     return values

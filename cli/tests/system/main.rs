@@ -19,6 +19,7 @@ mod brake;
 mod caller;
 mod client_tls;
 mod commands;
+mod comply_tutorial;
 mod content;
 mod delivery;
 mod dev;
