@@ -55,7 +55,7 @@ await holds('the built files are those of this source', async () => {
   await build({ logLevel: 'error', build: { outDir: anew, emptyOutDir: true } });
   const [kept, made] = [contents('dist'), contents(anew)];
   const other = [...new Set([...kept.keys(), ...made.keys()])].filter(name => kept.get(name) !== made.get(name));
-  return other.length ? `build them anew with \`make web\`: ${other.join(', ')} differ` : '';
+  return other.length ? `rebuild with \`make web\`: ${other.join(', ')} differ` : '';
 });
 
 await holds('the first visit takes less than 100 kB on the wire until a room can be used', () => {

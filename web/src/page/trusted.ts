@@ -13,7 +13,7 @@ const factory = (globalThis as { trustedTypes?: { createPolicy(name: string, rul
 
 const rules: Policy = {
   createScriptURL(address) {
-    if (!OWN.has(address)) throw new TypeError(`${address} is none of the page's own scripts`);
+    if (!OWN.has(address)) throw new TypeError(`${address} is not a trusted script URL`);
     return address;
   },
 };

@@ -32,7 +32,7 @@ export async function flush(): Promise<void> {
   if (stuck) {
     const { words } = await readSetup();
     if (words) await raise({ tag: TAG, body: words.unsent, data: `/rooms/${stuck}`, renotify: false });
-    throw new Error('a message is not sent');
+    throw new Error('message not sent');
   }
   for (const shown of await registration.getNotifications({ tag: TAG })) shown.close();
 }

@@ -1,116 +1,116 @@
-## Überall
+## Allgemein
 yes = Ja
 no = Nein
 close = Schließen
 cancel = Abbrechen
 back = Zurück
-loading = Lädt
-part-missing = Dieser Teil ließ sich nicht laden
-part-missing-text = Vielleicht gibt es inzwischen eine neuere Version von Hansard, oder keine Verbindung. Was Sie gerade schreiben, bleibt erhalten.
+loading = Wird geladen
+part-missing = Ansicht konnte nicht geladen werden
+part-missing-text = Möglicherweise sind Sie offline oder Hansard wurde aktualisiert. Ihre Entwürfe sind gespeichert.
 reload = Neu laden
-new-release = Es gibt eine neuere Version von Hansard.
+new-release = Eine neue Version von Hansard ist verfügbar.
 open = Öffnen
-create = Anlegen
+create = Erstellen
 add = Hinzufügen
 join = Beitreten
 more = Mehr
-try-again = Noch einmal
-nothing-found = Nichts gefunden
+try-again = Erneut versuchen
+nothing-found = Keine Ergebnisse
 offline =
     { $waiting ->
-        [0] Keine Verbindung. Wir versuchen es weiter; Sie können weiterschreiben.
-        [one] Keine Verbindung. Eine Nachricht wartet und wird noch gesendet.
-       *[other] Keine Verbindung. { $waiting } Nachrichten warten und werden noch gesendet.
+        [0] Sie sind offline. Sie können weiterschreiben, während die Verbindung wiederhergestellt wird.
+        [one] Sie sind offline. 1 Nachricht wird gesendet, sobald Sie wieder online sind.
+       *[other] Sie sind offline. { $waiting } Nachrichten werden gesendet, sobald Sie wieder online sind.
     }
 
 ## Räume
 favourites = Favoriten
-favourite = Favorit: steht in Ihrer Liste vorn
+favourite = Zu Favoriten hinzufügen
 more-unread = { $own ->
         [0] Noch { $rooms } ungelesen
        *[other] Noch { $rooms } ungelesen, { $own } für Sie
     }
-ask-notify = Soll Ihr Browser melden, wenn Ihnen jemand antwortet oder schreibt?
-ask-notify-yes = Ja, melden
+ask-notify = Benachrichtigungen aktivieren?
+ask-notify-yes = Aktivieren
 ask-notify-no = Nein, danke
 notify-call = 📞 Hat einen Anruf gestartet
 new-message = Neue Nachricht
-group-talks = Gruppengespräche
+group-talks = Gruppenchats
 notes-to-self = Eigene Notizen
-notes-text = Außer Ihnen ist hier niemand. Ihre Notizen stehen im Protokoll der Firma, wie alle anderen Nachrichten.
-about-talk = Über dieses Gespräch
+notes-text = Hier ist Platz für Ihre Notizen. Sie werden wie alle Nachrichten im Audit-Log Ihres Unternehmens gespeichert.
+about-talk = Details zur Unterhaltung
 more-talks = { $hidden ->
         [0] Weniger anzeigen
        *[other] { $hidden } mehr anzeigen
     }
 unread-rooms = Ungelesen
 room-marked = Als ungelesen markiert
-organise = Seitenleiste ordnen
+organise = Seitenleiste anpassen
 edit-section = „{ $name }“ bearbeiten
-sidebar-full = Das ist mehr, als Ihr Konto speichern kann. Entfernen Sie Favoriten oder einen Abschnitt.
-inbox = Eingang
+sidebar-full = Ihre Seitenleiste hat zu viele Einträge und kann nicht gespeichert werden. Entfernen Sie Favoriten oder einen Abschnitt.
+inbox = Posteingang
 threads = Threads
 drafts-link = Entwürfe
 directory = Verzeichnis
-files-here = Hier geteilte Dateien
+files-here = Geteilte Dateien
 drafts-refused = nicht gesendet
 archived-rooms = Archivierte Räume
-archived-note = Dieser Raum ist archiviert. Er lässt sich weiter lesen und durchsuchen.
-archived-ask = Seine Leitung kann ihn zurückholen.
-unarchive-room = Aus dem Archiv holen
-alone = Hier ist noch niemand sonst.
-invite-people = Leute einladen
-invited = { $name } ist jetzt in diesem Raum
-room-not-kept = Dieser Browser hat diesen Raum nicht aufbewahrt. Er öffnet sich, sobald es eine Verbindung gibt.
+archived-note = Dieser Raum ist archiviert. Sie können ihn weiterhin lesen und durchsuchen.
+archived-ask = Ein Besitzer kann ihn wiederherstellen.
+unarchive-room = Wiederherstellen
+alone = Sie sind bisher das einzige Mitglied.
+invite-people = Personen einladen
+invited = { $name } wurde hinzugefügt
+room-not-kept = Dieser Raum ist offline nicht verfügbar. Er wird geöffnet, sobald Sie wieder online sind.
 rooms = Räume
 direct = Direktnachrichten
-jump = Springen zu …
-search-or-jump = Suchen, springen …
+jump = Gehe zu …
+search-or-jump = Suchen …
 add-room = Raum hinzufügen
-browse = Raum finden
+browse = Räume durchsuchen
 create-room = Neuer Raum
-write-somebody = Jemandem schreiben
+write-somebody = Neue Direktnachricht
 unread = ungelesen
 draft = Entwurf
 something-not-sent = Eine Nachricht wurde nicht gesendet
 your-rooms = Ihre Räume
-other-rooms = Räume zum Beitreten
+other-rooms = Weitere Räume
 people = Personen
 pages = Mehr
 welcome = Willkommen
-welcome-text = In Räumen sprechen alle miteinander, die zu einem Team oder einer Sache gehören, und zu zweit direkt. Sie sind noch in keinem Raum: Finden Sie einen, oder schreiben Sie jemandem.
-welcome-keys = { $jump } springt zu jedem Raum und jeder Person. { $keys } zeigt alle Tasten.
-cannot-show = Das lässt sich nicht anzeigen
+welcome-text = Räume ordnen Unterhaltungen nach Team oder Thema. Treten Sie einem Raum bei oder senden Sie eine Direktnachricht.
+welcome-keys = Mit { $jump } wechseln Sie zu einem Raum oder einer Person. { $keys } zeigt alle Tastenkürzel.
+cannot-show = Inhalt nicht verfügbar
 topic = Thema
 
 ## In einem Raum
-about = Über diesen Raum
+about = Details zum Raum
 details = { $members ->
         [one] 1 Mitglied
        *[other] { $members } Mitglieder
     }
 members = { $members ->
-        [one] Ein Mitglied
+        [one] 1 Mitglied
        *[other] { $members } Mitglieder
     }
 invite = Einladen
 leave = Raum verlassen
-find-person = Jemanden beim Namen finden
+find-person = Personen suchen
 role = { $role ->
-        [ROLE_OWNER] Leitung
+        [ROLE_OWNER] Besitzer
         [ROLE_GUEST] Gast
        *[other] Mitglied
     }
-to-newest = Zum Neuesten
+to-newest = Zur neuesten Nachricht
 new-messages = Neu
 came-new = { $messages } neue Nachrichten
 typing = { $people ->
         [one] { $first } schreibt …
         [2] { $first } und { $second } schreiben …
-       *[other] Mehrere schreiben …
+       *[other] Mehrere Personen schreiben …
     }
-owners-post-note = Hier schreibt nur die Leitung. Sie können in Threads antworten und reagieren.
-closed-note = Dieser Raum ist geschlossen. Er lässt sich lesen, nimmt aber nichts mehr auf.
+owners-post-note = Nur Besitzer können hier posten. Sie können in Threads antworten und reagieren.
+closed-note = Dieser Raum ist geschlossen und schreibgeschützt.
 
 ## Nachrichten
 automatic = automatische Antwort
@@ -122,54 +122,54 @@ write-to = Nachricht an { $room }
 send = Senden
 emoji = Emoji
 add-emoji = Emoji hinzufügen
-custom-group = selbst angelegt
-find-emoji = Emoji finden
+custom-group = eigene Gruppe
+find-emoji = Emoji suchen
 react = Reagieren
 react-with = Mit { $emoji } reagieren
 reactions = Reaktionen
-tools = Was Sie mit dieser Nachricht tun können
+tools = Nachrichtenaktionen
 edit = Bearbeiten
-editing = Sie bearbeiten eine Nachricht
+editing = Nachricht bearbeiten
 edited = bearbeitet
 written-at = geschrieben um { $time }
 recovered-at = wiederhergestellt, ursprünglich gesendet: { $time }
-versions = Änderungen
+versions = Bearbeitungsverlauf
 copy-link = Link kopieren
 link-copied = Link kopiert
 delete = Löschen
 delete-title = Diese Nachricht löschen?
-delete-text = Niemand im Raum sieht sie dann noch. Im Protokoll der Firma bleibt sie.
+delete-text = Die Nachricht wird für alle im Raum entfernt. Sie bleibt im Audit-Log Ihres Unternehmens gespeichert.
 deleted = Diese Nachricht wurde gelöscht.
-waiting = Wartet auf das Senden
+waiting = Wird gesendet
 not-sent = Nicht gesendet. { $why }
-held = Jemand sieht sich das an, bevor es gesendet wird. Es erscheint hier, sobald es freigegeben ist.
+held = Prüfung ausstehend. Diese Nachricht wird gesendet, sobald sie freigegeben ist.
 held-hide = Ausblenden
-confirm-why = Die Regeln Ihres Unternehmens bitten Sie um einen zweiten Blick.
+confirm-why = Laut Unternehmensrichtlinie müssen Sie diesen Inhalt noch einmal prüfen.
 confirm = Trotzdem senden?
-send-all-the-same = Senden
+send-all-the-same = Trotzdem senden
 change = Ändern
 discard = Verwerfen
-pasted-as-file = Das ist zu lang für eine Nachricht und hängt darum als Datei an.
+pasted-as-file = Der Text ist zu lang für eine Nachricht und wurde als Datei angehängt.
 too-long = { $over ->
-        [one] Das ist ein Zeichen zu lang.
-       *[other] Das ist etwa { $over } Zeichen zu lang.
+        [one] Die Nachricht ist 1 Zeichen zu lang.
+       *[other] Die Nachricht ist etwa { $over } Zeichen zu lang.
     }
-not-kept = Ihr Browser kann nichts aufbewahren, vielleicht weil die Festplatte voll ist. Diese Nachricht geht hinaus, sobald es eine Verbindung gibt: Lassen Sie diese Seite bis dahin offen.
+not-kept = Ihr Browser konnte die Nachricht nicht speichern. Möglicherweise ist der Speicher voll. Lassen Sie die Seite geöffnet, bis Sie wieder online sind und die Nachricht gesendet wurde.
 
 ## Dateien
 attach = Dateien anhängen
 take-picture = Foto aufnehmen
-choose-files = Dateien wählen
+choose-files = Dateien auswählen
 drop-here = Dateien hier ablegen, um sie anzuhängen
-files-in-the-way = Eine Datei lässt sich nicht senden. Entfernen Sie sie zuerst.
+files-in-the-way = Eine Datei kann nicht gesendet werden. Entfernen Sie sie zuerst.
 
 ## Threads, Erwähnungen und Angeheftetes
 thread = Thread
 reply = Antworten
-reply-in-thread = In einem Thread antworten
+reply-in-thread = Im Thread antworten
 in-thread = In einem Thread
 replies = { $replies ->
-        [one] Eine Antwort
+        [one] 1 Antwort
        *[other] { $replies } Antworten
     }
 completions = Vorschläge
@@ -177,27 +177,27 @@ not-in-room = nicht in diesem Raum
 everybody-here = Alle in diesem Raum
 pins = Angeheftete Nachrichten
 pin = Für alle anheften
-unpin = Nicht mehr anheften
-no-pins = Nichts ist angeheftet
-no-pins-text = Was alle im Raum wiederfinden sollen, lässt sich im Menü einer Nachricht anheften.
-show-in-room = Im Raum zeigen
-older = Ältere
+unpin = Lösen
+no-pins = Keine angehefteten Nachrichten
+no-pins-text = Wählen Sie „Für alle anheften“ im Menü einer wichtigen Nachricht.
+show-in-room = Im Raum anzeigen
+older = Ältere anzeigen
 event-pinned = { $who } hat eine Nachricht angeheftet
-event-unpinned = { $who } hat eine Nachricht abgelöst
+event-unpinned = { $who } hat eine angeheftete Nachricht gelöst
 
-## Gemerktes
-saved-messages = Gemerkt
-save-for-later = Merken
-saved-for-later = Nachricht gemerkt
-unsave = Nicht mehr merken
-unsaved = Nicht mehr gemerkt
+## Gespeicherte Nachrichten
+saved-messages = Gespeichert
+save-for-later = Für später speichern
+saved-for-later = Nachricht gespeichert
+unsave = Aus „Gespeichert“ entfernen
+unsaved = Aus „Gespeichert“ entfernt
 remind-me = Erinnern …
 reminder = Erinnerung
 reminder-at = Erinnerung: { $time }
 due = fällig
 reminders-due = { $due ->
-        [one] Eine Erinnerung ist fällig. Sie finden sie unter „Gemerkt“.
-       *[other] { $due } Erinnerungen sind fällig. Sie finden sie unter „Gemerkt“.
+        [one] Eine Erinnerung ist fällig. Sie finden sie unter „Gespeichert“.
+       *[other] { $due } Erinnerungen sind fällig. Sie finden sie unter „Gespeichert“.
     }
 
 ## Suche
@@ -205,193 +205,193 @@ search = Suche
 search-here = In diesem Raum suchen
 search-for = Nachrichten mit „{ $words }“ suchen
 messages = Nachrichten
-found = Was gefunden wurde
-more-found = Mehr zeigen
-searched-until = Ihre Räume und Gespräche sind bis { $time } durchsucht.
-back-to-found = Zurück zu den Treffern
+found = Ergebnisse
+more-found = Mehr anzeigen
+searched-until = Die Ergebnisse enthalten Nachrichten bis { $time }.
+back-to-found = Zurück zu den Ergebnissen
 from-person = Von { $name }
 span = { $open ->
         [end] Seit { $since }
         [begin] Bis { $until }
        *[no] { $since } – { $until }
     }
-order = Reihenfolge
+order = Sortierung
 direct-talk = Direktnachricht
 
-## Was geschah
+## Ereignisse
 system = Jemand
 event-room-created = { $direct ->
-        [yes] { $who } hat dieses Gespräch begonnen
-       *[no] { $who } hat den Raum { $name } angelegt
+        [yes] { $who } hat diese Unterhaltung gestartet
+       *[no] { $who } hat den Raum { $name } erstellt
     }
 event-joined = { $who } ist beigetreten
-event-left = { $who } ist gegangen
+event-left = { $who } hat den Raum verlassen
 event-invited = { $who } hat { $whom } hinzugefügt
 event-removed = { $who } hat { $whom } entfernt
-event-parted = Die Regeln Ihres Unternehmens haben { $whom } aus diesem Raum genommen
+event-parted = { $whom } wurde aufgrund der Unternehmensrichtlinie aus diesem Raum entfernt
 event-role = { $role ->
-        [ROLE_OWNER] { $who } hat { $whom } die Leitung gegeben
+        [ROLE_OWNER] { $who } hat { $whom } zum Besitzer gemacht
         [ROLE_GUEST] { $who } hat { $whom } zum Gast gemacht
        *[other] { $who } hat { $whom } zum Mitglied gemacht
     }
-event-owner-named = Die Verwaltung hat { $whom } die Leitung gegeben
+event-owner-named = Ein Operator hat { $whom } zum Besitzer gemacht
 event-topic = { $named ->
         [no] { $who } hat das Thema entfernt
-       *[yes] { $who } hat das Thema gesetzt: { $topic }
+       *[yes] { $who } hat das Thema geändert: { $topic }
     }
-event-renamed = { $who } hat diesen Raum { $name } genannt
+event-renamed = { $who } hat diesen Raum in { $name } umbenannt
 event-archived = { $who } hat diesen Raum archiviert
-event-unarchived = { $who } hat diesen Raum aus dem Archiv geholt
-event-made-private = { $who } hat diesen Raum privat gemacht
-event-history-shared = { $who } lässt neue Mitglieder frühere Nachrichten lesen
-event-history-unshared = { $who } lässt neue Mitglieder frühere Nachrichten nicht mehr lesen
-event-posting-restricted = { $who } lässt hier nur noch die Leitung schreiben
-event-posting-opened = { $who } lässt hier wieder alle schreiben
-event-closed = Die Verwaltung hat diesen Raum geschlossen
+event-unarchived = { $who } hat diesen Raum wiederhergestellt
+event-made-private = { $who } hat diesen Raum auf privat gestellt
+event-history-shared = { $who } hat den Verlauf für neue Mitglieder freigegeben
+event-history-unshared = { $who } hat den Verlauf für neue Mitglieder ausgeblendet
+event-posting-restricted = { $who } hat das Posten auf Besitzer beschränkt
+event-posting-opened = { $who } hat das Posten wieder für alle erlaubt
+event-closed = Ein Operator hat diesen Raum geschlossen
 event-erased = { $gone ->
-        [one] { $who } hat eine Nachricht auf Verlangen endgültig gelöscht: { $why }
-       *[other] { $who } hat { $gone } Nachrichten auf Verlangen endgültig gelöscht: { $why }
+        [one] { $who } hat eine Nachricht auf Antrag endgültig gelöscht: { $why }
+       *[other] { $who } hat { $gone } Nachrichten auf Antrag endgültig gelöscht: { $why }
     }
-event-file-released = { $who } hat eine Datei geöffnet, die nicht auf Viren geprüft werden konnte: { $why }
-event-expired = Nachrichten wurden endgültig gelöscht, weil ihre Aufbewahrungsfrist abgelaufen ist
+event-file-released = { $who } hat eine Datei freigegeben, die nicht auf Viren geprüft werden konnte: { $why }
+event-expired = Nachrichten wurden nach Ablauf der Aufbewahrungsfrist endgültig gelöscht
 event-gap = { $gap ->
-        [GAP_REASON_BEFORE_MEMBERSHIP] Sie sehen, was seit Ihrem Beitritt gesagt wurde
-        [GAP_REASON_RETENTION] Ältere Nachrichten werden nicht mehr aufbewahrt
-        [GAP_REASON_ERASED] Was hier stand, wurde auf Verlangen endgültig gelöscht
+        [GAP_REASON_BEFORE_MEMBERSHIP] Sie sehen nur Nachrichten seit Ihrem Beitritt
+        [GAP_REASON_RETENTION] Ältere Nachrichten wurden nach Ablauf der Aufbewahrungsfrist endgültig gelöscht
+        [GAP_REASON_ERASED] Dieser Inhalt wurde auf Antrag endgültig gelöscht
         [GAP_REASON_LOST] Nach einem Ausfall können hier Nachrichten fehlen
-       *[other] Manche Nachrichten sind nicht mehr da
+       *[other] Einige Nachrichten sind nicht mehr verfügbar
     }
 event-other = { $who }: { $kind }
 
 ## Personen
-available = Erreichbar
+available = Verfügbar
 busy = Beschäftigt
 away = Abwesend
 own-menu = { $name }: Status und Einstellungen
 sign-out = Abmelden
 
 ## Anmelden
-password-forgotten = Passwort vergessen? Fragen Sie, wer Hansard in Ihrer Firma betreibt.
+password-forgotten = Passwort vergessen? Wenden Sie sich an Ihre IT.
 sign-in-to = Bei { $company } anmelden
 sign-in = Anmelden
 continue-with = Weiter mit { $provider }
 continue-as = Weiter als { $name }
-demo = Das ist eine Vorführung auf einem Rechner. Wer möchten Sie sein?
-user-name = Name oder E-Mail
+demo = Dies ist eine lokale Demo. Wählen Sie ein Konto:
+user-name = Benutzername oder E-Mail
 password = Passwort
-session-ended = Ihre Sitzung ist beendet. Was Sie geschrieben haben, ist aufbewahrt.
-sign-in-failed = Das hat nicht geklappt. Versuchen Sie es noch einmal.
-no-way-in = Hier kann sich noch niemand anmelden: Die Verwaltung muss erst einen Weg wählen.
+session-ended = Ihre Sitzung ist beendet. Ihre Entwürfe und nicht gesendeten Nachrichten sind gespeichert.
+sign-in-failed = Anmeldung fehlgeschlagen. Versuchen Sie es erneut.
+no-way-in = Die Anmeldung ist noch nicht eingerichtet. Wenden Sie sich an Ihre IT.
 no-network = Keine Verbindung
-no-network-text = Hansard ist nicht erreichbar. Was Sie geschrieben haben, ist in diesem Browser aufbewahrt.
+no-network-text = Hansard ist nicht erreichbar. Ihre Entwürfe und nicht gesendeten Nachrichten sind in diesem Browser gespeichert.
 
-## Wer mit wem sprechen darf
+## Richtlinie
 contacts-wait = { $asks ->
-        [one] Ein Kontakt wartet auf Ihre Zustimmung
-       *[other] { $asks } Kontakte warten auf Ihre Zustimmung
+        [one] 1 Kontaktanfrage wartet auf Ihre Genehmigung
+       *[other] { $asks } Kontaktanfragen warten auf Ihre Genehmigung
     }
-outside = In diesem Raum sind Personen eines anderen Unternehmens.
+outside = In diesem Raum sind externe Personen.
 outsider = Extern
 contacts = Kontakte
-whom-to-ask-now = Wen fragen?
-contact-reason = Warum
-ask-contact = Fragen
-refused-kept-apart = Die Regeln Ihres Unternehmens trennen Sie.
-refused-contact-needed = Die Regeln Ihres Unternehmens verlangen einen genehmigten Kontakt.
+whom-to-ask-now = Wer kann helfen?
+contact-reason = Grund
+ask-contact = Anfrage senden
+refused-kept-apart = Die Unternehmensrichtlinie erlaubt keine Nachrichten an diese Person.
+refused-contact-needed = Die Unternehmensrichtlinie erfordert eine genehmigte Kontaktanfrage.
 
-## Der Hinweis
-record = Aufzeichnungen
+## Compliance
+record = Compliance
 
 ## Konten
 profile = Profil
 profile-name = Name
-profile-title = Funktion
-profile-office = Büro
+profile-title = Position
+profile-office = Standort
 department = Abteilung
 email = E-Mail
 their-time = Ortszeit
-local-time = dort { $time }
+local-time = { $time } Ortszeit
 about-person = Über { $name }
-write = Schreiben
+write = Nachricht
 save = Speichern
 saved = Gespeichert
 until = { $word } bis { $time }
-until-day = endet: { $day }
-end-credential = Beenden
+until-day = gültig bis { $day }
+end-credential = Widerrufen
 by-passkey = Mit einem Passkey anmelden
-passkey-there = Auf diesem Gerät gibt es schon einen Passkey für Sie.
-no-passkey = Es wurde kein Passkey benutzt. Versuchen Sie es noch einmal, oder wählen Sie einen anderen Weg.
+passkey-there = Sie haben bereits einen Passkey auf diesem Gerät.
+no-passkey = Kein Passkey ausgewählt. Versuchen Sie es erneut oder wählen Sie eine andere Anmeldemethode.
 days = { $days } Tage
 copy = Kopieren
 copied = Kopiert
 
-## Personen, für die Verwaltung
-act-asked = Beantragt. Es wartet auf eine zweite Person.
+## Genehmigungen
+act-asked = Der Antrag wartet auf eine zweite Genehmigung.
 acts-wait = { $acts ->
-        [one] Ein Vorgang wartet auf eine zweite Zustimmung
-       *[other] { $acts } Vorgänge warten auf eine zweite Zustimmung
+        [one] 1 Antrag wartet auf eine zweite Genehmigung
+       *[other] { $acts } Anträge warten auf eine zweite Genehmigung
     }
 
 ## Einstellungen
 settings = Einstellungen
-look = Aussehen
+look = Darstellung
 notifications = Benachrichtigungen
-notify = Neue Nachrichten melden
+notify = Bei neuen Nachrichten benachrichtigen
 from = Von
 to = bis
 
 ## Der Cluster
-waits = Was ansteht
-rules = Regeln
+waits = Offene Aufgaben
+rules = Richtlinie
 cluster = Cluster
 
-## Was der Server ablehnt: Auf Englisch sagt er es selbst
-refused-room-unknown = Diesen Raum gibt es nicht, oder er steht Ihnen nicht offen.
+## Fehler (die englischen Texte sendet der Server)
+refused-room-unknown = Dieser Raum existiert nicht oder Sie haben keinen Zugriff.
 refused-not-member = Sie sind nicht in diesem Raum. Treten Sie zuerst bei.
-refused-only-owners-post = Hier schreibt nur die Leitung. Antworten Sie in einem Thread.
+refused-only-owners-post = Nur Besitzer können hier posten. Antworten Sie in einem Thread.
 refused-not-allowed = Ihre Rolle in diesem Raum erlaubt das nicht.
 refused-room-closed = Der Raum ist geschlossen.
-refused-room-archived = Der Raum ist archiviert. Seine Leitung kann ihn zurückholen.
-refused-group-talk-full = Ein Gespräch hat höchstens sieben Personen. Geben Sie ihm einen Namen, dann wird es ein Raum.
-refused-nothing-to-change = Das ist schon so.
-refused-not-scheduled = Diese Nachricht ist nicht mehr geplant. Sie wurde gesendet oder zurückgenommen.
-refused-too-many-scheduled = Sie haben in diesem Raum schon 50 Nachrichten geplant. Nehmen Sie zuerst eine zurück.
-refused-not-asked = Diese Nachricht bittet Sie nicht um eine Bestätigung.
-refused-has-acknowledged = Sie haben diese Nachricht schon bestätigt.
-refused-text-fixed = Diese Nachricht bittet um Bestätigung und lässt sich nicht mehr ändern. Schreiben Sie eine neue.
+refused-room-archived = Dieser Raum ist archiviert. Ein Besitzer kann ihn wiederherstellen.
+refused-group-talk-full = Ein Gruppenchat hat höchstens sieben Mitglieder. Wandeln Sie ihn in einen privaten Raum um.
+refused-nothing-to-change = Keine Änderung erforderlich.
+refused-not-scheduled = Diese Nachricht ist nicht mehr geplant. Sie wurde gesendet oder verworfen.
+refused-too-many-scheduled = Sie haben in diesem Raum bereits 50 Nachrichten geplant. Entfernen Sie zuerst eine.
+refused-not-asked = Sie müssen diese Nachricht nicht bestätigen.
+refused-has-acknowledged = Sie haben diese Nachricht bereits bestätigt.
+refused-text-fixed = Nachrichten mit Lesebestätigung können nicht bearbeitet werden. Senden Sie eine neue Nachricht.
 refused-schedule-erased = Der Text wurde vor dem Senden endgültig gelöscht. Schreiben Sie die Nachricht neu.
-refused-schedule-revoked = Ihre Anmeldungen wurden inzwischen beendet. Planen Sie die Nachricht noch einmal.
-refused-too-many-asked = Sie haben schon 50-mal an einem Tag um Bestätigung gebeten. Versuchen Sie es morgen wieder.
-refused-closed-for-good = Der Raum ist endgültig geschlossen. Er nimmt nichts mehr an.
-refused-removed = Sie wurden aus diesem Raum entfernt. Wem er gehört, kann Sie wieder einladen.
-refused-already-member = Diese Person ist schon dabei.
-refused-already-invited = Diese Person hat den Raum verlassen. Sie ist eingeladen und kann zurückkommen.
-refused-target-unknown = Diese Nachricht gibt es nicht, oder Sie sehen sie nicht.
+refused-schedule-revoked = Ihre Sitzungen wurden inzwischen beendet. Planen Sie die Nachricht erneut.
+refused-too-many-asked = Das Tageslimit von 50 Lesebestätigungen ist erreicht. Versuchen Sie es morgen erneut.
+refused-closed-for-good = Dieser Raum ist endgültig geschlossen und schreibgeschützt.
+refused-removed = Sie wurden aus diesem Raum entfernt. Ein Besitzer kann Sie wieder einladen.
+refused-already-member = Diese Person ist bereits Mitglied.
+refused-already-invited = Diese Person hat den Raum verlassen. Sie ist bereits eingeladen und kann wieder beitreten.
+refused-target-unknown = Diese Nachricht existiert nicht oder Sie haben keinen Zugriff.
 refused-target-redacted = Diese Nachricht wurde gelöscht.
-refused-last-owner = Sonst gehörte der Raum niemandem mehr. Übergeben Sie ihn zuerst.
+refused-last-owner = Der Raum braucht einen Besitzer. Machen Sie zuerst ein anderes Mitglied zum Besitzer.
 refused-too-many-members = Der Raum ist voll.
-refused-too-many-reactions = Mehr verschiedene Reaktionen gibt es hier nicht. Nehmen Sie eine davon.
-refused-too-many-pins = Hier sind schon 100 Nachrichten angeheftet. Nehmen Sie zuerst eine weg.
-refused-too-many-saved = Sie haben sich in diesem Raum schon 200 Nachrichten gemerkt. Nehmen Sie zuerst eine weg.
-refused-level-too-low = Das geht erst, wenn alle Server aktualisiert sind.
-refused-too-many-today = Mehr Räume und Einladungen gibt es heute nicht. Morgen geht es weiter.
+refused-too-many-reactions = Das Limit für Reaktionen ist erreicht. Wählen Sie eine vorhandene Reaktion.
+refused-too-many-pins = In diesem Raum sind bereits 100 Nachrichten angeheftet. Lösen Sie zuerst eine.
+refused-too-many-saved = Sie haben in diesem Raum bereits 200 Nachrichten gespeichert. Entfernen Sie zuerst eine.
+refused-level-too-low = Diese Funktion ist verfügbar, sobald alle Server aktualisiert sind.
+refused-too-many-today = Das Tageslimit für Räume und Einladungen ist erreicht. Versuchen Sie es morgen erneut.
 refused-text-too-long = Der Text ist zu lang.
-refused-rate-limited = Das waren zu viele Anfragen. Warten Sie ein wenig.
-refused-person-unknown = Diese Person gibt es nicht.
-refused-person-inactive = Diese Person ist nicht mehr im Unternehmen, oder ausgesperrt.
-refused-name-taken = Diesen Namen hat schon jemand.
-refused-confirm = Die Regeln Ihres Unternehmens bitten Sie um einen zweiten Blick.
-refused-content-refused = Die Regeln Ihres Unternehmens lassen das nicht durch.
-refused-sending-stopped = Das ging von Ihrem Konto binnen Minuten an viele Personen, wie es bei gestohlenen Konten geschieht, und geht deshalb nicht weiter. Wenn Sie es so meinen, bitten Sie die Verwaltung, es weiterzulassen.
-refused-sending-slowed = Etwas, das Ihr Konto an viele geschickt hat, wurde angehalten. Bis jemand aus der Verwaltung es angesehen hat, können Sie nur in wenigen Gesprächen schreiben. Bitten Sie darum, weiterschreiben zu dürfen.
-refused-file-barred = Die Regeln Ihres Unternehmens lassen diese Datei nicht in diesen Raum.
-refused-file-unknown = Diese Datei gibt es nicht, oder sie steht Ihnen nicht offen.
-refused-files-off = Hier gibt es keinen Platz für Dateien. Die Verwaltung kann ihn einrichten.
-refused-too-many-uploads = Zu viele Ihrer Dateien sind in keiner Nachricht. Senden Sie einige, oder nehmen Sie sie weg.
-refused-managed = Das steht im Verzeichnis des Unternehmens. Lassen Sie es dort ändern.
-refused-own-act = Das haben Sie selbst beantragt. Jemand anderes muss zustimmen.
-refused-act-ended = Das ist schon entschieden.
-refused-wrong-zone = Diese Adresse ist für die eigenen Leute des Unternehmens. Melden Sie sich unter der Adresse an, die Sie bekommen haben.
-refused-sign-in-refused = Damit kommen Sie nicht hinein. Prüfen Sie es, oder wählen Sie einen anderen Weg.
-refused-bad-password = Dieses Passwort geht nicht. Nehmen Sie ein längeres, das niemand errät.
-refused-bad-name = Dieser Name geht nicht.
+refused-rate-limited = Zu viele Anfragen. Versuchen Sie es später erneut.
+refused-person-unknown = Dieses Konto existiert nicht.
+refused-person-inactive = Dieses Konto ist deaktiviert oder gesperrt.
+refused-name-taken = Dieser Name ist bereits vergeben.
+refused-confirm = Laut Unternehmensrichtlinie müssen Sie diesen Inhalt noch einmal prüfen.
+refused-content-refused = Die Unternehmensrichtlinie erlaubt diesen Inhalt nicht.
+refused-sending-stopped = Der Spamschutz hat diesen Inhalt blockiert, weil Ihr Konto ihn in kurzer Zeit an viele Personen gesendet hat. Wenn das Absicht war, bitten Sie einen Operator um Freigabe.
+refused-sending-slowed = Der Spamschutz hat Ihr Konto eingeschränkt. Sie können nur in wenigen Unterhaltungen schreiben. Bitten Sie einen Operator um Freigabe.
+refused-file-barred = Die Unternehmensrichtlinie erlaubt diese Datei in diesem Raum nicht.
+refused-file-unknown = Diese Datei existiert nicht oder Sie haben keinen Zugriff.
+refused-files-off = Der Dateispeicher ist noch nicht eingerichtet. Wenden Sie sich an Ihre IT.
+refused-too-many-uploads = Sie haben zu viele nicht gesendete Dateien. Senden oder entfernen Sie zuerst einige.
+refused-managed = Diese Angabe kann nur im Verzeichnis Ihres Unternehmens geändert werden.
+refused-own-act = Eine andere Person muss Ihren Antrag genehmigen.
+refused-act-ended = Dieser Antrag ist bereits abgeschlossen.
+refused-wrong-zone = Diese Adresse ist nur für interne Benutzer. Melden Sie sich unter der Adresse an, die Sie erhalten haben.
+refused-sign-in-refused = Anmeldung fehlgeschlagen. Prüfen Sie Ihre Angaben oder wählen Sie eine andere Anmeldemethode.
+refused-bad-password = Dieses Passwort ist nicht erlaubt. Wählen Sie ein längeres, das schwer zu erraten ist.
+refused-bad-name = Dieser Name ist nicht erlaubt.

@@ -1,135 +1,135 @@
-## Everywhere
+## General
 yes = Yes
 no = No
 close = Close
 cancel = Cancel
 back = Back
 loading = Loading
-part-missing = This part could not be loaded
-part-missing-text = Hansard may have a newer version by now, or there is no connection. What you were writing is kept.
-reload = Load again
-new-release = Hansard has a newer version.
+part-missing = Couldn't load this view
+part-missing-text = You may be offline, or Hansard may have been updated. Your drafts are saved.
+reload = Reload
+new-release = A new version of Hansard is available.
 open = Open
 create = Create
 add = Add
 join = Join
 more = More
 try-again = Try again
-nothing-found = Nothing found
+nothing-found = No results
 offline =
     { $waiting ->
-        [0] No connection. Trying again; you can go on writing.
-        [one] No connection. One message waits and will be sent.
-       *[other] No connection. { $waiting } messages wait and will be sent.
+        [0] You're offline. You can keep writing while Hansard reconnects.
+        [one] You're offline. 1 message will be sent when you reconnect.
+       *[other] You're offline. { $waiting } messages will be sent when you reconnect.
     }
 
 ## Rooms
 favourites = Favourites
-favourite = Favourite: stands first in your list
+favourite = Add to favourites
 more-unread = { $own ->
         [0] { $rooms } more unread
        *[other] { $rooms } more unread, { $own } for you
     }
-ask-notify = Shall your browser tell you when somebody answers you or writes to you?
-ask-notify-yes = Notify me
+ask-notify = Turn on notifications?
+ask-notify-yes = Turn on
 ask-notify-no = No, thanks
 notify-call = 📞 Started a call
 new-message = New message
-group-talks = Group conversations
+group-talks = Group DMs
 notes-to-self = Notes to self
-notes-text = Nobody else is here. Your notes are on the company's record, like all other messages.
-about-talk = About this conversation
+notes-text = This is your own space. Like all messages, your notes are stored in your company's audit log.
+about-talk = Conversation details
 more-talks = { $hidden ->
         [0] Show fewer
        *[other] Show { $hidden } more
     }
 unread-rooms = Unread
 room-marked = Marked as unread
-organise = Organise the sidebar
+organise = Organise sidebar
 edit-section = Edit “{ $name }”
-sidebar-full = This is more than your account can keep. Remove some favourites or a section.
+sidebar-full = Your sidebar has too many items to save. Remove some favourites or a section.
 inbox = Inbox
 threads = Threads
 drafts-link = Drafts
 directory = Directory
-files-here = Files shared here
+files-here = Shared files
 drafts-refused = not sent
 archived-rooms = Archived rooms
-archived-note = This room is archived. It can still be read and searched.
-archived-ask = An owner can bring it back.
+archived-note = This room is archived. You can still read and search it.
+archived-ask = An owner can unarchive it.
 unarchive-room = Unarchive
-alone = Nobody else is here yet.
+alone = You're the only member so far.
 invite-people = Invite people
-invited = { $name } is in this room now
-room-not-kept = This browser has not kept this room. It opens once there is a connection.
+invited = { $name } was added to this room
+room-not-kept = This room isn't available offline. It will open when you reconnect.
 rooms = Rooms
 direct = Direct messages
 jump = Jump to…
 search-or-jump = Search or jump to…
 add-room = Add a room
-browse = Find a room
+browse = Browse rooms
 create-room = New room
-write-somebody = Write to somebody
+write-somebody = New direct message
 unread = unread
 draft = Draft
 something-not-sent = A message was not sent
 your-rooms = Your rooms
-other-rooms = Rooms to join
+other-rooms = Rooms you can join
 people = People
 pages = More
 welcome = Welcome
-welcome-text = People talk in rooms, each for a team or a matter, and directly with each other. You are in no room yet: find one, or write to somebody.
-welcome-keys = { $jump } jumps to any room or person. { $keys } shows all keys.
-cannot-show = This can't be shown
+welcome-text = Rooms organise conversations by team or topic. To get started, join a room or send a direct message.
+welcome-keys = Press { $jump } to jump to a room or person, or { $keys } for all keyboard shortcuts.
+cannot-show = Content unavailable
 topic = Topic
 
 ## In a room
-about = About this room
+about = Room details
 details = { $members ->
         [one] 1 member
        *[other] { $members } members
     }
 members = { $members ->
-        [one] One member
+        [one] 1 member
        *[other] { $members } members
     }
 invite = Invite
-leave = Leave this room
-find-person = Find somebody by name
+leave = Leave room
+find-person = Find people
 role = { $role ->
         [ROLE_OWNER] Owner
         [ROLE_GUEST] Guest
        *[other] Member
     }
-to-newest = To the newest
+to-newest = Jump to latest
 new-messages = New
 came-new = { $messages } new messages
 typing = { $people ->
-        [one] { $first } is writing…
-        [2] { $first } and { $second } are writing…
-       *[other] Several people are writing…
+        [one] { $first } is typing…
+        [2] { $first } and { $second } are typing…
+       *[other] Several people are typing…
     }
-owners-post-note = Only owners post here. You can reply in threads and react.
-closed-note = This room is closed. It can be read, and takes nothing more.
+owners-post-note = Only owners can post in this room. You can reply in threads and react.
+closed-note = This room is closed and read-only.
 
 ## Messages
-automatic = automatic answer
+automatic = automatic reply
 bold = Bold
 code = Code
 ctrl = Ctrl
 write-short = Message
-write-to = Write to { $room }
+write-to = Message { $room }
 send = Send
 emoji = Emoji
 add-emoji = Add emoji
-custom-group = self-made
-find-emoji = Find an emoji
-react = React
+custom-group = custom group
+find-emoji = Search emoji
+react = Add reaction
 react-with = React with { $emoji }
 reactions = Reactions
-tools = What you can do with this message
+tools = Message actions
 edit = Edit
-editing = Editing a message
+editing = Editing message
 edited = edited
 written-at = written at { $time }
 recovered-at = recovered, originally sent { $time }
@@ -138,50 +138,50 @@ copy-link = Copy link
 link-copied = Link copied
 delete = Delete
 delete-title = Delete this message?
-delete-text = Nobody in the room will see it any more. It stays in the company's record.
+delete-text = The message will be removed for everyone in the room. It stays in your company's audit log.
 deleted = This message was deleted.
-waiting = Waiting to be sent
+waiting = Waiting to send
 not-sent = Not sent. { $why }
-held = Somebody looks at this before it is sent. It appears here once they let it through.
+held = Pending review. This message will be sent once a reviewer approves it.
 held-hide = Hide
-confirm-why = Your company's rules ask you to look at this again.
-confirm = Send it all the same?
-send-all-the-same = Send it
+confirm-why = Company policy requires you to double-check this content.
+confirm = Send anyway?
+send-all-the-same = Send anyway
 change = Change
 discard = Discard
-pasted-as-file = That is too long for a message, so it is attached as a file.
+pasted-as-file = The text is too long for a message, so it was attached as a file.
 too-long = { $over ->
-        [one] This is one character too long.
-       *[other] This is about { $over } characters too long.
+        [one] Your message is 1 character too long.
+       *[other] Your message is about { $over } characters too long.
     }
-not-kept = Your browser can keep nothing, perhaps because the disk is full. This message is sent once there is a connection: leave this page open until then.
+not-kept = Your browser couldn't save this message. The disk may be full. Keep this page open until you reconnect and the message is sent.
 
 ## Files
 attach = Attach files
-take-picture = Take a picture
+take-picture = Take a photo
 choose-files = Choose files
 drop-here = Drop files here to attach them
-files-in-the-way = A file can't be sent. Remove it first.
+files-in-the-way = An attachment can't be sent. Remove it and try again.
 
 ## Threads, mentions and pins
 thread = Thread
 reply = Reply
-reply-in-thread = Reply in a thread
+reply-in-thread = Reply in thread
 in-thread = In a thread
 replies = { $replies ->
-        [one] One reply
+        [one] 1 reply
        *[other] { $replies } replies
     }
 completions = Suggestions
 not-in-room = not in this room
-everybody-here = Everybody in this room
+everybody-here = Everyone in this room
 pins = Pinned messages
-pin = Pin for everybody
+pin = Pin for everyone
 unpin = Unpin
-no-pins = Nothing is pinned
-no-pins-text = What everybody in this room should find again can be pinned, from a message's menu.
-show-in-room = Show in its room
-older = Older
+no-pins = No pinned messages
+no-pins-text = To keep an important message easy to find, choose “Pin for everyone” in its menu.
+show-in-room = View in room
+older = Show older
 event-pinned = { $who } pinned a message
 event-unpinned = { $who } unpinned a message
 
@@ -196,8 +196,8 @@ reminder = Reminder
 reminder-at = Reminder: { $time }
 due = due
 reminders-due = { $due ->
-        [one] A reminder is due. You find it under “Saved”.
-       *[other] { $due } reminders are due. You find them under “Saved”.
+        [one] A reminder is due. Open “Saved” to view it.
+       *[other] { $due } reminders are due. Open “Saved” to view them.
     }
 
 ## Search
@@ -205,30 +205,30 @@ search = Search
 search-here = Search in this room
 search-for = Search messages for “{ $words }”
 messages = Messages
-found = What was found
+found = Search results
 more-found = Show more
-searched-until = Searched your rooms and conversations until { $time }.
-back-to-found = Back to what was found
+searched-until = Results include messages up to { $time }.
+back-to-found = Back to results
 from-person = From { $name }
 span = { $open ->
         [end] Since { $since }
         [begin] Until { $until }
        *[no] { $since } – { $until }
     }
-order = Order
+order = Sort by
 direct-talk = Direct message
 
-## What happened
-system = Somebody
+## Room events
+system = Someone
 event-room-created = { $direct ->
-        [yes] { $who } began this conversation
+        [yes] { $who } started this conversation
        *[no] { $who } created the room { $name }
     }
 event-joined = { $who } joined
 event-left = { $who } left
 event-invited = { $who } added { $whom }
 event-removed = { $who } removed { $whom }
-event-parted = Your company's rules took { $whom } out of this room
+event-parted = { $whom } was removed from this room by company policy
 event-role = { $role ->
         [ROLE_OWNER] { $who } made { $whom } an owner
         [ROLE_GUEST] { $who } made { $whom } a guest
@@ -239,27 +239,27 @@ event-topic = { $named ->
         [no] { $who } removed the topic
        *[yes] { $who } set the topic: { $topic }
     }
-event-renamed = { $who } named this room { $name }
+event-renamed = { $who } renamed this room to { $name }
 event-archived = { $who } archived this room
-event-unarchived = { $who } brought this room back from the archive
+event-unarchived = { $who } unarchived this room
 event-made-private = { $who } made this room private
-event-history-shared = { $who } let new members read earlier messages
-event-history-unshared = { $who } stopped showing earlier messages to new members
-event-posting-restricted = { $who } let only owners post here
-event-posting-opened = { $who } let everybody post here again
+event-history-shared = { $who } shared the message history with new members
+event-history-unshared = { $who } stopped sharing the message history with new members
+event-posting-restricted = { $who } restricted posting to owners
+event-posting-opened = { $who } allowed everyone to post again
 event-closed = An operator closed this room
 event-erased = { $gone ->
         [one] { $who } erased a message on request: { $why }
        *[other] { $who } erased { $gone } messages on request: { $why }
     }
-event-file-released = { $who } opened a file that could not be checked for viruses: { $why }
-event-expired = Messages were erased, as their time was over
+event-file-released = { $who } released a file that couldn't be scanned for viruses: { $why }
+event-expired = Messages were erased by the retention policy
 event-gap = { $gap ->
-        [GAP_REASON_BEFORE_MEMBERSHIP] You see what was said since you joined
-        [GAP_REASON_RETENTION] Older messages are no longer kept
-        [GAP_REASON_ERASED] What stood here was erased on request
+        [GAP_REASON_BEFORE_MEMBERSHIP] You can't see messages sent before you joined
+        [GAP_REASON_RETENTION] Older messages were erased by the retention policy
+        [GAP_REASON_ERASED] This content was erased on request
         [GAP_REASON_LOST] Messages may be missing here after an outage
-       *[other] Some messages are no longer here
+       *[other] Some messages are no longer available
     }
 event-other = { $who }: { $kind }
 
@@ -271,78 +271,78 @@ own-menu = { $name }: status and settings
 sign-out = Sign out
 
 ## Signing in
-password-forgotten = Password forgotten? Ask whoever runs Hansard in your company.
+password-forgotten = Forgot your password? Contact your IT team.
 sign-in-to = Sign in to { $company }
 sign-in = Sign in
 continue-with = Continue with { $provider }
 continue-as = Continue as { $name }
-demo = This is a demo on one machine. Choose who to be:
-user-name = Name or e-mail
+demo = This is a local demo. Choose an account:
+user-name = User name or e-mail
 password = Password
-session-ended = Your session has ended. What you wrote is kept.
-sign-in-failed = That did not work. Try again.
-no-way-in = Nobody can sign in here yet: the operators have to choose a way.
+session-ended = Your session has ended. Your drafts and unsent messages are saved.
+sign-in-failed = Sign-in failed. Try again.
+no-way-in = No sign-in method is set up yet. Contact your IT team.
 no-network = No connection
-no-network-text = Hansard can't be reached. What you wrote is kept in this browser.
+no-network-text = Can't connect to Hansard. Your drafts and unsent messages are saved in this browser.
 
-## Who may talk to whom
+## Policy
 contacts-wait = { $asks ->
-        [one] One contact waits for your approval
-       *[other] { $asks } contacts wait for your approval
+        [one] 1 contact request needs your approval
+       *[other] { $asks } contact requests need your approval
     }
-outside = People of another company are in this room.
+outside = This room includes people from outside your company.
 outsider = External
 contacts = Contacts
-whom-to-ask-now = Whom to ask
-contact-reason = Why
-ask-contact = Ask
-refused-kept-apart = Your company's rules keep you apart.
-refused-contact-needed = Your company's rules ask for an approved contact.
-refused-content-refused = Your company's rules don't let this through.
-refused-file-barred = Your company's rules don't let this file into this room.
+whom-to-ask-now = Who can help?
+contact-reason = Reason
+ask-contact = Send request
+refused-kept-apart = Company policy doesn't allow you to message this person.
+refused-contact-needed = Company policy requires an approved contact request.
+refused-content-refused = Company policy doesn't allow this content.
+refused-file-barred = Company policy doesn't allow this file in this room.
 
-## The notice
-record = Records
+## Compliance
+record = Compliance
 
 ## Accounts
 profile = Profile
 profile-name = Name
-profile-title = What you do
+profile-title = Job title
 profile-office = Office
 department = Department
 email = E-mail
-their-time = Their time
-local-time = { $time } there
+their-time = Local time
+local-time = { $time } local time
 about-person = About { $name }
-write = Write
+write = Message
 save = Save
 saved = Saved
 until = { $word } until { $time }
-until-day = ends { $day }
-end-credential = End
+until-day = expires { $day }
+end-credential = Revoke
 by-passkey = Sign in with a passkey
-passkey-there = There is a passkey for you on this device already.
-no-passkey = No passkey was used. Try again, or choose another way.
+passkey-there = You already have a passkey on this device.
+no-passkey = No passkey was selected. Try again, or use another sign-in method.
 days = { $days } days
 copy = Copy
 copied = Copied
 
-## People, for operators
-act-asked = Asked for. It waits for a second person.
+## Approval requests
+act-asked = Request sent. It needs a second approval.
 acts-wait = { $acts ->
-        [one] One act waits for a second yes
-       *[other] { $acts } acts wait for a second yes
+        [one] 1 request needs a second approval
+       *[other] { $acts } requests need a second approval
     }
 
 ## Settings
 settings = Settings
-look = Look
+look = Appearance
 notifications = Notifications
-notify = Tell me of new messages
+notify = Notify me about new messages
 from = From
 to = to
 
 ## The cluster
-waits = What waits
-rules = Rules
+waits = Pending tasks
+rules = Policy
 cluster = Cluster

@@ -111,7 +111,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     await press('End', 'ArrowLeft', 'Enter');
     await isAt('.thread textarea');
     await carol.keyboard.type('by keyboard alone\n');
-    await carol.getByRole('button', { name: 'One reply' }).waitFor();
+    await carol.getByRole('button', { name: '1 reply' }).waitFor();
     await press('Escape');
     await isAt('.room-main .message', 'second');
 
@@ -122,7 +122,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
       /article "bob.* second"/,
       /button "✅ 1" \[pressed\]/,
       /link "https:\/\/example.com"/,
-      /textbox "Write to keyboard"/,
+      /textbox "Message keyboard"/,
     ])
       assert.match(tree, line);
     assert.equal(await carol.locator('main [aria-live]').innerText(), '', 'what was there is no news');

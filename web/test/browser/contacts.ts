@@ -25,63 +25,63 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     const room = await cluster.room('all of us', ['alice', 'pia', 'quinn']);
     await cluster.say('quinn', room, 'Here I am');
     const alice = await people.sit('alice', { path: '/rules' });
-    await alice.getByRole('button', { name: 'Write a rule book' }).click();
-    await alice.getByRole('textbox', { name: 'The rule book' }).fill(text);
-    await alice.getByRole('button', { name: 'Whom would it part?' }).click();
-    await alice.getByText('One room or direct talk would lose people').waitFor();
-    await alice.getByText('quinn would leave it, of 3').waitFor();
+    await alice.getByRole('button', { name: 'Create policy' }).click();
+    await alice.getByRole('textbox', { name: 'Policy text' }).fill(text);
+    await alice.getByRole('button', { name: 'Preview impact' }).click();
+    await alice.getByText('1 conversation would lose members', { exact: true }).waitFor();
+    await alice.getByText('quinn would be removed (out of 3 members)').waitFor();
     // The draft outlives the way to the cases, without which nothing can be rehearsed.
-    await alice.getByRole('button', { name: 'What would it have stopped?' }).click();
-    await alice.getByRole('link', { name: 'You have no such case yet' }).click();
-    await alice.getByRole('textbox', { name: 'The rule book' }).waitFor({ state: 'detached' });
+    await alice.getByRole('button', { name: 'Dry run', exact: true }).click();
+    await alice.getByRole('link', { name: 'You need a case first' }).click();
+    await alice.getByRole('textbox', { name: 'Policy text' }).waitFor({ state: 'detached' });
     await alice.goBack();
-    await alice.getByRole('button', { name: 'Propose' }).click();
-    await alice.getByText('Proposed, and not in force').waitFor();
+    await alice.getByRole('button', { name: 'Submit for approval' }).click();
+    await alice.getByText('Proposed, not active').waitFor();
     const olga = await people.sit('olga', { path: '/people' });
-    await olga.getByRole('link', { name: 'Show it' }).click();
+    await olga.getByRole('link', { name: 'View details' }).click();
     await olga.getByText('Research is busy').waitFor();
-    await olga.getByRole('button', { name: 'Agree' }).click();
-    await olga.getByText('In force since').waitFor();
-    await olga.getByRole('button', { name: 'Whose rules have ended?' }).click();
-    await olga.getByText('nobody has left a group or zone').waitFor();
+    await olga.getByRole('button', { name: 'Approve', exact: true }).click();
+    await olga.getByText('Active since').waitFor();
+    await olga.getByRole('button', { name: 'Show users no longer covered' }).click();
+    await olga.getByText('no user has left a group or zone').waitFor();
 
     const seller = await people.sit('pia', { path: `/rooms/${room}` });
     await seller.getByRole('button', { name: '2 members' }).waitFor();
-    await seller.getByText("Your company's rules took quinn out of this room").waitFor();
+    await seller.getByText('quinn was removed from this room by company policy').waitFor();
     const parted = await people.sit('quinn', { path: `/rooms/${room}` });
     await parted.getByText('Here I am').waitFor();
-    await parted.getByText('You are not in this room any more').waitFor();
+    await parted.getByText('You are no longer a member of this room').waitFor();
     // Nor can a third person bring the two together.
     await button(olga, 'New message').click();
     for (const name of ['pia', 'quinn', 'alice']) await pick(olga, name);
-    await button(olga, 'Start writing').click();
-    const leftOut = olga.getByRole('dialog', { name: 'Not everybody could be added' });
+    await button(olga, 'Start conversation').click();
+    const leftOut = olga.getByRole('dialog', { name: "Some people couldn't be added" });
     await leftOut
       .locator('li', { hasText: /pia|quinn/ })
       .getByText('approved contact')
       .waitFor();
-    await button(leftOut, 'Go on').click();
+    await button(leftOut, 'Continue').click();
     await olga.getByRole('heading', { name: /^alice, (pia|quinn)$/ }).waitFor();
 
     await seller.getByRole('button', { name: 'About quinn' }).click();
-    await seller.getByRole('button', { name: 'Write', exact: true }).click();
-    const dialog = seller.getByRole('dialog', { name: 'Ask to talk to quinn' });
+    await seller.getByRole('button', { name: 'Message', exact: true }).click();
+    const dialog = seller.getByRole('dialog', { name: 'Request approval to message quinn' });
     await dialog.getByText('Research is busy').waitFor();
-    await dialog.getByLabel('Why').fill('The offer of Tuesday');
-    await dialog.getByRole('button', { name: 'Ask' }).click();
+    await dialog.getByLabel('Reason').fill('The offer of Tuesday');
+    await dialog.getByRole('button', { name: 'Send request' }).click();
     await dialog.waitFor({ state: 'detached' });
 
     await alice.goto('/contacts');
     await alice.getByText('The offer of Tuesday').waitFor();
-    await alice.getByRole('button', { name: 'Agree' }).click();
+    await alice.getByRole('button', { name: 'Approve', exact: true }).click();
     await alice.getByText('Approved by alice').waitFor();
     await cluster.call('alice', 'PolicyService/AllowContact', { person: quinn, room });
     await alice.reload();
     const inRoom = alice.locator('.lines li', { hasText: 'all of us' });
-    await inRoom.getByRole('button', { name: 'End', exact: true }).click();
+    await inRoom.getByRole('button', { name: 'Revoke', exact: true }).click();
     await inRoom.waitFor({ state: 'detached' });
-    await seller.getByRole('button', { name: 'Write', exact: true }).click();
-    await seller.getByRole('textbox', { name: 'Write to quinn' }).waitFor();
+    await seller.getByRole('button', { name: 'Message', exact: true }).click();
+    await seller.getByRole('textbox', { name: 'Message quinn' }).waitFor();
     await Promise.all([alice, olga, seller, parted].map(page => page.context().close()));
   });
 }

@@ -42,14 +42,14 @@ export function faults(world: () => { cluster: Cluster; people: People }): void 
     await hears(alice, 'before');
     for (const router of ['router1', 'router2']) cluster.command('kill', router);
     await write(alice, 'into the void');
-    await alice.getByText('One message waits').waitFor();
+    await alice.getByText('offline. 1 message will be sent').waitFor();
     await untilKept(alice, 'last', 'cut off');
     await untilKept(alice, 'unsent', 'into the void');
     await alice.reload();
     await hears(alice, 'before');
     await alice.locator('.unsent', { hasText: 'into the void' }).waitFor();
     await write(alice, 'and once more');
-    await alice.getByText('2 messages wait').waitFor();
+    await alice.getByText('offline. 2 messages will be sent').waitFor();
     for (const router of ['router1', 'router2']) cluster.command('restart', router);
     await hears(alice, 'and once more');
     assert.deepEqual(await textsOf(alice, ''), ['before', 'into the void', 'and once more']);

@@ -40,29 +40,29 @@ export function files(world: () => { cluster: Cluster; people: People }): void {
         { name: 'plan.bin', mimeType: 'application/octet-stream', buffer: large },
         { name: 'site.png', mimeType: 'image/png', buffer: picture },
       ]);
-    await alice.getByText('Waits for the connection').first().waitFor();
+    await alice.getByText('Waiting for connection').first().waitFor();
     await write(alice, 'The plan, and how it looks');
-    await alice.getByText('goes out by itself').waitFor();
+    await alice.getByText('Sends when the upload finishes').waitFor();
     await alice.evaluate(filesAreStored);
     await alice.reload();
-    await alice.getByText('goes out by itself').waitFor();
+    await alice.getByText('Sends when the upload finishes').waitFor();
     assert.equal(await field(alice).inputValue(), 'The plan, and how it looks');
     await alice.unroute('**/v1/files/*');
 
     await bob.getByRole('img', { name: 'site.png' }).waitFor();
     await bob.locator('.message', { hasText: 'The plan, and how it looks' }).waitFor();
     const saved = bob.waitForEvent('download');
-    await bob.getByRole('button', { name: 'Save plan.bin' }).click();
+    await bob.getByRole('button', { name: 'Download plan.bin' }).click();
     const got = await saved;
     assert.equal(got.suggestedFilename(), 'plan.bin');
     assert.equal(hash(await readFile(await got.path())), hash(large));
     assert.equal(await field(alice).inputValue(), '');
 
     // The room's list has them too, for as long as their message is there.
-    await bob.getByRole('button', { name: 'Files shared here', exact: true }).click();
+    await bob.getByRole('button', { name: 'Shared files', exact: true }).click();
     await bob.locator('.room-files').getByRole('img', { name: 'site.png' }).waitFor();
     await bob.locator('.room-files a').press('Tab');
-    await bob.locator('[aria-label="Save plan.bin"]:focus').waitFor();
+    await bob.locator('[aria-label="Download plan.bin"]:focus').waitFor();
     const targetSeq = await bob.locator('.message').getAttribute('data-seq');
     await cluster.call('alice', 'MessageService/RedactMessage', { room: path.split('/')[2], targetSeq });
     await bob.getByText('No files yet').waitFor();

@@ -133,7 +133,7 @@ export function firefox(world: () => { cluster: Cluster }): void {
       await dave.click(`${MESSAGE} .text`, 'the cuckoo?');
       await dave.click('.tools button', '👍');
       await dave.shows('.reactions button', '👍');
-      await dave.click('.tools [aria-label="Reply in a thread"]');
+      await dave.click('.tools [aria-label="Reply in thread"]');
       await dave.click('.thread textarea');
       await dave.type(`twice${ENTER}`);
       await dave.shows(`.thread ${MESSAGE}`, 'twice');

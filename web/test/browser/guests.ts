@@ -13,9 +13,9 @@ export function guests(world: () => { cluster: Cluster; people: People }): void 
       await alice.getByLabel('Name', { exact: true }).fill('Gus');
       await alice.getByLabel('E-mail').fill('gus@partner.example');
       await alice.getByRole('radio', { name: /^Customers and partners/ }).check();
-      await alice.getByLabel('Address at which they sign in').fill(company.address);
-      await alice.getByRole('button', { name: 'Make a link' }).click();
-      const gus = await people.sit('', { path: await alice.getByLabel('Send this link to them').inputValue() });
+      await alice.getByLabel('Sign-in URL').fill(company.address);
+      await alice.getByRole('button', { name: 'Create link' }).click();
+      const gus = await people.sit('', { path: await alice.getByLabel('Send this link to the new user').inputValue() });
       await gus.getByLabel('Password').fill('a sentence to remember');
       await gus.getByRole('button', { name: 'Join' }).click();
       await gus.getByText('sign in at the address that you were given').waitFor();

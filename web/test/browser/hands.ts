@@ -28,7 +28,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await sees(lea.locator('.message[data-seq="5"]'));
     assert.ok((await cluster.unread('lea', room)) > 350);
 
-    await lea.getByRole('button', { name: 'To the newest' }).click();
+    await lea.getByRole('button', { name: 'Jump to latest' }).click();
     await lea.locator('.room-link[aria-current]:not(.unread)').waitFor();
     assert.equal(await cluster.unread('lea', room), 0);
     await lea.context().close();

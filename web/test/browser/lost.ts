@@ -49,7 +49,7 @@ export function lost(world: () => { cluster: Cluster; people: People }): void {
 
     await ida.route('**/assets/*.js', route => route.fulfill({ status: 404 }));
     await ida.getByRole('link', { name: 'Inbox' }).click();
-    await ida.getByRole('button', { name: 'Load again' }).waitFor();
+    await ida.getByRole('button', { name: 'Reload' }).waitFor();
     await ida.context().close();
   });
 }

@@ -22,27 +22,29 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
       await cluster.say('mallory', room, text).catch(() => undefined);
     }
     const alice = await people.sit('alice');
-    await alice.getByRole('link', { name: 'What waits' }).click();
-    await alice.locator('.health.bad', { hasText: 'No schedule of backups has reported' }).waitFor();
-    const stopped = alice.locator('.acts li', { hasText: /mallory sent the same link to \d+ talks: prizes.example/ });
-    await stopped.getByRole('button', { name: 'Let it go on' }).click();
+    await alice.getByRole('link', { name: 'Pending tasks' }).click();
+    await alice.locator('.health.bad', { hasText: 'No backup schedule detected' }).waitFor();
+    const stopped = alice.locator('.acts li', {
+      hasText: /mallory sent the same link to \d+ conversations: prizes.example/,
+    });
+    await stopped.getByRole('button', { name: 'Unblock' }).click();
     await stopped.waitFor({ state: 'detached' });
 
     const asked = alice.locator('.lines li', { hasText: 'The price of May' });
-    await asked.getByText('Nobody signs in as “quin@example.com”').waitFor();
-    await asked.getByRole('button', { name: 'Choose who is meant' }).click();
+    await asked.getByText('No account has the user name “quin@example.com”').waitFor();
+    await asked.getByRole('button', { name: 'Select user' }).click();
     await alice.getByRole('combobox').fill('quinn');
     await alice.getByRole('option', { name: 'quinn' }).click();
     await asked.waitFor({ state: 'detached' });
 
     await alice.goto('/contacts');
     const contact = alice.locator('.lines li', { hasText: /pia · quinn|quinn · pia/ });
-    await contact.getByRole('button', { name: 'Change the end' }).click();
-    await alice.getByLabel('The last day').fill('2099-05-31');
+    await contact.getByRole('button', { name: 'Change expiry date' }).click();
+    await alice.getByLabel('Valid until').fill('2099-05-31');
     await alice.getByRole('button', { name: 'Save' }).click();
     await contact
-      .getByText('ends 1 Jun 2099')
-      .or(contact.getByText(/ends .*2099/))
+      .getByText('expires 1 Jun 2099')
+      .or(contact.getByText(/expires .*2099/))
       .first()
       .waitFor();
     await alice.context().close();
@@ -53,7 +55,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     const room = await cluster.room('flood', ['pia'], { visibility: 'VISIBILITY_PRIVATE' });
     await Promise.all(Array.from({ length: 10 }, (_, at) => cluster.say('pia', room, `line ${at}`)));
     const alice = await people.sit('alice', { path: '/cluster' });
-    await alice.getByRole('button', { name: 'Count now' }).click();
+    await alice.getByRole('button', { name: 'Show activity' }).click();
     await alice
       .locator('.lines li', { hasText: /[\d,]{2,} messages/ })
       .first()
@@ -63,7 +65,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
 
   test('operators see what storage will cost in three years, with files and backups', async () => {
     const alice = await world().people.sit('alice', { path: '/cluster' });
-    await alice.getByRole('button', { name: 'Measure it' }).click();
+    await alice.getByRole('button', { name: 'Calculate' }).click();
     await alice.getByRole('row', { name: /^Backups/ }).waitFor();
     await alice.getByRole('row', { name: /^Files/ }).waitFor();
     await alice.context().close();
@@ -73,10 +75,15 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     const { people } = world();
     const alice = await people.sit('alice', { path: '/rules' });
     const row = alice.getByRole('row', { name: /^sales/ });
-    await row.getByRole('button', { name: 'If approved' }).last().click();
-    await alice.getByText('sales and research: they may talk once somebody has approved it').waitFor();
+    await row.getByRole('button', { name: 'Needs approval' }).last().click();
+    await alice.getByText('sales and research: messaging requires approval').waitFor();
     await alice.getByText('(rule “Sales and research”)').waitFor();
-    assert.deepEqual(await row.getByRole('button').allInnerTexts(), ['Yes', 'If approved', 'If approved', 'Yes']);
+    assert.deepEqual(await row.getByRole('button').allInnerTexts(), [
+      'Allowed',
+      'Needs approval',
+      'Needs approval',
+      'Allowed',
+    ]);
     await alice.context().close();
   });
 
@@ -89,9 +96,9 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
       await alice.getByLabel('Name', { exact: true }).fill('Dana Ortiz');
       await alice.getByLabel('E-mail').fill('dana@partner.example');
       await alice.getByRole('radio', { name: /^Customers and partners/ }).check();
-      await alice.getByLabel('Address at which they sign in').fill(company.address);
-      await alice.getByRole('button', { name: 'Make a link' }).click();
-      const link = await alice.getByLabel('Send this link to them').inputValue();
+      await alice.getByLabel('Sign-in URL').fill(company.address);
+      await alice.getByRole('button', { name: 'Create link' }).click();
+      const link = await alice.getByLabel('Send this link to the new user').inputValue();
       await alice.getByRole('button', { name: 'Close' }).click();
 
       const dana = await people.sit('', { path: link });
@@ -102,10 +109,10 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
       await alice.getByRole('button', { name: 'Customers and partners' }).click();
       const guest = alice.locator('.lines li', { hasText: 'Dana Ortiz' });
       await guest.getByText('No approved contact').waitFor();
-      await alice.getByRole('button', { name: 'Everybody' }).click();
+      await alice.getByRole('button', { name: 'All users' }).click();
       await alice.getByRole('searchbox').fill('pia');
-      await alice.getByRole('button', { name: 'Change pia' }).click();
-      await alice.getByRole('menuitem', { name: 'Change where they belong' }).click();
+      await alice.getByRole('button', { name: 'Manage pia' }).click();
+      await alice.getByRole('menuitem', { name: 'Change zone' }).click();
       await alice.getByRole('radio', { name: /^Customer service/ }).check();
       await alice.getByRole('button', { name: 'Save' }).click();
       await alice.locator('.lines li', { hasText: 'pia' }).getByText('Customer service').waitFor();

@@ -68,7 +68,7 @@ export class People {
   }
 }
 
-export const field = (page: Page): Locator => page.getByRole('textbox', { name: /^Write to/ });
+export const field = (page: Page): Locator => page.getByRole('textbox', { name: /^Message ./ });
 
 export async function write(page: Page, text: string): Promise<void> {
   await field(page).fill(text);

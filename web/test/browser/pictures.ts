@@ -67,8 +67,8 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
     act: async page => {
       // The profile and the rooms come from the server, after the rest of the page.
       await page.getByLabel('Time zone').waitFor();
-      await page.getByRole('button', { name: 'Choose a picture' }).waitFor();
-      await page.getByText('came in with a token').waitFor();
+      await page.getByRole('button', { name: 'Choose image' }).waitFor();
+      await page.getByText('using an access token').waitFor();
       await page.getByText('site visits').waitFor({ state: 'attached' });
     },
   },
@@ -77,8 +77,8 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
     looks: ['dark', 'phone'],
     path: () => '/cluster',
     act: async page => {
-      await page.getByRole('button', { name: 'Count now' }).waitFor();
-      await page.getByText('All is well').waitFor();
+      await page.getByRole('button', { name: 'Show activity' }).waitFor();
+      await page.getByText('Cluster is healthy').waitFor();
     },
     person: 'alice',
   },

@@ -49,58 +49,58 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
 
     const alice = await people.sit('alice', { path: '/record/cases' });
     await alice.getByRole('button', { name: 'Open a case' }).click();
-    await alice.getByLabel('Number').fill('2026-014');
-    await alice.getByLabel('What it is about').fill('An offer');
-    await alice.getByRole('button', { name: 'Open', exact: true }).click();
-    await alice.getByRole('button', { name: 'Let somebody read' }).click();
-    await alice.getByRole('combobox', { name: 'Find somebody by name' }).fill('erin');
+    await alice.getByLabel('Case number').fill('2026-014');
+    await alice.getByLabel('Title').fill('An offer');
+    await alice.getByRole('button', { name: 'Create', exact: true }).click();
+    await alice.getByRole('button', { name: 'Grant access' }).click();
+    await alice.getByRole('combobox', { name: 'Find people' }).fill('erin');
     await alice.getByRole('option', { name: 'erin' }).click();
     await alice.getByRole('button', { name: '+ Room' }).click();
     await alice.getByRole('combobox', { name: /^Find a room/ }).fill(`/rooms/${room}`);
     await alice.keyboard.press('Enter');
-    await alice.getByRole('button', { name: 'Ask for it' }).click();
-    await alice.getByText('Waits for a second yes', { exact: true }).waitFor();
+    await alice.getByRole('button', { name: 'Request approval' }).click();
+    await alice.getByText('Pending approval', { exact: true }).waitFor();
 
     const dana = await people.sit('dana', { path: '/people' });
-    await dana.getByText('wants somebody to read messages').waitFor();
-    await dana.getByRole('button', { name: 'Agree' }).click();
-    await dana.getByText('wants somebody to read messages').waitFor({ state: 'detached' });
+    await dana.getByText('wants to grant an auditor access').waitFor();
+    await dana.getByRole('button', { name: 'Approve', exact: true }).click();
+    await dana.getByText('wants to grant an auditor access').waitFor({ state: 'detached' });
 
     const erin = await people.sit('erin', { path: '/record' });
-    await erin.getByLabel('What you are looking for').fill('the price of Tuesday');
-    await erin.getByRole('button', { name: 'Begin' }).click();
+    await erin.getByLabel('Reason for access').fill('the price of Tuesday');
+    await erin.getByRole('button', { name: 'Start session' }).click();
     // What was changed and deleted is found as well, and leads to its place.
-    await erin.getByRole('searchbox', { name: /^Search all texts/ }).fill('writing');
+    await erin.getByRole('searchbox', { name: /^Search all messages/ }).fill('writing');
     await erin.getByRole('button', { name: 'Search', exact: true }).click();
     await erin.getByRole('checkbox', { name: /carol in offers/ }).check();
-    await erin.getByRole('button', { name: 'Collect this message' }).click();
-    await erin.getByLabel('Collection').fill('For the court');
-    await erin.getByLabel('Why it matters').fill('Carol knew');
-    await erin.getByRole('dialog').getByRole('button', { name: 'Collect', exact: true }).click();
+    await erin.getByRole('button', { name: 'Add 1 message to collection' }).click();
+    await erin.getByRole('dialog').getByLabel('Collection').fill('For the court');
+    await erin.getByRole('dialog').getByLabel('Note').fill('Carol knew');
+    await erin.getByRole('dialog').getByRole('button', { name: 'Add', exact: true }).click();
     await erin.getByRole('link', { name: /Not in writing/ }).click();
     await erin.locator('.message:focus', { hasText: 'Not in writing' }).waitFor();
-    await erin.getByRole('button', { name: 'All that was ever written' }).click();
+    await erin.getByRole('button', { name: 'Full history' }).click();
     const changed = erin.locator('.message', { hasText: '12,400' });
-    await changed.getByRole('button', { name: 'Show all its versions' }).click();
+    await changed.getByRole('button', { name: 'Show edit history' }).click();
     await changed.getByText('It costs 11,900').waitFor();
     assert.match(await changed.locator('header time').innerText(), / GMT\+[12]$/);
     const deleted = erin.locator('.message', { hasText: 'Deleted' });
-    await deleted.getByRole('button', { name: 'Show all its versions' }).click();
+    await deleted.getByRole('button', { name: 'Show edit history' }).click();
     await deleted.getByText('Not in writing, please').waitFor();
-    await erin.getByRole('complementary', { name: '2 people were there' }).getByText('carol').waitFor();
+    await erin.getByRole('complementary', { name: '2 members at that time' }).getByText('carol').waitFor();
 
     await erin.goBack();
     await erin.getByRole('link', { name: 'Collections' }).click();
     await erin.getByRole('link', { name: 'For the court' }).click();
     await erin.getByText('Carol knew').waitFor();
     await erin.getByTitle(room).getByText('offers').waitFor();
-    await erin.getByRole('button', { name: 'Who could read it' }).click();
+    await erin.getByRole('button', { name: 'Who had access' }).click();
     await erin
-      .getByRole('list', { name: 'Who could read it' })
+      .getByRole('list', { name: 'Who had access' })
       .getByText(await cluster.person('bob'))
       .waitFor();
     await erin.getByRole('checkbox', { name: /^RSMF/ }).check();
-    await erin.getByLabel('Production numbers begin with').fill('ACME');
+    await erin.getByLabel('Production number prefix').fill('ACME');
     await erin.getByText(`'For the court' --folder ./export --format html,rsmf --files --numbers ACME`).waitFor();
     const saved = erin.waitForEvent('download');
     await erin.getByRole('button', { name: 'Export', exact: true }).click();
@@ -112,18 +112,18 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     const scope = { case: '2026-014', auditor: await cluster.person('erin'), extent: { rooms: [invoices] }, ends };
     const { act } = await cluster.call<{ act: { id: string } }>('alice', 'AuditService/AskScope', scope);
     await cluster.call('dana', 'AccountService/ConfirmAct', { id: act.id });
-    await erin.getByRole('link', { name: 'Talks', exact: true }).click();
-    await erin.getByRole('button', { name: 'End', exact: true }).click();
-    await erin.getByLabel('What you are looking for').fill('who paid');
-    await erin.getByRole('button', { name: 'Begin' }).click();
+    await erin.getByRole('link', { name: 'Conversations', exact: true }).click();
+    await erin.getByRole('button', { name: 'End session', exact: true }).click();
+    await erin.getByLabel('Reason for access').fill('who paid');
+    await erin.getByRole('button', { name: 'Start session' }).click();
     await erin.getByRole('link', { name: 'invoices' }).waitFor();
 
-    await alice.getByRole('link', { name: 'Looks' }).click();
+    await alice.getByRole('link', { name: 'Access log' }).click();
     await alice.getByText('the price of Tuesday').first().waitFor();
     await alice.getByText('who paid').first().waitFor();
     await alice.getByTitle(room).first().waitFor();
-    await alice.getByRole('link', { name: 'Proof' }).click();
-    await alice.getByText('From now on it also notices').waitFor();
+    await alice.getByRole('link', { name: 'Integrity' }).click();
+    await alice.getByText('Future checks in this browser will detect').waitFor();
     await alice.getByRole('button', { name: 'Check again' }).click();
     await alice.getByText('is unchanged').waitFor();
     await Promise.all([alice, dana, erin].map(page => page.context().close()));
@@ -143,14 +143,14 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await cluster.call('dana', 'AccountService/ConfirmAct', { id: act.id });
 
     const erin = await people.sit('erin', { path: `/record/talks/${room}` });
-    await erin.getByLabel('What you are looking for').fill('the new rules');
-    await erin.getByRole('button', { name: 'Begin' }).click();
+    await erin.getByLabel('Reason for access').fill('the new rules');
+    await erin.getByRole('button', { name: 'Start session' }).click();
     await erin.getByRole('heading', { name: 'travel rules' }).waitFor();
-    await erin.getByRole('button', { name: 'Who has confirmed it' }).click();
+    await erin.getByRole('button', { name: 'View confirmations' }).click();
     const answers = erin.getByRole('table', { name: 'Confirmed by 1 of 2' });
     await answers.getByRole('row', { name: /carol.*GMT/ }).waitFor();
     await answers.getByRole('row', { name: /dana.*Not confirmed/ }).waitFor();
-    await erin.locator('.message', { hasText: 'No taxis either' }).getByText('No other member sees this').waitFor();
+    await erin.locator('.message', { hasText: 'No taxis either' }).getByText("Other members can't see this").waitFor();
     await erin.context().close();
   });
 
@@ -159,8 +159,8 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await cluster.say('erin', await cluster.room('own notes', ['erin']), 'The offer looks odd');
     const page = await people.sit('', { path: '/record' });
     await page.getByRole('button', { name: 'Continue as erin' }).click();
-    await page.getByLabel('What you are looking for').fill('who knew');
-    await page.getByRole('button', { name: 'Begin' }).click();
+    await page.getByLabel('Reason for access').fill('who knew');
+    await page.getByRole('button', { name: 'Start session' }).click();
     await page.getByRole('link', { name: 'offers', exact: true }).waitFor();
     await page.getByRole('link', { name: 'own notes' }).click();
     await hears(page, 'looks odd');
@@ -169,7 +169,7 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await page.getByRole('button', { name: 'Continue as carol' }).click();
     await page.getByRole('button', { name: 'carol', exact: true }).waitFor();
     await page.goBack();
-    await page.getByText('You work on no case').waitFor();
+    await page.getByText('No cases assigned to you').waitFor();
     await page.context().close();
   });
 }
@@ -190,7 +190,7 @@ export function erasure(world: () => { cluster: Cluster; people: People }): void
     await cluster.call('alice', 'AuditService/EraseMessages', { room, seqs: [String(seq)], ground });
     await bob.goBack();
     await bob.getByText(`alice erased a message on request: ${ground}`).waitFor();
-    await bob.getByText('What stood here was erased on request').waitFor();
+    await bob.getByText('This content was erased on request').waitFor();
     assert.equal(await bob.getByText('My diagnosis').count(), 0);
     const kept = await keptMessages(bob);
     assert.ok(kept.includes('Lunch?') && !kept.includes('diagnosis'), kept);
@@ -209,7 +209,7 @@ export function notice(world: () => { cluster: Cluster; people: People }): void 
     await cluster.call('alice', 'AuditService/PublishNotice', { text, address: cluster.address(0) });
     await bob.reload();
     await bob.getByText('seven years').waitFor();
-    await bob.getByRole('button', { name: 'I have read this' }).click();
+    await bob.getByRole('button', { name: 'I have read and accept this notice' }).click();
     await field(bob).press('Enter');
     await bob.locator('.message[data-seq]', { hasText: 'half a thought' }).waitFor();
     await bob.context().close();

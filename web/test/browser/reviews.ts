@@ -42,28 +42,28 @@ export function reviews(world: () => { cluster: Cluster; people: People }): void
     while (await passes());
 
     const writer = await people.sit('rita', { path: `/rooms/${room}` });
-    const asks = writer.getByText('This looks like a card. Send it all the same?');
+    const asks = writer.getByText('This looks like a card. Send anyway?');
     await write(writer, 'My card: 4111 1111 1111 1111');
     await asks.waitFor();
-    await writer.getByRole('button', { name: 'Send it', exact: true }).click();
+    await writer.getByRole('button', { name: 'Send anyway', exact: true }).click();
     await hears(writer, 'My card');
     await write(writer, 'Project Falcon begins');
     await writer.getByText('Compliance looks at it first').waitFor();
 
     const operator = await people.sit('olga', { path: '/waits' });
-    await operator.getByText('One message waits until a reviewer lets it through').waitFor();
+    await operator.getByText('1 message is held for review').waitFor();
 
     const reviewer = await people.sit('vera', { path: '/record/reviews' });
-    await reviewer.getByLabel('What you are looking for').fill('the week’s reviews');
-    await reviewer.getByRole('button', { name: 'Begin' }).click();
+    await reviewer.getByLabel('Reason for access').fill('the week’s reviews');
+    await reviewer.getByRole('button', { name: 'Start session' }).click();
     await reviewer.getByText('My card').waitFor();
-    await reviewer.locator('.held').getByLabel('Why, for the record').fill('It is announced today');
-    await reviewer.getByRole('button', { name: 'Let it through' }).click();
+    await reviewer.locator('.held').getByLabel('Reason for your decision').fill('It is announced today');
+    await reviewer.getByRole('button', { name: 'Release', exact: true }).click();
     await hears(writer, 'Project Falcon begins');
     await writer.getByText('Compliance looks at it first').waitFor({ state: 'detached' });
-    await reviewer.getByRole('link', { name: 'Talks', exact: true }).click();
+    await reviewer.getByRole('link', { name: 'Conversations', exact: true }).click();
     await reviewer.getByRole('link', { name: 'deals' }).click();
-    await reviewer.getByText(/^Written on .* held for review, and let through by vera/).waitFor();
+    await reviewer.getByText(/^Written on .* held for review, and released by vera/).waitFor();
     await Promise.all([writer, reviewer, operator].map(page => page.context().close()));
   });
 }

@@ -33,13 +33,13 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     const room = await cluster.room('later', ['sina', 'bob']);
     await cluster.say('bob', room, 'Sign the lease');
     const phone = await people.sit('sina', { path: '/saved', router: 1, ...PHONE });
-    await phone.getByText('Nothing is saved').waitFor();
+    await phone.getByText('No saved messages').waitFor();
     const desk = await people.sit('sina', { path: `/rooms/${room}` });
     await hears(desk, 'Sign the lease');
     const tab = await desk.context().newPage();
     await tab.addInitScript(token => sessionStorage.setItem('hansard.token', token), cluster.token('sina'));
     await tab.goto('/saved');
-    await tab.getByText('Nothing is saved').waitFor();
+    await tab.getByText('No saved messages').waitFor();
 
     const press = async (key: string, selector: string, hasText = ''): Promise<void> => {
       await desk.keyboard.press(key);
@@ -71,7 +71,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
 
     await button(phone, 'Change reminder').tap();
     const time = phone.getByLabel('Or choose a date and time');
-    await phone.getByText('Time zone: Europe/Berlin. No e-mail will come.').waitFor();
+    await phone.getByText('Time zone: Europe/Berlin. No e-mail will be sent.').waitFor();
     await time.fill('2020-01-01T09:00');
     await button(phone, 'Remind me').tap();
     await phone.getByRole('alert').getByText('That time has passed').waitFor();
@@ -82,7 +82,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     assert.equal(Date.parse(messages[0]?.remindAt ?? ''), Date.parse('2099-07-01T07:30:00Z'), 'the time is local');
 
     await button(phone, 'Remove from saved').tap();
-    await phone.getByText('Nothing is saved').waitFor();
+    await phone.getByText('No saved messages').waitFor();
     await desk.locator('.saved-mark').waitFor({ state: 'detached' });
     await desk.context().close();
 
@@ -115,10 +115,10 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     const bullet = item(mona, 'stove').locator('li', { hasText: 'tent' });
     assert.equal(await bullet.evaluate(one => getComputedStyle(one).borderTopWidth), '0px');
     await button(mona, 'Remind me').click();
-    await mona.getByText('An e-mail goes to mona@example.com too').waitFor();
+    await mona.getByText('also get an e-mail at mona@example.com').waitFor();
 
     await mona.goto('/settings');
-    const box = mona.getByLabel('E-mails: reminders');
+    const box = mona.getByLabel('E-mail me about reminders');
     const stored = async (): Promise<{ off?: boolean }> =>
       (await cluster.call<{ digest: object }>('mona', 'AccountService/GetAccount')).digest;
     await box.uncheck();
@@ -126,7 +126,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     assert.equal((await stored()).off, true);
     await link(mona).click();
     await button(mona, 'Remind me').click();
-    await mona.getByText('No e-mail will come').waitFor();
+    await mona.getByText('No e-mail will be sent').waitFor();
 
     await mona.goto('/settings');
     await box.waitFor();

@@ -32,7 +32,7 @@ export function search(world: () => { cluster: Cluster; people: People }): void 
     await alice.keyboard.type('heron*');
     await alice.getByRole('option', { name: 'Search messages for' }).waitFor();
     await alice.keyboard.press('Enter');
-    const hits = alice.getByRole('list', { name: 'What was found' }).getByRole('link');
+    const hits = alice.getByRole('list', { name: 'Search results' }).getByRole('link');
     await hits.nth(1).waitFor();
     assert.deepEqual(await hits.first().locator('mark').allInnerTexts(), ['herons', 'heron', 'heron']);
 
@@ -42,16 +42,16 @@ export function search(world: () => { cluster: Cluster; people: People }): void 
     await alice.keyboard.press('Enter');
     await hears(alice, 'stands in the pond');
     await alice.locator('.message:focus', { hasText: 'stands in the pond' }).waitFor();
-    await alice.getByRole('link', { name: 'Back to what was found' }).press('Enter');
+    await alice.getByRole('link', { name: 'Back to results' }).press('Enter');
     await hits.nth(1).waitFor();
     await alice.locator('.hits a:focus').waitFor();
     assert.match(await focused(alice), /The heron stands/);
 
     await alice.getByRole('button', { name: 'Mentions me' }).click();
-    await alice.getByText('Nothing found').waitFor();
+    await alice.getByText('No results').waitFor();
     await alice.getByRole('button', { name: 'Mentions me' }).click();
     await alice.getByRole('button', { name: 'From', exact: true }).click();
-    await alice.getByRole('combobox', { name: 'Find somebody by name' }).fill('bob');
+    await alice.getByRole('combobox', { name: 'Find people' }).fill('bob');
     await alice.getByRole('option', { name: 'bob' }).click();
     await hits.nth(1).waitFor({ state: 'detached' });
     assert.match(await hits.first().innerText(), /bob/);

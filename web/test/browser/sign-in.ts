@@ -80,22 +80,22 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
     const page = await people.sit('', { baseURL: named(cluster.address(0)), path: '/settings' });
     await addAuthenticator(page);
     await page.getByRole('button', { name: 'Sign in with a passkey' }).click();
-    await page.getByRole('alert').getByText('No passkey was used').waitFor();
+    await page.getByRole('alert').getByText('No passkey was selected').waitFor();
     await page.getByRole('button', { name: 'Continue as dave' }).click();
 
     await page.getByRole('button', { name: 'Add a passkey' }).click();
-    await page.getByLabel('What you call it').fill('Key ring');
+    await page.getByLabel('Passkey name').fill('Key ring');
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     const key = page.locator('.lines li', { hasText: 'Key ring' });
     await key.getByText('Passkey').waitFor();
 
     await signOut(page, 'dave');
     await page.getByRole('button', { name: 'Sign in with a passkey' }).click();
-    await key.getByRole('button', { name: 'End' }).click();
+    await key.getByRole('button', { name: 'Revoke' }).click();
     await key.waitFor({ state: 'detached' });
     await signOut(page, 'dave');
     await page.getByRole('button', { name: 'Sign in with a passkey' }).click();
-    await page.getByRole('alert').getByText('nobody here has this passkey').waitFor();
+    await page.getByRole('alert').getByText('this passkey is not registered').waitFor();
     await page.context().close();
   });
 
@@ -109,8 +109,8 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
         await alice.getByRole('button', { name: 'Invite' }).click();
         await alice.getByLabel('Name', { exact: true }).fill(name);
         await alice.getByLabel('E-mail').fill(`${name}@example.com`);
-        await alice.getByRole('button', { name: 'Make a link' }).click();
-        const link = new URL(await alice.getByLabel('Send this link to them').inputValue());
+        await alice.getByRole('button', { name: 'Create link' }).click();
+        const link = new URL(await alice.getByLabel('Send this link to the new user').inputValue());
         await alice.getByRole('button', { name: 'Close' }).click();
         return link.pathname + link.hash;
       };
@@ -121,10 +121,10 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       await ida.getByLabel('Password').fill('a sentence to remember');
       await ida.getByRole('button', { name: 'Join' }).click();
       await signOut(ida, 'Ida');
-      await ida.getByLabel('Name or e-mail').fill('ida@example.com');
+      await ida.getByLabel('User name or e-mail').fill('ida@example.com');
       await ida.getByLabel('Password').fill('another sentence');
       await ida.getByRole('button', { name: 'Sign in', exact: true }).click();
-      await ida.getByRole('alert').getByText('belong together').waitFor();
+      await ida.getByRole('alert').getByText('incorrect user name or password').waitFor();
       await ida.getByLabel('Password').fill('a sentence to remember');
       await ida.getByRole('button', { name: 'Sign in', exact: true }).click();
       await ida.getByRole('button', { name: 'Ida', exact: true }).waitFor();
@@ -143,7 +143,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       await signOut(raj, 'Raj');
 
       await raj.getByRole('link', { name: 'Continue with the company' }).click();
-      await raj.getByText('identity provider does not answer').waitFor();
+      await raj.getByText('identity provider is unavailable').waitFor();
       await raj.getByRole('link', { name: 'Try again' }).click();
       await raj.getByRole('heading', { name: 'Sign in to Acme' }).waitFor();
       await Promise.all([alice, ida, raj].map(page => page.context().close()));

@@ -16,7 +16,7 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await write(alice, 'Good morning, *Denver*');
     await hears(bob, 'Good morning, Denver');
     await field(bob).pressSequentially('Hi');
-    await alice.getByText('bob is writing').waitFor();
+    await alice.getByText('bob is typing').waitFor();
     await field(bob).press('Enter');
     await hears(alice, 'Hi');
     await hears(bob, 'Hi');
@@ -89,7 +89,7 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     };
     await say(0, 150);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
-    await alice.getByRole('button', { name: 'To the newest' }).click();
+    await alice.getByRole('button', { name: 'Jump to latest' }).click();
     await hears(alice, 'news 149');
     await alice.locator('.room-link[aria-current]:not(.unread)').waitFor();
     await alice.goto('/browse');

@@ -21,7 +21,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     ]);
     await write(alice, 'Who has the key?');
     await bob.locator('.message', { hasText: 'Who has the key?' }).hover();
-    await bob.getByRole('button', { name: 'Reply in a thread' }).click();
+    await bob.getByRole('button', { name: 'Reply in thread' }).click();
     const reply = bob.getByRole('textbox', { name: 'Reply' });
     await reply.fill('I do');
     await reply.press('Enter');
@@ -32,7 +32,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await reply.press('ArrowUp');
     await reply.fill('I do, until noon');
     await reply.press('Enter');
-    await alice.getByRole('button', { name: 'One reply' }).click();
+    await alice.getByRole('button', { name: '1 reply' }).click();
     const beside = alice.getByRole('complementary', { name: 'Thread' });
     await beside.locator('.message', { hasText: 'until noon' }).waitFor();
     await write(alice, 'another matter');
@@ -56,7 +56,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await bob.locator('.thread').getByRole('button', { name: 'More' }).click();
     await bob.getByRole('menuitem', { name: 'Delete' }).click();
     await bob.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
-    await alice.getByRole('button', { name: 'One reply' }).waitFor();
+    await alice.getByRole('button', { name: '1 reply' }).waitFor();
     await Promise.all([alice, bob, carol].map(page => page.context().close()));
   });
 
@@ -84,7 +84,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     const reply = alice.getByRole('textbox', { name: 'Reply' });
     await reply.fill('One more');
     await alice.goto('/drafts');
-    await alice.getByRole('button', { name: 'Go on writing' }).tap();
+    await alice.getByRole('button', { name: 'Edit draft' }).tap();
     assert.equal(await reply.inputValue(), 'One more');
     await alice.context().close();
   });
@@ -105,7 +105,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await alice.getByRole('option', { name: 'bob' }).waitFor();
     await field(alice).press('Escape');
     await field(alice).press('Enter');
-    await alice.getByLabel('Nobody: leave it as text').check();
+    await alice.getByLabel('No one (keep as plain text)').check();
     await alice.keyboard.press('Enter');
 
     await bob.getByText('Ask @Field service and @bo').waitFor();

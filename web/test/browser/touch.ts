@@ -73,7 +73,7 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
     await alice.getByText('pinned a message').waitFor();
     await cluster.readToEnd('alice', room);
     await question.locator('.text').tap();
-    await alice.getByRole('button', { name: 'Reply in a thread' }).tap();
+    await alice.getByRole('button', { name: 'Reply in thread' }).tap();
     const reply = alice.getByRole('textbox', { name: 'Reply' });
     await reply.fill('I do');
     await alice.getByRole('button', { name: 'Send' }).tap();

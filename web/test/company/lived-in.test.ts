@@ -65,9 +65,9 @@ describe('in a lived-in company', () => {
     await isInList('.room-link[aria-current]');
     await carol.locator('.out-of-sight.below').click();
     await carol.locator('.out-of-sight.above').waitFor();
-    await carol.getByRole('button', { name: 'Favourite:' }).click();
+    await carol.getByRole('button', { name: 'Add to favourites' }).click();
     await carol.getByRole('region', { name: 'Favourites' }).getByText(company.busiest.room, { exact: true }).waitFor();
-    await carol.getByRole('button', { name: 'Favourite:' }).click();
+    await carol.getByRole('button', { name: 'Add to favourites' }).click();
     await carol.keyboard.press('Control+k');
     await carol.getByRole('combobox').fill('Bangalore');
     await carol

@@ -26,13 +26,13 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     const carol = await people.open('carol', { router: BANGALORE, path });
     await hears(carol, 'We ship on Friday.');
     await carol.getByRole('button', { name: '4 members' }).click();
-    await carol.getByText('At home in Boston').waitFor();
+    await carol.getByText('Hosted in Boston').waitFor();
     await shoot('home', carol);
     await carol.keyboard.press('Escape');
     await carol.getByRole('button', { name: 'Add a room' }).click();
     await carol.getByRole('menuitem', { name: 'New room' }).click();
     await carol.getByLabel('Name', { exact: true }).fill('everybody');
-    await carol.getByLabel(/^For the whole company/).check();
+    await carol.getByLabel(/^Shared across offices/).check();
     await shoot('new', carol);
     await carol.setViewportSize(PHONE.viewport);
     await shoot('new', carol);
@@ -40,22 +40,22 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await carol.getByRole('button', { name: 'Create', exact: true }).click();
     await carol.getByRole('heading', { name: 'everybody' }).waitFor();
     await carol.getByRole('button', { name: '1 member' }).click();
-    await carol.getByText('For the whole company').waitFor();
+    await carol.getByText('Shared across offices').waitFor();
     await carol.locator(`.room-link[href="${path}"]`).click();
 
     cluster.line('cut', 'bangalore');
     await carol.getByText('Bangalore has been isolated since').waitFor(LINE);
-    await carol.getByText("launch is in Boston, which can't be reached.").waitFor(LINE);
+    await carol.getByText("launch is hosted in Boston, which can't be reached.").waitFor(LINE);
     // Somebody who comes during the cut, by phone and in German.
     const dave = await people.open('dave', { router: BANGALORE, path, ...PHONE, locale: 'de-DE' });
     await hears(dave, 'We ship on Friday.');
     await dave.getByText('Sie sehen den Stand von').waitFor();
     await shoot('away', carol, dave);
 
-    await carol.getByRole('button', { name: 'Talk on here' }).press('Enter');
-    await carol.getByText('A branch of launch').waitFor();
+    await carol.getByRole('button', { name: 'Continue in a branch room' }).press('Enter');
+    await carol.getByText('This is a branch of launch').waitFor();
     await write(carol, 'Monday is safer.');
-    await dave.getByRole('button', { name: 'Hier weiterreden' }).tap();
+    await dave.getByRole('button', { name: 'Im Ausweichraum fortsetzen' }).tap();
     await hears(dave, 'Monday is safer.');
     await carol.getByText('dave joined').waitFor();
     await shoot('branch', carol, dave);
@@ -66,15 +66,15 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await carol.getByRole('link', { name: 'Go to launch' }).click();
     await carol.getByText('Still Friday.').waitFor(LINE);
     const erin = await people.open('erin', { path, ...PHONE });
-    await erin.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
-    await carol.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
+    await erin.getByRole('button', { name: 'Open branch room' }).waitFor(LINE);
+    await carol.getByRole('button', { name: 'Open branch room' }).waitFor(LINE);
     await carol.getByText('has been isolated').waitFor({ ...LINE, state: 'detached' });
     await shoot('link', carol, erin);
-    await erin.getByRole('button', { name: 'Open the branch' }).tap();
+    await erin.getByRole('button', { name: 'Open branch room' }).tap();
     await hears(erin, 'Monday is safer.');
-    await carol.locator('.system', { hasText: 'talk went on in' }).press('ArrowRight');
+    await carol.locator('.system', { hasText: 'the conversation continued in' }).press('ArrowRight');
     await carol.keyboard.press('Enter');
-    await carol.getByText('A branch of launch, which can be reached again.').waitFor();
+    await carol.getByText('This is a branch of launch, which is available again.').waitFor();
     await shoot('back', carol, erin);
     assert.deepEqual(people.faults, []);
   } catch (error) {
@@ -143,7 +143,7 @@ test('provisional messages become final after a partition, and are resent once a
     await hears(carol, 'This message was deleted.');
     await carol.getByRole('button', { name: '3 members' }).click();
     await carol.locator('.people li', { hasText: 'erin' }).getByText('⋯').click();
-    await carol.getByRole('menuitem', { name: 'Remove from this room' }).click();
+    await carol.getByRole('menuitem', { name: 'Remove from room' }).click();
     await carol.getByText('The Boston office has not received this change.').waitFor();
     await shoot('unreached', carol);
     await carol.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
@@ -157,7 +157,7 @@ test('provisional messages become final after a partition, and are resent once a
     const notice = /Messages written in the Bangalore office between .*\d.* and .* may be lost\./;
     await operator.getByText(notice).waitFor(LINE);
     await shoot('approve', operator);
-    await operator.getByRole('button', { name: 'Agree' }).click();
+    await operator.getByRole('button', { name: 'Approve', exact: true }).click();
     await carol.getByText(notice).waitFor(LINE);
     await operator.context().close();
     await carol.locator('.row:has(.restored) ~ .row', { hasText: 'carol removed erin' }).waitFor(LINE);

@@ -16,7 +16,7 @@ import { attach, type Device } from './device.ts';
 import { PushService } from './service.ts';
 import { until } from './until.ts';
 
-const IS_ON = 'This device is notified';
+const IS_ON = 'This device receives notifications';
 let cluster: Cluster;
 let people: People;
 let service: PushService;
@@ -27,7 +27,7 @@ async function switchOn(name: string): Promise<{ page: Page; device: Device }> {
   const device = await attach(page.context(), origin, service);
   await page.goto('/settings');
   await page.locator('.demo button', { hasText: name }).click();
-  await page.getByLabel('Tell me of new messages').click();
+  await page.getByLabel('Notify me about new messages').click();
   await page.getByText(IS_ON).waitFor();
   return { page, device };
 }
@@ -109,12 +109,12 @@ describe('pushes', () => {
       const [phone, desk] = [await switchOn('carol'), await switchOn('carol')];
       await desk.page.getByRole('button', { name: 'Send a test notification' }).click();
       for (const { device } of [phone, desk]) await shows(device, 'Notifications work');
-      const rows = desk.page.getByRole('list', { name: 'Devices that are notified' }).getByRole('listitem');
+      const rows = desk.page.getByRole('list', { name: 'Devices with push notifications' }).getByRole('listitem');
       await rows.filter({ hasNotText: 'This device' }).getByRole('button', { name: 'Remove' }).click();
       await rows.nth(1).waitFor({ state: 'detached' });
       await phone.page.reload();
       await until(() => !phone.device.channel());
-      await phone.page.getByRole('checkbox', { name: 'Tell me of new messages', checked: false }).waitFor();
+      await phone.page.getByRole('checkbox', { name: 'Notify me about new messages', checked: false }).waitFor();
 
       await desk.page.goto('/licences.txt');
       await desk.page.context().clearCookies();
@@ -144,7 +144,7 @@ describe('pushes', () => {
       });
       context.after(dave.close);
       await dave.click('.demo button', 'dave');
-      await dave.shows('.choice-line', 'Tell me of');
+      await dave.shows('.choice-line', 'Notify me about');
       await dave.evaluate(`document.querySelector('[name=notify]').click()`);
       await dave.shows('p', IS_ON);
       await dave.go(`${origin}/licences.txt`);
@@ -179,7 +179,7 @@ describe('pushes', () => {
       await shows(device, 'Urgent: the plant is down');
 
       await page.goto('/settings');
-      await page.getByLabel('Let urgent direct messages through').uncheck();
+      await page.getByLabel('Allow urgent direct messages').uncheck();
       await until(async () => !(await told()).takesUrgent);
       await write(nick, 'hello?');
       await hears(nick, 'hello?');
@@ -207,11 +207,11 @@ describe('pushes', () => {
     for (const text of ['one', 'two']) await write(page, text);
     await untilKept(page, 'unsent', 'two');
     await page.goto('about:blank');
-    await shows(device, 'not sent yet');
+    await shows(device, 'an unsent message');
 
     for (const router of ['router1', 'router2']) cluster.command('restart', router);
     await cluster.say('alice', room, 'still there?');
-    await until(async () => (await device.shown()).every(({ body }) => !body.includes('not sent')));
+    await until(async () => (await device.shown()).every(({ body }) => !body.includes('unsent')));
     const said = async () => (await cluster.history('alice', room)).flatMap(({ text }) => text ?? []);
     assert.deepEqual(await said(), ['still there?', 'one', 'two']);
     await page.goto(`/rooms/${room}`);

@@ -209,8 +209,8 @@ describe('the push worker', () => {
         `https://127.0.0.1:${(proxy.address() as AddressInfo).port}/a`,
       ])
         await assert.rejects(subscribe('alice', service, { endpoint }), /PUSH_SERVICE_REFUSED/);
-      await assert.rejects(subscribe('alice', service, { auth: 'AAAA' }), /has 16 bytes/);
-      await assert.rejects(cluster.call('alice', 'AccountService/SubscribePush'), /only a browser/);
+      await assert.rejects(subscribe('alice', service, { auth: 'AAAA' }), /must be 16 bytes/);
+      await assert.rejects(cluster.call('alice', 'AccountService/SubscribePush'), /require a browser session/);
     });
   });
 

@@ -59,7 +59,7 @@ async function ask({ method, address, headers, body, moved, signal }: Request): 
       clearTimeout(silence);
       signal.removeEventListener('abort', abort);
       const { status, responseText: text } = request;
-      if (!status) return reject(signal.reason ?? new Error('no answer'));
+      if (!status) return reject(signal.reason ?? new Error('no response'));
       resolve({ status, text, header: name => request.getResponseHeader(name) ?? '' });
     };
     listen();

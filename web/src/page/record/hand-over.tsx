@@ -54,7 +54,7 @@ function commandOf(look: LookJson, collection: string, options: Options, table: 
     'without-notes': withoutNotes,
     numbers,
     'first-number': numbers && firstNumber > 1 && String(firstNumber),
-    blacken: table,
+    mask: table,
     case: look.case,
     reason: look.reason,
   };

@@ -9,7 +9,7 @@ export function NewCase({ onDone }: { onDone: () => void }): VNode {
     return request('AuditService/SaveCase', { number, title });
   };
   return (
-    <FormDialog title={t('open-case')} action={t('open')} isPrimary submit={submit} onDone={onDone}>
+    <FormDialog title={t('open-case')} action={t('create')} isPrimary submit={submit} onDone={onDone}>
       <label>
         {t('case-number')}
         <input name="number" required maxlength={40} autocomplete="off" placeholder={t('case-number-hint')} autofocus />

@@ -57,7 +57,7 @@ function Line({ one, onDone }: { one: QuarantinedFileJson; onDone: () => void })
         <small>{[verdict.found, verdict.scanner].filter(Boolean).join(' · ')}</small>
       </div>
       {!isInfected && (
-        <FormDialog title={t('release-file')} action={t('open')} isLink submit={release} onDone={onDone}>
+        <FormDialog title={t('release-file')} action={t('release-file')} isLink submit={release} onDone={onDone}>
           <p>{t('release-file-text')}</p>
           <label>
             {t('release-why')}

@@ -88,7 +88,7 @@ function Why({ unsent }: { unsent: Unsent }): VNode {
       ) : (
         <Act of={RotateCcw} label={t('try-again')} onClick={() => tryAgain(unsent)} />
       )}
-      {'text' in unsent.body && <Act of={Pencil} label={t('change')} onClick={() => reuse(unsent)} />}
+      {'text' in unsent.body && <Act of={Pencil} label={t('edit')} onClick={() => reuse(unsent)} />}
       <Act of={Trash2} label={t('discard')} onClick={() => discard(unsent)} />
     </p>
   );

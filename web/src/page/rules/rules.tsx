@@ -22,13 +22,13 @@ const EXAMPLE = `# [segments.support]
 # groups = ["Support"]
 
 # [[contacts]]
-# name = "People from outside"
+# name = "External contacts need approval"
 # between = ["outside"]
 # and = ["everybody"]
-# note = "Ask the office for a contact."
+# note = "Send a contact request first."
 
 # [[open]]
-# name = "Support answers customers"
+# name = "Support can message customers"
 # between = ["support"]
 # and = ["outside"]
 `;

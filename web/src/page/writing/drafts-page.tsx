@@ -107,7 +107,7 @@ function ScheduledItem({ message }: { message: ScheduledMessageJson }): VNode {
             <>
               <Act
                 of={Pencil}
-                label={t('change')}
+                label={t('edit')}
                 onClick={() => showDialog(t('later-change'), <ChangeScheduled message={message} />)}
               />
               <Act of={Send} label={t('later-now')} onClick={() => void replaceScheduled(message)} />

@@ -39,7 +39,7 @@ export function calls(world: () => { cluster: Cluster; people: People }): void {
     const [dialog, ringing] = [cleo.getByRole('dialog'), cato.getByRole('region', { name: 'cleo ruft an' })];
 
     await button(cleo, 'Start a call').press('Enter');
-    await dialog.getByText('but not what is said').waitFor();
+    await dialog.getByText("doesn't record audio, video or screen sharing").waitFor();
     const meeting = await opened(cleo, () => cleo.keyboard.press('Enter'));
     assert.match(meeting, /\/[a-z]{24}$/);
     await ringing.waitFor();
@@ -56,18 +56,18 @@ export function calls(world: () => { cluster: Cluster; people: People }): void {
       window.open = () => null;
     });
     await button(cleo, 'Start a call').click();
-    await dialog.getByRole('button', { name: 'Join the call of' }).waitFor();
+    await dialog.getByRole('button', { name: 'Join the call started at' }).waitFor();
     await button(dialog, 'Use my own meeting link').click();
     await dialog.getByRole('textbox').fill('https://other.example/1');
     await button(dialog, 'Start a call').click();
-    await dialog.getByText('Paste the https link of a meeting at 127.0.0.1').waitFor();
+    await dialog.getByText('Paste an https meeting link from 127.0.0.1').waitFor();
     await dialog.getByRole('textbox').fill(`${meetings}/cleo`);
     await button(dialog, 'Start a call').click();
     assert.equal(
-      await opened(cleo, () => cleo.getByRole('link', { name: 'Open the meeting' }).click()),
+      await opened(cleo, () => cleo.getByRole('link', { name: 'Open meeting' }).click()),
       `${meetings}/cleo`,
     );
-    await button(ringing, 'Später melden').tap();
+    await button(ringing, 'Mit Nachricht ablehnen').tap();
     await hears(cleo, 'melde mich später');
     await Promise.all([cleo, cato].map(page => page.context().close()));
   });

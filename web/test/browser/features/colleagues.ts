@@ -19,7 +19,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     await cluster.call('zeno', 'PersonService/SetProfile', { ...profile, name: 'Åke Zeno', title: 'Cook' });
     const yara = await people.sit('yara', { path: '/settings' });
     await picture(yara).setInputFiles('package.json');
-    await yara.getByText("can't be read as a picture").waitFor();
+    await yara.getByText("isn't a supported image").waitFor();
     await picture(yara).setInputFiles(PHOTO);
     await yara.locator('.sidebar .avatar img').waitFor();
 
@@ -35,7 +35,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     );
     assert.deepEqual(size, [192, 192]);
     await face.tap();
-    await button(operator, 'Remove picture').tap();
+    await button(operator, 'Remove avatar').tap();
     await button(operator, 'Remove').tap();
     await face.waitFor({ state: 'detached' });
 
@@ -57,7 +57,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     };
     await button(ulla, 'New group').click();
     await submit('everyone');
-    await ulla.getByRole('alert').getByText('has this name').waitFor();
+    await ulla.getByRole('alert').getByText('name or id is already in use').waitFor();
     await submit('Paddlers');
     await ulla.getByRole('combobox').fill('veit');
     await ulla.getByRole('option', { name: 'veit' }).click();
@@ -92,7 +92,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     const { mentions } = await cluster.call<{ mentions?: unknown[] }>('veit', 'MessageService/ListMentions');
     assert.equal(mentions?.length, 1);
     await message.hover();
-    await button(message, 'React').click();
+    await button(message, 'Add reaction').click();
     await veit.locator('.emoji-picker input').fill('kayak_');
     await button(veit.locator('.emoji-grid'), 'kayak_roll').click();
     await ulla.locator('.reactions').getByAltText(':kayak_roll:').waitFor();

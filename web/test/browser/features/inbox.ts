@@ -55,7 +55,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     const isa = await people.sit('isa', { path: '/mentions' });
     const counts = (count: number) => isa.getByRole('link', { name: `Inbox ${count} unread` }).waitFor();
     await counts(3);
-    await button(isa, 'Only unread').click();
+    await button(isa, 'Unread only').click();
     await button(isa.getByRole('listitem').filter({ hasText: 'toner?' }), 'Mark as read').click();
     await counts(2);
     await isa.getByText('toner?').waitFor({ state: 'detached' });
@@ -63,7 +63,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await counts(1);
     await isa.goBack();
     await button(isa, 'Mark these as read').click();
-    await isa.getByText('You have read these').waitFor();
+    await isa.getByText('No unread messages in this list').waitFor();
     assert.equal(await cluster.unread('isa', room), 63);
     await isa.context().close();
   });
@@ -86,7 +86,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     const noisy = await cluster.room('noisy', ['ivo', 'ulla']);
     await cluster.say('ivo', noisy, 'Chatter');
     await linkTo(ulla, noisy).getByText('1 unread').waitFor();
-    await button(ulla, 'Organise the sidebar').click();
+    await button(ulla, 'Organise sidebar').click();
     await button(ulla, 'Mark all rooms as read').click();
     await cluster.readToEnd('ulla', noisy);
     await cluster.say('ivo', noisy, 'More');
@@ -94,7 +94,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await linkTo(ulla, noisy).getByText('2 unread').waitFor();
     await ulla.keyboard.press('Shift+Escape');
     await cluster.readToEnd('ulla', noisy);
-    for (const name of ['Mute', 'Unmute', 'Leave this room']) {
+    for (const name of ['Mute', 'Unmute', 'Leave room']) {
       await linkTo(ulla, noisy).click({ button: 'right' });
       await ulla.getByRole('menuitem', { name, exact: true }).click();
     }
@@ -110,13 +110,14 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
         page.addInitScript(() => Object.defineProperty(Notification, 'permission', { value: 'default' })),
     });
     await otto.getByText('created the room offer').waitFor();
-    assert.equal(await button(otto, 'Notify me').count(), 0);
+    assert.equal(await button(otto, 'Turn on').count(), 0);
     await write(otto, 'Anybody?');
+    await button(otto, 'Turn on').waitFor();
     await button(otto, 'No, thanks').click();
     await otto.reload();
     await write(otto, 'Hello?');
     await hears(otto, 'Hello?');
-    assert.equal(await button(otto, 'Notify me').count(), 0);
+    assert.equal(await button(otto, 'Turn on').count(), 0);
     await otto.context().close();
   });
 }

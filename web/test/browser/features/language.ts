@@ -10,7 +10,7 @@ export function language(world: () => { cluster: Cluster; people: People }): voi
     await cluster.room('Lager', ['dora']);
     const dora = await people.sit('dora', { ...PHONE, locale: 'de-DE' });
     await button(dora, 'Neue Nachricht').tap();
-    await dora.getByText('für ein Gruppengespräch').waitFor();
+    await dora.getByText('für einen Gruppenchat').waitFor();
     const kept = await dora.evaluate(async () => {
       await navigator.serviceWorker.ready;
       const cache = await caches.open((await caches.keys())[0] ?? '');

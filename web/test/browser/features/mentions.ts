@@ -18,7 +18,7 @@ export function mentions(world: () => { cluster: Cluster; people: People }): voi
     await hears(mika, 'ls -l');
 
     await write(mika, '@channel lunch?');
-    await question.getByText('notifies up to 20 people').waitFor();
+    await question.getByText('will notify up to 20 people').waitFor();
     await button(question, 'Cancel').click();
     await field(mika).pressSequentially(' :tada:');
     await mika.waitForFunction(() => document.querySelector('textarea')?.value.endsWith('🎉'));

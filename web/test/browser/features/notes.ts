@@ -12,7 +12,7 @@ export function notes(world: () => { cluster: Cluster; people: People }): void {
     await button(nuria, 'New message').click();
     await nuria.getByText('up to 6').waitFor();
     await pick(nuria, 'nuria');
-    await nuria.getByText("Your notes are on the company's record").waitFor();
+    await nuria.getByText("your notes are stored in your company's audit log").waitFor();
     const room = nuria.url().split('/').at(-1) ?? '';
     await write(nuria, 'Ask for a mockup');
     await hears(nuria, 'Ask for a mockup');

@@ -20,7 +20,7 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
       await runa.locator('.thread [data-seq]', { hasText: text }).waitFor();
     };
     await choose(runa, runa.locator('.message'), 'Follow thread');
-    await runa.getByText('New replies come to your inbox').waitFor();
+    await runa.getByText('New replies will appear in your inbox').waitFor();
     await cluster.call('rolf', 'MessageService/SendMessage', { room, threadSeq, text: 'Until Friday' });
     await runa.goto('/mentions');
     await runa.getByText('In reply to rolf: The lift is out').tap();
@@ -40,7 +40,7 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     assert.deepEqual([inRoom?.threadSeq, inRoom?.mentions], [undefined, undefined]);
 
     await cluster.call('rolf', 'RoomService/RestrictPosting', { room });
-    await runa.getByText('rolf let only owners post here').waitFor();
+    await runa.getByText('rolf restricted posting to owners').waitFor();
     await runa.getByText('You can reply in threads and react').waitFor();
     assert.equal(await field(runa).count(), 0);
     await button(runa, 'rolf: The lift is out').tap();
@@ -60,7 +60,7 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     await button(runa, 'Show all').waitFor();
     const folded = await log.boundingBox();
     await button(runa, 'Show all').tap();
-    await button(runa, 'To the newest').waitFor();
+    await button(runa, 'Jump to latest').waitFor();
     const whole = await log.boundingBox();
     assert.ok(folded && whole && whole.height > 3 * folded.height && whole.y > 0, 'its beginning stays in sight');
     await button(runa, 'Show less').tap();
@@ -69,11 +69,11 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     for (const name of ['north.png', 'south.png']) {
       await runa.locator('input[type=file]').first().setInputFiles({ name, mimeType: 'image/png', buffer });
       await button(runa, 'Send').tap();
-      await button(runa, `Show ${name}`).waitFor();
+      await button(runa, `View ${name}`).waitFor();
     }
     const shown = (name: string) => runa.getByRole('dialog').getByRole('img', { name }).waitFor();
-    await button(runa, 'Show south.png').tap();
-    await button(runa, 'Previous picture').tap();
+    await button(runa, 'View south.png').tap();
+    await button(runa, 'Previous image').tap();
     await shown('north.png');
     await runa.keyboard.press('ArrowRight');
     await shown('south.png');
@@ -89,7 +89,7 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
       .locator('.message .said')
       .last()
       .tap({ position: { x: 280, y: 40 } });
-    await button(runa, 'Reply in a thread').tap();
+    await button(runa, 'Reply in thread').tap();
     await button(runa.locator('.thread'), 'Emoji').tap();
     for (const cover of ['.emoji-picker', '.thread']) {
       await runa.locator(cover).waitFor();

@@ -49,11 +49,11 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await button(gwen, 'Add people').tap();
     await pick(gwen, 'gyula');
     await gesa.getByRole('heading', { name: 'gunnar, gwen, gyula' }).waitFor();
-    await button(gwen, 'Leave this conversation').tap();
-    await button(gwen.getByRole('dialog'), 'Leave this conversation').tap();
+    await button(gwen, 'Leave conversation').tap();
+    await button(gwen.getByRole('dialog'), 'Leave conversation').tap();
     await gesa.getByRole('heading', { name: 'gunnar, gyula' }).waitFor();
     await button(gesa, '3 members').click();
-    await button(gesa, 'Give it a name').click();
+    await button(gesa, 'Convert to private room').click();
     await gesa.getByRole('textbox', { name: 'Name' }).pressSequentially('canteen\n');
     await section(gesa, 'Rooms').getByRole('link', { name: 'canteen' }).waitFor();
     await Promise.all([gesa, gwen].map(page => page.context().close()));
@@ -66,8 +66,8 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await button(olga, 'New room').first().click();
     const dialog = olga.getByRole('dialog');
     await dialog.getByLabel('Name', { exact: true }).fill('orion');
-    await dialog.getByLabel('By invitation').check();
-    await dialog.getByRole('checkbox', { name: 'can read earlier messages', checked: true }).waitFor();
+    await dialog.getByRole('radio', { name: /^Private/ }).check();
+    await dialog.getByRole('checkbox', { name: 'can see earlier messages', checked: true }).waitFor();
     await button(dialog, 'Create').click();
     await olga.waitForURL(/rooms/);
     const room = olga.url().split('/').at(-1) ?? '';
@@ -89,28 +89,28 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await rosa.getByLabel('Topic').fill('Stalls and dates: https://example.com/fair');
     await rosa.getByLabel('Topic').blur();
     await rudi.locator('.page-head').getByRole('link', { name: 'https://example.com/fair' }).waitFor();
-    await rosa.getByLabel('Only owners post').check();
+    await rosa.getByLabel('Only owners can post').check();
     await field(rudi).waitFor({ state: 'detached' });
     await cluster.room('autumn fair', ['rudi']);
     await button(rosa, 'Rename').tap();
     await rosa.getByRole('textbox', { name: 'Name' }).fill('Autumn Fair');
     await button(rosa, 'Save').tap();
-    await rosa.getByText('Another room has this name').waitFor();
+    await rosa.getByText('A room with this name already exists').waitFor();
     await rosa.getByRole('textbox', { name: 'Name' }).fill('spring fair');
     await button(rosa, 'Save').tap();
     await linkTo(rudi, room).getByText('spring fair').waitFor();
-    await rudi.getByText('rosa named this room spring fair').waitFor();
+    await rudi.getByText('rosa renamed this room to spring fair').waitFor();
     // Once her own page has the new name, it also has the earlier restriction, whose arrival would reset the checkbox.
     await linkTo(rosa, room).getByText('spring fair').waitFor({ state: 'attached' });
-    await rosa.getByLabel('Only owners post').uncheck();
+    await rosa.getByLabel('Only owners can post').uncheck();
     await field(rudi).waitFor();
     await button(rudi, '2 members').click();
-    await button(rudi, 'Leave this room').waitFor();
+    await button(rudi, 'Leave room').waitFor();
     assert.equal(await button(rudi, 'Rename').count(), 0, 'it is for owners');
     for (const [change, line] of [
       ['Make private', 'made this room private'],
-      ['Share the history', 'let new members read'],
-      ['Stop sharing the history', 'stopped showing'],
+      ['Share history', 'shared the message history'],
+      ['Stop sharing history', 'stopped sharing the message history'],
       ['Archive', 'archived this room'],
     ] as const) {
       await button(rosa, change).tap();

@@ -29,12 +29,12 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
     await more.tap();
     await phone.locator('.out-of-sight').waitFor({ state: 'detached' });
 
-    await button(desk, 'Organise the sidebar').click();
+    await button(desk, 'Organise sidebar').click();
     await desk.getByLabel('Unread first').check();
     await button(desk, 'New section').click();
     await desk.getByRole('textbox', { name: 'Name' }).fill('Projects');
     await desk.getByRole('searchbox').fill('project');
-    await button(desk, `Choose all ${OF_EACH}`).click();
+    await button(desk, `Select all ${OF_EACH}`).click();
     await button(desk, 'Save').click();
     await linkTo(section(phone, 'Unread'), last).waitFor();
     await section(phone, 'Projects').waitFor();
@@ -67,9 +67,9 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
     await button(phone, 'Edit “Projects”').tap();
     await phone.getByRole('textbox', { name: 'Name' }).fill('Work');
     await button(phone, 'Save').tap();
-    await button(desk, 'Organise the sidebar').click();
+    await button(desk, 'Organise sidebar').click();
     await button(desk.getByRole('dialog'), 'Edit “Work”').click();
-    await button(desk, 'Remove this section').click();
+    await button(desk, 'Delete section').click();
     await section(phone, 'Work').waitFor({ state: 'detached' });
     await button(phone, 'Rooms').tap();
     await section(phone, 'Rooms').getByRole('link', { name: 'project 25' }).waitFor();

@@ -41,7 +41,7 @@ export function threadsPage(world: () => { cluster: Cluster; people: People }): 
     ]);
     assert.deepEqual(await faultsOf(desk), []);
 
-    await button(desk, 'Only unread').click();
+    await button(desk, 'Unread only').click();
     await card('the keys').waitFor({ state: 'detached' });
     await card('Until Friday', phone).getByRole('link').tap();
     await phone.locator('.thread .message', { hasText: 'Until Friday' }).waitFor();
@@ -53,7 +53,7 @@ export function threadsPage(world: () => { cluster: Cluster; people: People }): 
 
     await reply('timo', keys, 'Lost them again');
     await desk.getByRole('link', { name: 'Threads 1 unread' }).waitFor();
-    await button(desk, 'Only unread').click();
+    await button(desk, 'Unread only').click();
     await card('the van').waitFor();
     await button(card('the keys'), 'Unfollow').click();
     await card('the keys').waitFor({ state: 'detached' });

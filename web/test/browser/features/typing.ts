@@ -20,9 +20,9 @@ export function typing(world: () => { cluster: Cluster; people: People }): void 
     await write(tyra, '@yara, lunch?');
     await hears(tyra, '@Yara Holt, lunch?');
     await write(tyra, '@yves and @ylvi too');
-    await question.getByText('Nobody will be notified for @ylvi').waitFor();
+    await question.getByText('No one will be notified for @ylvi').waitFor();
     await button(question, 'Send').click();
-    await question.getByText('Choose who is meant').waitFor();
+    await question.getByText('Select who you want to mention').waitFor();
     assert.deepEqual(await faultsOf(tyra), []);
     await question.getByLabel('Yves Brandt').check();
     await button(question, 'Send').click();
@@ -51,15 +51,15 @@ export function typing(world: () => { cluster: Cluster; people: People }): void 
     const router = await cluster.routerWith({ 'call-link-hosts': '127.0.0.1' });
     context.after(() => router.stop());
     const tyra = await people.sit('tyra', { baseURL: router.address, path: `/rooms/${room}` });
-    await button(tyra, 'Schedule, or ask for confirmation').waitFor();
+    await button(tyra, 'Schedule or request confirmation').waitFor();
     await field(tyra).pressSequentially('/to\nPaint\n');
     await tyra.getByText('set the topic: Paint').waitFor();
     for (const [typed, answer] of Object.entries({
       '/invite @yusuf, please': 'tyra added Yusuf Kaya',
-      '/mute': 'This room is muted',
-      '/away at lunch': 'You are away',
-      '/back': 'You are available',
-      '/remind me to paint': 'Say when and of what',
+      '/mute': 'Room muted',
+      '/away at lunch': 'Status set to Away',
+      '/back': 'Status set to Available',
+      '/remind me to paint': 'Include a time and a task',
     })) {
       await write(tyra, typed);
       await tyra.getByText(answer).waitFor();

@@ -11,7 +11,7 @@ import { choose } from '../touch.ts';
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
 const item = (page: Page, name: string): Locator => page.getByRole('menuitem', { name });
 const message = (page: Page, hasText: string): Locator => page.locator('.message[data-seq]', { hasText }).last();
-const options = (page: Page): Locator => button(page, 'Schedule, or ask for confirmation');
+const options = (page: Page): Locator => button(page, 'Schedule or request confirmation');
 
 async function openMenu(row: Locator): Promise<void> {
   await row.hover();
@@ -53,7 +53,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
       await wanda.keyboard.type(text);
     }
     await button(wanda, 'Link').tap();
-    await wanda.getByLabel('Text to show').fill('Prices');
+    await wanda.getByLabel('Text to display').fill('Prices');
     await button(wanda, 'Insert').tap();
     await wanda.getByText('Enter a web address').waitFor();
     await wanda.getByLabel('Address').fill('example.com/prices');
@@ -112,7 +112,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.getByText('Text copied').waitFor();
     assert.match(await wanda.evaluate(() => navigator.clipboard.readText()), /^```python\ndef tag/);
 
-    const unavailable = wanda.getByText('The linked message is gone, or you have no access');
+    const unavailable = wanda.getByText("The linked message was deleted, or you don't have access");
     await wanda.getByRole('link', { name: 'Budget: 40' }).waitFor();
     await unavailable.waitFor();
     assert.deepEqual(await faultsOf(wanda), []);
@@ -148,7 +148,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
       await item(wanda, 'Forward').click();
       await wanda.getByRole('combobox').fill('wes adl');
       await wanda.getByRole('option', { name: 'Wes Adler' }).click();
-      await wanda.getByText('This is from a private conversation').waitFor();
+      await wanda.getByText('This message is from a private conversation').waitFor();
     };
     await forward();
     await wanda.getByLabel('Comment').fill('For your plans');
@@ -167,16 +167,16 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
       .first()
       .setInputFiles({ name: 'plan.csv', mimeType: 'text/csv', buffer: Buffer.from('a,b') });
     await field(wanda).press('Enter');
-    await button(wanda, 'Save plan.csv').waitFor();
+    await button(wanda, 'Download plan.csv').waitFor();
     await openMenu(wanda.locator('.message[data-seq]', { hasText: 'plan.csv' }));
     await item(wanda, 'Forward').click();
     await wanda.getByRole('combobox').fill('board');
     await wanda.getByRole('option', { name: 'board', exact: true }).click();
-    await wanda.getByLabel('Attach copies of its files').check();
+    await wanda.getByLabel('Include attachments').check();
     await button(wanda, 'Forward').click();
     await wanda.locator('.tray').getByText('plan.csv').waitFor();
     await field(wanda).press('Enter');
-    await button(wanda, 'Save plan.csv').waitFor();
+    await button(wanda, 'Download plan.csv').waitFor();
     const hashesIn = async (id: string) =>
       (await cluster.history('wanda', id)).flatMap(({ files = [] }) => files.map(({ sha256 }) => sha256));
     assert.deepEqual(await hashesIn(room), await hashesIn(direct));
@@ -215,7 +215,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await openMenu(row);
     await item(wanda, 'Forward').waitFor();
     assert.doesNotMatch(await row.ariaSnapshot(), /React with|Reply|Pin|Quote|Delete/);
-    await item(wanda, 'Who reacted').click();
+    await item(wanda, 'View reactions').click();
     await wanda.getByRole('dialog').getByText('wim').waitFor();
     await wanda.context().close();
   });
@@ -229,7 +229,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await field(wanda).pressSequentially('Morning @wi');
     await wanda.getByRole('option', { name: 'wim' }).click();
     await options(wanda).press('Enter');
-    await item(wanda, 'In wim’s morning').press('Enter');
+    await item(wanda, 'Morning in wim’s time zone').press('Enter');
     await wanda.getByText('Your message will be sent').waitFor();
     const { messages } = await cluster.call<{ messages: { sendAt: string }[] }>(
       'wanda',
@@ -239,28 +239,28 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
 
     await field(wanda).fill('Second thoughts');
     await options(wanda).click();
-    await item(wanda, 'Another time').click();
+    await item(wanda, 'Custom time').click();
     const time = wanda.getByLabel('Date and time');
     const suggested = await time.inputValue();
     await time.fill('2020-01-01T09:00');
     await button(wanda, 'Schedule').click();
-    await wanda.getByText('That has passed').waitFor();
+    await wanda.getByText('That time has passed').waitFor();
     await time.fill(suggested);
     await button(wanda, 'Schedule').click();
     await wanda.getByText('2 messages are scheduled').waitFor();
     assert.equal(await wanda.locator('.rows [data-seq]').count(), 2, 'the room shows only how it began');
     await field(wanda).fill('half a sentence');
-    await wanda.getByRole('link', { name: 'Show', exact: true }).click();
+    await wanda.getByRole('link', { name: 'View', exact: true }).click();
 
     const listed = (name: string, hasText: string): Locator =>
       wanda.getByRole('region', { name }).getByRole('listitem').filter({ hasText });
     await button(listed('Scheduled', 'Second thoughts'), 'Cancel sending').click();
     await listed('Drafts', 'Second thoughts half a sentence').waitFor();
-    await button(listed('Scheduled', 'Morning'), 'Change').click();
+    await button(listed('Scheduled', 'Morning'), 'Edit').click();
     await wanda.getByRole('textbox', { name: 'Message' }).fill('Good day @wim');
     await button(wanda, 'Schedule').click();
     await button(listed('Scheduled', 'Good day'), 'Send now').click();
-    await button(wanda, 'Go on writing').click();
+    await button(wanda, 'Edit draft').click();
     await message(wanda, 'Good day').locator('.mention').waitFor();
     assert.deepEqual(await said(room), ['Good day @wim']);
     assert.equal(await field(wanda).inputValue(), 'Second thoughts\n\nhalf a sentence');
@@ -272,7 +272,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
       .waitFor();
     await cluster.call('wanda', 'RoomService/ArchiveRoom', { room, unarchive: true });
     assert.deepEqual(await faultsOf(wanda), []);
-    await button(wanda, 'Go on writing').click();
+    await button(wanda, 'Edit draft').click();
     await wanda.getByText('A scheduled message was not sent').waitFor();
     await wanda.context().close();
   });
@@ -283,7 +283,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     const path = `/rooms/${room}`;
     const [wanda, wim] = await Promise.all([people.sit('wanda', { path }), people.sit('wim', { path, ...PHONE })]);
     await options(wanda).click();
-    await item(wanda, 'Ask for confirmation').click();
+    await item(wanda, 'Request read confirmation').click();
     await button(wanda, 'Add to message').click();
     await untilKept(wanda, 'drafts', 'acknowledgeBy');
     await wanda.reload();
@@ -291,42 +291,42 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await write(wanda, 'Helmets from Monday on');
     await hears(wanda, 'Helmets');
     await wanda.reload();
-    await button(wanda, 'Who has confirmed').click();
+    await button(wanda, 'View confirmations').click();
     await wanda.getByText('Confirmed by 0 of 2').waitFor();
-    await wim.getByText('Your name and the time go on the record').waitFor();
+    await wim.getByText('Your confirmation is logged permanently').waitFor();
     assert.deepEqual(await faultsOf(wim), []);
     await button(wim, 'I have read this').tap();
-    await wim.getByText('You have read and confirmed this').waitFor();
+    await wim.getByText('You confirmed reading this message').waitFor();
     await wanda.getByRole('region', { name: 'Confirmed' }).getByText('wim').waitFor();
-    await wanda.getByRole('region', { name: 'Not yet' }).getByText('wes').waitFor();
-    await wanda.getByRole('radio', { name: 'Not yet' }).press('Space');
+    await wanda.getByRole('region', { name: 'Pending' }).getByText('wes').waitFor();
+    await wanda.getByRole('radio', { name: 'Pending' }).press('Space');
     await wanda.getByRole('region', { name: 'Confirmed' }).waitFor({ state: 'detached' });
-    const [saved] = await Promise.all([wanda.waitForEvent('download'), button(wanda, 'Save as CSV').click()]);
+    const [saved] = await Promise.all([wanda.waitForEvent('download'), button(wanda, 'Download CSV').click()]);
     assert.match(await readFile(await saved.path(), 'utf8'), /\n"wes.*"No",""\r\n"wim".*"Yes","[\d-]+ [\d:]+"\r\n$/i);
-    await button(wanda, 'Remind now').click();
-    await wanda.getByText('The others are being reminded').waitFor();
-    await button(wanda, 'Remind now').click();
+    await button(wanda, 'Send reminder').click();
+    await wanda.getByText("Reminding everyone who hasn't confirmed").waitFor();
+    await button(wanda, 'Send reminder').click();
     await wanda
       .getByRole('dialog')
       .getByRole('alert')
       .getByText(/hour|minutes/)
       .waitFor();
     await wanda.keyboard.press('Escape');
-    await wanda.getByText('One person has confirmed').waitFor();
+    await wanda.getByText('1 person has confirmed').waitFor();
     await openMenu(message(wanda, 'Helmets'));
-    await item(wanda, 'Change the day').waitFor();
+    await item(wanda, 'Change due date').waitFor();
     assert.equal(await item(wanda, 'Edit').count(), 0);
     assert.deepEqual(await said(room), ['Helmets from Monday on']);
 
     await wanda.goto('/mentions');
     await cluster.say('wim', room, 'Gloves too');
-    await choose(wim, message(wim, 'Gloves'), 'Ask for confirmation');
-    await button(wim, 'Ask').tap();
+    await choose(wim, message(wim, 'Gloves'), 'Request read confirmation');
+    await button(wim, 'Request').tap();
     const waiting = wanda.getByRole('region', { name: 'Waiting for your confirmation' });
     await waiting.getByText('Gloves too').waitFor();
     await button(waiting, 'I have read this').press('Enter');
     await waiting.waitFor({ state: 'detached' });
-    await wim.getByText('One person has confirmed').waitFor();
+    await wim.getByText('1 person has confirmed').waitFor();
     await Promise.all([wanda, wim].map(page => page.context().close()));
   });
 }

@@ -1,8 +1,8 @@
-busiest = Wer in der letzten Stunde am meisten geschrieben hat
-busiest-text = Nur Zahlen, nie Inhalte. Jede Abfrage wird protokolliert.
-busiest-look = Jetzt zählen
-busiest-nobody = Niemand hat etwas geschrieben.
-busiest-estimated = Es war zu viel, um alles zu zählen: Die Zahlen sind geschätzt.
+busiest = Aktivste Benutzer der letzten Stunde
+busiest-text = Zeigt nur Zahlen, nie Inhalte. Jede Abfrage wird im Audit-Log protokolliert.
+busiest-look = Aktivität anzeigen
+busiest-nobody = Keine Aktivität in der letzten Stunde.
+busiest-estimated = Wegen des hohen Aufkommens sind die Zahlen geschätzt.
 busiest-wrote = { $messages ->
     [one] 1 Nachricht
    *[other] { $messages } Nachrichten

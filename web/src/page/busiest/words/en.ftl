@@ -1,8 +1,8 @@
-busiest = Who wrote most in the last hour
-busiest-text = Numbers alone, never what was said. Each look is on record.
-busiest-look = Count now
-busiest-nobody = Nobody has written anything.
-busiest-estimated = There was too much to count all of it: the numbers are estimated.
+busiest = Most active users in the last hour
+busiest-text = Shows counts only, never message content. Each query is recorded in the audit log.
+busiest-look = Show activity
+busiest-nobody = No activity in the last hour.
+busiest-estimated = These counts are estimates because of the high volume.
 busiest-wrote = { $messages ->
     [one] 1 message
    *[other] { $messages } messages

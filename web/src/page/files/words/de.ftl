@@ -1,21 +1,21 @@
-files-with-it = Dateien dazu
-files-going = Das geht von selbst hinaus, sobald die Dateien da sind.
-files-not-yet = Noch nicht
+files-with-it = Anhänge
+files-going = Wird nach dem Hochladen gesendet.
+files-not-yet = Abbrechen
 file-away = { $name } entfernen
-file-sending = { $name } ist unterwegs
+file-sending = { $name } wird hochgeladen
 file-sent = { $sent } von { $size }
-file-waiting = Wartet auf die Verbindung
+file-waiting = Warten auf Verbindung
 file-state = { $state ->
-        [FILE_STATE_INFECTED] Für alle geschlossen: Ein Virus wurde darin gefunden. Wenn Sie die Datei brauchen, bitten Sie um eine saubere Kopie.
-        [FILE_STATE_UNSCANNABLE] Für alle geschlossen: Sie ließ sich nicht auf Viren prüfen, etwa wegen eines Passworts. Die Aufsicht kann sie öffnen.
-       *[FILE_STATE_WAITING] Wird auf Viren geprüft und öffnet sich dann hier von selbst.
+        [FILE_STATE_INFECTED] Blockiert: Virus erkannt. Bitten Sie den Absender um eine virenfreie Kopie.
+        [FILE_STATE_UNSCANNABLE] Blockiert: Virenprüfung nicht möglich, etwa wegen eines Passworts. Ein Records Officer kann die Datei freigeben.
+       *[FILE_STATE_WAITING] Virenprüfung läuft …
     }
-file-save = { $name } speichern
-save-file = Speichern
-picture-open = { $name } zeigen
-picture-previous = Voriges Bild
+file-save = { $name } herunterladen
+save-file = Herunterladen
+picture-open = { $name } anzeigen
+picture-previous = Vorheriges Bild
 picture-next = Nächstes Bild
 picture-place = { $place } von { $all }
-picture-failed = Dieses Bild lässt sich hier nicht zeigen. Speichern Sie es, um es anzusehen.
-files-most = Eine Nachricht nimmt { $most } Dateien. Senden Sie die übrigen mit der nächsten.
-file-too-large = { $name } ist zu groß: Mehr als { $most } geht nicht.
+picture-failed = Keine Vorschau verfügbar. Laden Sie das Bild herunter.
+files-most = Sie können maximal { $most } Dateien pro Nachricht anhängen. Senden Sie die übrigen separat.
+file-too-large = { $name } ist zu groß (maximal { $most }).

@@ -1,21 +1,21 @@
-files-with-it = Files that go with it
-files-going = This goes out by itself once its files are there.
-files-not-yet = Not yet
+files-with-it = Attachments
+files-going = Sends when the upload finishes.
+files-not-yet = Cancel
 file-away = Remove { $name }
-file-sending = { $name } is on its way
+file-sending = Uploading { $name }
 file-sent = { $sent } of { $size }
-file-waiting = Waits for the connection
+file-waiting = Waiting for connection
 file-state = { $state ->
-        [FILE_STATE_INFECTED] Closed for everybody: a virus was found in it. If you need it, ask who sent it for a clean copy.
-        [FILE_STATE_UNSCANNABLE] Closed for everybody: it could not be checked for viruses, such as for its password. Your records officers can open it.
-       *[FILE_STATE_WAITING] Being checked for viruses. It opens here by itself.
+        [FILE_STATE_INFECTED] Blocked: virus detected. Ask the sender for a clean copy.
+        [FILE_STATE_UNSCANNABLE] Blocked: this file couldn't be scanned for viruses. It may be password-protected. A records officer can release it.
+       *[FILE_STATE_WAITING] Scanning for viruses…
     }
-file-save = Save { $name }
-save-file = Save
-picture-open = Show { $name }
-picture-previous = Previous picture
-picture-next = Next picture
+file-save = Download { $name }
+save-file = Download
+picture-open = View { $name }
+picture-previous = Previous image
+picture-next = Next image
 picture-place = { $place } of { $all }
-picture-failed = This picture can't be shown here. Save it to look at it.
-files-most = A message takes { $most } files. Send the others with the next one.
-file-too-large = { $name } is too large: { $most } is the most.
+picture-failed = No preview available. Download the image to view it.
+files-most = You can attach up to { $most } files per message. Send the rest in another message.
+file-too-large = { $name } is too large. The limit is { $most }.

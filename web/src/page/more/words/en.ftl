@@ -1,137 +1,137 @@
-## Group talks
-new-message-text = Choose one person, or up to { $most } for a group conversation.
+## Group DMs
+new-message-text = Select one person, or up to { $most } for a group DM.
 add-people = Add people
-add-to-direct-text = This begins a group conversation. What you two have said stays between you.
+add-to-direct-text = Adding people starts a group DM. They won't see your earlier direct messages.
 without-person = Remove { $name }
-too-many-peers = A conversation takes you and { $most } others. For more people, create a room.
-begin-talk = Start writing
-left-out-title = Not everybody could be added
+too-many-peers = A group DM can include up to { $most } other people. For a larger group, create a room.
+begin-talk = Start conversation
+left-out-title = Some people couldn't be added
 left-out-why = { $reason ->
-        [KEPT_APART] Your company's rules keep this person apart from you, or from somebody else here.
-        [CONTACT_NEEDED] Your company's rules ask for an approved contact with you, or with somebody else here. Ask for it under “Contacts”.
+        [KEPT_APART] Company policy doesn't allow this person to message you or another member.
+        [CONTACT_NEEDED] Company policy requires an approved contact request between this person and you or another member. Send a request from “Contacts”.
        *[other] { $other }
     }
-talk-full = This conversation is full. Give it a name to make it a room for more people.
-name-talk = Give it a name
-name-talk-text = The conversation becomes a private room that you own, with the same people and messages. Like other rooms it then notifies of mentions and replies only. This can't be undone.
-leave-talk = Leave this conversation
-leave-notes-text = These notes leave your sidebar, and you can't write here again. They stay in the company's record.
-leave-talk-text = The others go on without you. You can come back only if one of them invites you.
+talk-full = This group DM is full. Convert it to a private room to add more people.
+name-talk = Convert to private room
+name-talk-text = This conversation will become a private room with the same members and messages, and you will be its owner. As in other rooms, only mentions and replies will trigger notifications. This can't be undone.
+leave-talk = Leave conversation
+leave-notes-text = These notes will be removed from your sidebar, and you won't be able to add to them. They stay in your company's audit log.
+leave-talk-text = The conversation will continue without you. You can rejoin only if a member invites you.
 
 ## The sidebar
 unread-first = Unread first
-unread-first-text = Rooms with something unread gather at the top, beginning with what is said to you.
+unread-first-text = Show unread conversations at the top, starting with those addressed to you.
 your-sections = Your sections
-your-sections-text = Sort your rooms into up to { $most } sections. Only you see them, on all your devices.
+your-sections-text = Organise your rooms into up to { $most } sections. Sections are visible only to you and sync across your devices.
 new-section = New section
 section-up = Move “{ $name }” up
 section-down = Move “{ $name }” down
-remove-section = Remove this section
-remove-section-text = You stay in its rooms.
-rooms-chosen = Rooms: { $rooms } chosen
-choose-all-rooms = Choose all { $rooms }
-sidebar-section = Section in your sidebar
+remove-section = Delete section
+remove-section-text = You won't leave any rooms.
+rooms-chosen = Rooms: { $rooms } selected
+choose-all-rooms = Select all { $rooms }
+sidebar-section = Sidebar section
 mute-room = Mute
 unmute-room = Unmute
 mark-all-read = Mark all rooms as read
 mark-room-read = Mark as read
 
 ## Changing a room
-invite-group = Invite the people of { $name }
-group-is-here = All of them are in this room already.
+invite-group = Invite members of { $name }
+group-is-here = Everyone in this group is already in the room.
 group-invited = Invited: { $done } of { $all }
-owners-post = Only owners post
-owners-post-text = The others still reply in threads, react and confirm.
+owners-post = Only owners can post
+owners-post-text = Other members can still reply in threads, react and confirm that they have read a message.
 rename-room = Rename
-room-name-taken = Another room has this name. Choose a different one.
-rename-room-text = Everybody sees the new name at once. Links to the room go on working.
+room-name-taken = A room with this name already exists. Choose a different name.
+rename-room-text = Everyone will see the new name immediately. Existing links to the room will still work.
 archive-room = Archive
-archive-room-text = Nobody can write here or join any more, and the room leaves everybody's sidebar. Its members still read and search it, and find it under “Archived rooms”. You can bring it back at any time.
-unarchive-room-text = The room returns to the sidebar of all its members, who can write in it again.
+archive-room-text = No one will be able to post or join, and the room will be removed from everyone's sidebar. Members can still read and search it under “Archived rooms”. You can unarchive it at any time.
+unarchive-room-text = The room will reappear in every member's sidebar, and members can post again.
 make-private = Make private
-make-private-text = Only its members will find and read this room; others need an invitation. Everybody who is in it stays. This can't be undone.
-share-history = Share the history
-share-history-text = Whoever is added from now on can read what was said here before, files included, as far back as you can. They keep that even if you stop sharing later. For somebody who is a member already to read it, remove them afterwards and add them again.
-unshare-history = Stop sharing the history
-unshare-history-text = Whoever is added from now on reads only what is said after that. Nobody loses what they can read today.
-history-is-shared = Whoever is added can read earlier messages, too.
-history-not-shared = Whoever is added reads what is said from then on.
+make-private-text = Only members will be able to find and read this room. Current members keep their access, and new members need an invitation. This can't be undone.
+share-history = Share history
+share-history-text = Members added from now on can see earlier messages and files, as far back as you can. They keep this access if you stop sharing later. To give an existing member access, share the history, then remove and re-add them.
+unshare-history = Stop sharing history
+unshare-history-text = Members added from now on won't see earlier messages. Current members keep their access.
+history-is-shared = New members can see earlier messages.
+history-not-shared = New members can't see earlier messages.
 
 ## Rooms
 filter-rooms = Filter by name or topic
-invited-back = You are invited to come back
+invited-back = You're invited to rejoin
 no-public-rooms = There are no public rooms yet.
 room-name = Name
-topic-hint = What it is about
-who-may-join = Who may join
-public = Everybody
-public-text = Anybody in the company can find it and read all of it.
-private = By invitation
-private-text = Only members know of it.
+topic-hint = What is this room about?
+who-may-join = Visibility
+public = Public
+public-text = Anyone in your company can find this room and read its full history.
+private = Private
+private-text = Only invited members can see this room.
 
 ## In a room
-change-role = Change what { $name } may do
+change-role = Manage { $name }
 make = { $role ->
-        [ROLE_OWNER] Make an owner
-        [ROLE_GUEST] Make a guest
-       *[other] Make a member
+        [ROLE_OWNER] Make owner
+        [ROLE_GUEST] Make guest
+       *[other] Make member
     }
-remove = Remove from this room
+remove = Remove from room
 
 ## Messages
-key-rooms = The room above or below
-key-unread = The next room with something unread
-key-line = A new line
-key-edit = In an empty field: edit your newest message
-key-messages = From the text to the messages; ↑ and ↓ walk them
-key-parts = Within a message: its links, files, reactions and replies
-key-complete = Names and emoji
-go-on-title = Go on all the same?
-go-on = Go on
+key-rooms = Previous or next room
+key-unread = Previous or next unread room
+key-line = New line
+key-edit = Edit your last message (when the message box is empty)
+key-messages = Focus the message list, then move with ↑ and ↓
+key-parts = Move between a message's links, files, reactions and replies
+key-complete = Mention someone or insert an emoji
+go-on-title = Continue anyway?
+go-on = Continue
 
 ## Threads, mentions and pins
 inbox-reply = replied · { $room }
 inbox-mention = mentioned you · { $room }
-inbox-incomplete = Some rooms can't be reached now. What was said there is missing here.
-inbox-only-unread = Only unread
+inbox-incomplete = Some rooms are unavailable right now, so their messages aren't shown.
+inbox-only-unread = Unread only
 inbox-mark-read = Mark these as read
-inbox-all-read = You have read these.
+inbox-all-read = No unread messages in this list.
 inbox-messages = Mentions and replies
 no-mentions = No mentions or replies yet
-no-mentions-text = What somebody says to @you is listed here, and so are replies in threads that you have begun or written in.
-notify-of = Notify me of
+no-mentions-text = Your @mentions appear here, along with replies to threads you started or replied to.
+notify-of = Notify me about
 notify-choice = { $notify ->
-        [ROOM_NOTIFY_ALL] Every message
+        [ROOM_NOTIFY_ALL] All messages
         [ROOM_NOTIFY_NOTHING] Nothing
        *[other] Mentions and replies
     }
 
 ## Saved messages
-no-saved = Nothing is saved
-no-saved-text = Choose “Save for later” or “Remind me…” in a message's menu, and it is listed here. Only you see this list.
+no-saved = No saved messages
+no-saved-text = To add a message, choose “Save for later” or “Remind me…” in its menu. Only you can see this list.
 saved-gone = This message is no longer available.
-saved-unread = Your saved messages could not be loaded
+saved-unread = Couldn't load your saved messages
 remind = Remind me
 change-reminder = Change reminder
 clear-reminder = Clear reminder
 due-since = Due: { $time }
-reminder-mail = An e-mail goes to { $email } too, if your company sends e-mails.
-reminder-no-mail = No e-mail will come.
+reminder-mail = You'll also get an e-mail at { $email } if your company has set up e-mail notifications.
+reminder-no-mail = No e-mail will be sent.
 
 ## Search
 search-label = Search messages
 so-many-found = { $hits ->
-        [one] One message found.
+        [one] 1 message found.
        *[other] { $hits } messages found.
     }
-nothing-found-text = Try fewer words, or remove a filter. A public room is searched once you have joined it.
-searched-behind = Searched until { $time }. What is newer may be missing for a while.
-search-silent = Search does not answer
-search-silent-text = It is tried again until it does. Your rooms work all the while.
-cannot-search = This can't be searched for
+nothing-found-text = Try fewer keywords or remove a filter. To search a public room, join it first.
+searched-behind = Results include messages up to { $time }. Newer messages may take a while to appear.
+search-silent = Search is unavailable
+search-silent-text = Your search will be retried automatically. Messaging is not affected.
+cannot-search = Couldn't run this search
 said-by = From
 said-in = In
-said-when = When
+said-when = Date
 mentions-me = Mentions me
 has-file = Has a file
 in-room = In { $name }
@@ -139,50 +139,50 @@ last-days = { $days ->
         [one] Today
        *[other] Last { $days } days
     }
-take-filter = Remove this filter
+take-filter = Remove filter
 newest-first = Newest first
-best-first = Best match first
+best-first = Most relevant
 direct-with = Direct message to { $name }
-search-help = What you can type besides words
+search-help = Search tips
 search-sign = { $at ->
-        [0] exactly these words, one after the other
-        [1] words that begin so
-        [2] said by Ann, or by yourself: from:me
-        [3] said in this room
-        [4] from this day on; also before: and on:
-        [5] what mentions you
+        [0] this exact phrase
+        [1] words with this prefix
+        [2] messages from Ann; use from:me for your own
+        [3] messages in this room
+        [4] messages since this date; before: and on: also work
+        [5] messages that mention you
        *[6] messages with files
     }
 
 ## Signing in
-user-name-to-be = Name or e-mail that you will sign in with
+user-name-to-be = User name or e-mail for signing in
 
-## Who may talk to whom
-kept-apart = You can't talk to { $name }
-apart-in-room = { $name } can't be in this room
-apart-in-room-why = You two may talk. But your company's rules keep { $name } apart from somebody who is in this room, or ask for an approval first.
-contact-needed = Ask to talk to { $name }
-whom-to-ask = If you need to, ask { $names }.
-who-approves = { $names } can approve it.
-contact-asked = Asked for. You hear of it here.
+## Policy
+kept-apart = You can't message { $name }
+apart-in-room = { $name } can't be added to this room
+apart-in-room-why = You can message each other directly. However, company policy blocks contact between { $name } and another member of this room, or requires approval first.
+contact-needed = Request approval to message { $name }
+whom-to-ask = For help, contact { $names }.
+who-approves = { $names } can approve your request.
+contact-asked = Request sent. Check its status under “Contacts”.
 
 ## The notice
-notice-title = What you write here is recorded
-notice-since = Version { $version }, of { $day }
-notice-accept = I have read this, and agree
+notice-title = Your messages are recorded
+notice-since = Version { $version }, published { $day }
+notice-accept = I have read and accept this notice
 
 ## Accounts
 minutes = { $minutes } minutes
 hours = { $hours ->
-        [one] One hour
+        [one] 1 hour
        *[other] { $hours } hours
     }
 back-at = Back at
-absence-note = A line for whoever is about to write
+absence-note = Status message
 absence-note-hint = On site, reach me by phone
-absence-answer = Automatic answer
-absence-answer-hint = Sent once to whoever writes to you directly.
-credentials = Signed in
+absence-answer = Automatic reply
+absence-answer-hint = Sent once to each person who sends you a direct message.
+credentials = Sign-in and security
 credential = { $kind ->
         [CREDENTIAL_KIND_BROWSER] Browser
         [CREDENTIAL_KIND_PASSWORD] Password
@@ -193,26 +193,26 @@ credential = { $kind ->
 last-used = last used { $day }
 sign-out-everywhere = Sign out everywhere
 change-password = Change password
-password-now = Password until now
+password-now = Current password
 password-new = New password
 add-passkey = Add a passkey
 passkey-instead = Use a passkey instead of a password
-password-instead = Choose a password instead
-passkey-text = A passkey signs you in by your finger, your face or a PIN. It stays on this device, or in your password manager.
-passkey-label = What you call it
+password-instead = Use a password instead
+passkey-text = A passkey lets you sign in with your fingerprint, facial recognition or a PIN. It is stored on this device or in your password manager.
+passkey-label = Passkey name
 passkey-label-hint = My laptop
-passkey-added = From now on you can sign in with it.
+passkey-added = Passkey added. You can now use it to sign in.
 new-token = New token
-token-label = What it is for
-token-life = How long it lasts
-token-once = Copy the token now. It is not kept, and can't be shown again.
+token-label = Description
+token-life = Expires after
+token-once = Copy this token now. You won't be able to see it again.
 bots = Bots
-bots-text = Programs that talk in rooms by themselves. You answer for yours.
-bot-name = Name of a new bot
+bots-text = Bots are programs that post in rooms automatically. You are responsible for the bots you own.
+bot-name = New bot name
 create-bot = Create
-licences = Licences of the libraries in this page
+licences = Open-source licences
 
-## People, for operators
+## Invitations
 invitation-over = This invitation can't be used
 join-company = Join { $company }
 password-hint = At least { $characters } characters.
@@ -223,30 +223,30 @@ theme-auto = System
 theme-light = Light
 theme-dark = Dark
 language = Language
-language-auto = Like the browser
-notify-text = Of talks, calls, mentions, replies and reminders, on this device.
-emails-on = E-mails: reminders, and what waits while I am away
-notify-refused = Your browser refuses notifications from here. Allow them in its settings first.
-quiet-weekends = Not on Saturdays and Sundays
-quiet-urgent = Let urgent direct messages through
-quiet-urgent-text = Also while you are busy. Whoever writes to you directly can see your quiet times.
-quiet-hours = Not at these times
+language-auto = Browser default
+notify-text = Direct messages, calls, mentions, replies and reminders on this device.
+emails-on = E-mail me about reminders and missed messages
+notify-refused = Your browser is blocking notifications from this site. Allow them in your browser settings.
+quiet-weekends = Pause notifications on Saturdays and Sundays
+quiet-urgent = Allow urgent direct messages
+quiet-urgent-text = Also applies when your status is Busy. People who message you directly can see your quiet hours.
+quiet-hours = Quiet hours
 
 ## Isolation and failover
 search-incomplete = These results are incomplete, because some rooms cannot be reached right now.
 
 ## Rooms, search and account details
-archived-no-join = This room is archived, and takes no new members.
-no-room = No such room
-no-room-text = It does not exist, or it is not open to you.
-past-room = You are not in this room any more. What you had read stays here.
-to-rooms = To your rooms
+archived-no-join = This room is archived, so you can't join it.
+no-room = Room not found
+no-room-text = This room doesn't exist, or you don't have access to it.
+past-room = You are no longer a member of this room. You can still see the messages you had access to.
+to-rooms = Back to your rooms
 more-people = Show more
 italic = Italic
-keys = Keyboard
-version-now = Now
+keys = Keyboard shortcuts
+version-now = Current
 version-earlier = Earlier
-version-first = First
+version-first = Original
 in-an-hour = In 1 hour
 this-evening = This evening
 tomorrow = Tomorrow
@@ -254,7 +254,7 @@ next-monday = Next Monday
 other-time = Or choose a date and time
 times-in-zone = Time zone: { $zone }.
 time-missing = Enter a date and a time.
-time-past = That time has passed. Choose one in the future.
+time-past = That time has passed. Choose a time in the future.
 me = me
 find-room = Find a room by name
 time-zone = Time zone

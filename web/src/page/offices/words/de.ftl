@@ -2,42 +2,42 @@ this-office = Dieser Standort
 office-alone = { $office } ist seit { $since } isoliert. Bis die Verbindung wieder steht, werden neue Nachrichten nur an diesem Standort gespeichert oder warten auf den Versand. Seine Räume bleiben längstens bis { $until } verfügbar.
 
 away-at-home = { $kind ->
-        [talk] Dieses Gespräch liegt in { $home }, das gerade nicht erreichbar ist.
-       *[room] { $room } liegt in { $home }, das gerade nicht erreichbar ist.
+        [talk] Diese Unterhaltung wird am Standort { $home } gehostet, der gerade nicht erreichbar ist.
+       *[room] { $room } wird am Standort { $home } gehostet, der gerade nicht erreichbar ist.
     }
 room-away = { $kind ->
-        [talk] Dieses Gespräch braucht die anderen Standorte, die gerade nicht erreichbar sind.
-       *[room] { $room } braucht die anderen Standorte, die gerade nicht erreichbar sind.
+        [talk] Diese Unterhaltung ist erst wieder verfügbar, wenn die anderen Standorte erreichbar sind.
+       *[room] { $room } ist erst wieder verfügbar, wenn die anderen Standorte erreichbar sind.
     }
 room-as-of = Sie sehen den Stand von { $time }.
-away-waits = Was Sie unten schreiben, geht hinaus, sobald die Leitung wieder steht.
-talk-on-here = Hier weiterreden
+away-waits = Neue Nachrichten werden gesendet, sobald die Verbindung wiederhergestellt ist.
+talk-on-here = Im Ausweichraum fortsetzen
 
-branch = Dies ist ein Zweig eines Raums, den ein Standort nicht erreichen konnte.
+branch = Dieser Ausweichraum wurde erstellt, als ein Standort den ursprünglichen Raum nicht erreichen konnte.
 branch-of = { $away ->
-        [yes] Ein Zweig von { $room }, das gerade nicht erreichbar ist. Dessen Mitglieder können auch hier mitlesen.
-       *[no] Ein Zweig von { $room }, das wieder erreichbar ist.
+        [yes] Dies ist ein Ausweichraum für den nicht erreichbaren Raum { $room }. Dessen Mitglieder können hier mitlesen.
+       *[no] Dies ist ein Ausweichraum für den Raum { $room }, der wieder erreichbar ist.
     }
 to-origin = Zu { $room }
-open-branch = Zweig öffnen
+open-branch = Ausweichraum öffnen
 branch-event = { $kind ->
-        [room_created] { $who } hat diesen Zweig eröffnet
-        [branch_linked] Während dieser Raum nicht erreichbar war, ging das Gespräch in { $name } weiter.
-        [branch_rejoined] Die Leitung steht wieder
-        [removed] { $whom } ist nicht mehr in diesem Zweig
-        [closed] Dieser Zweig wurde mit dem Raum geschlossen, von dem er abzweigt
+        [room_created] { $who } hat diesen Ausweichraum erstellt
+        [branch_linked] Während dieser Raum nicht erreichbar war, wurde die Unterhaltung in { $name } fortgesetzt.
+        [branch_rejoined] Verbindung wiederhergestellt
+        [removed] { $whom } ist nicht mehr in diesem Ausweichraum
+        [closed] Dieser Ausweichraum wurde zusammen mit dem ursprünglichen Raum geschlossen
        *[other] { $who }: { $kind }
     }
 
-at-home = Zu Hause in { $home }
-no-home = Für die ganze Firma
-no-home-text = Für Leute mehrerer Standorte. Sonst liegt der Raum hier ({ $office }), wo er am schnellsten ist und auch ohne Leitung zu den anderen geht.
+at-home = Gehostet in { $home }
+no-home = Standortübergreifend
+no-home-text = Empfohlen für Mitglieder an mehreren Standorten. Andernfalls wird der Raum an Ihrem Standort ({ $office }) gehostet. Dort ist er am schnellsten und funktioniert auch ohne Verbindung zu anderen Standorten.
 
-refused-office-alone = Dafür braucht es die anderen Standorte, die gerade nicht erreichbar sind.
-refused-out-of-reach = Dieser Raum ist nicht erreichbar, und hier gibt es keine Kopie. Er kommt mit der Leitung zurück.
-refused-home-reachable = Der Raum ist wieder erreichbar: Schreiben Sie dort weiter.
-refused-no-home-shard = Dieser Standort kann keine eigenen Räume halten.
-refused-branch-room = Ein Zweig hat die Mitglieder des Raums, von dem er abzweigt: Ändern Sie sie dort.
+refused-office-alone = Ihr Standort ist isoliert. Versuchen Sie es erneut, sobald die anderen Standorte erreichbar sind.
+refused-out-of-reach = Dieser Raum ist nicht erreichbar, und Ihr Standort hat keine Kopie. Versuchen Sie es erneut, sobald die Verbindung wiederhergestellt ist.
+refused-home-reachable = Der ursprüngliche Raum ist wieder erreichbar. Setzen Sie die Unterhaltung dort fort.
+refused-no-home-shard = Dieser Standort ist nicht für eigene Räume eingerichtet.
+refused-branch-room = Ein Ausweichraum übernimmt die Mitglieder des ursprünglichen Raums. Verwalten Sie die Mitglieder dort.
 
 ## Isolation und Failover
 provisional-full = Dieser Browser kann keine weiteren Nachrichten als Sicherungskopie aufbewahren.
@@ -51,4 +51,4 @@ unreached-office = Der Standort { $office } hat diese Änderung nicht erhalten. 
        *[other] Er kann den bisherigen Zugriff erlauben, bis die Verbindung wieder steht, längstens bis { $until }.
     }
 unreached-unknown = Die Änderung ist gespeichert. Hansard konnte aber nicht prüfen, ob alle Standorte sie erhalten haben.
-unreached-advice = Um eine Person dort sofort auszuschließen, bitten Sie die Verwaltung an diesem Standort, sie zu sperren oder ihre Tokens zu widerrufen.
+unreached-advice = Um eine Person dort sofort auszuschließen, bitten Sie einen Operator an diesem Standort, das Konto zu sperren oder dessen Tokens zu widerrufen.

@@ -2,42 +2,42 @@ this-office = This office
 office-alone = { $office } has been isolated since { $since }. Until it reconnects, new messages are saved only in this office, or wait to be sent. Its rooms stay available until { $until } at the latest.
 
 away-at-home = { $kind ->
-        [talk] This conversation is kept in { $home }, which can't be reached.
-       *[room] { $room } is in { $home }, which can't be reached.
+        [talk] This conversation is hosted in { $home }, which can't be reached.
+       *[room] { $room } is hosted in { $home }, which can't be reached.
     }
 room-away = { $kind ->
-        [talk] This conversation needs the other offices, which can't be reached.
-       *[room] { $room } needs the other offices, which can't be reached.
+        [talk] This conversation is unavailable until your office reconnects to the others.
+       *[room] { $room } is unavailable until your office reconnects to the others.
     }
-room-as-of = You see it as of { $time }.
-away-waits = What you write below is sent when the line is back.
-talk-on-here = Talk on here
+room-as-of = Showing messages as of { $time }.
+away-waits = New messages will be sent when the connection is restored.
+talk-on-here = Continue in a branch room
 
-branch = This is a branch of a room that an office could not reach.
+branch = This branch room was created while an office couldn't reach the original room.
 branch-of = { $away ->
-        [yes] A branch of { $room }, which can't be reached. Its members can read this, too.
-       *[no] A branch of { $room }, which can be reached again.
+        [yes] This is a branch of { $room }, which is unavailable. Members of that room can also read this branch.
+       *[no] This is a branch of { $room }, which is available again.
     }
 to-origin = Go to { $room }
-open-branch = Open the branch
+open-branch = Open branch room
 branch-event = { $kind ->
-        [room_created] { $who } opened this branch
-        [branch_linked] While this room could not be reached, talk went on in { $name }.
-        [branch_rejoined] The line is back
-        [removed] { $whom } is no longer in this branch
-        [closed] This branch was closed with the room that it branches from
+        [room_created] { $who } created this branch room
+        [branch_linked] While this room was unavailable, the conversation continued in { $name }.
+        [branch_rejoined] Connection restored
+        [removed] { $whom } is no longer in this branch room
+        [closed] This branch room was closed along with the original room
        *[other] { $who }: { $kind }
     }
 
-at-home = At home in { $home }
-no-home = For the whole company
-no-home-text = For people of several offices. Otherwise the room is kept here ({ $office }), where it is quickest and works even without a line to the others.
+at-home = Hosted in { $home }
+no-home = Shared across offices
+no-home-text = Best for members in several offices. Otherwise, the room is hosted in your office ({ $office }), where it is fastest and keeps working if other offices are unreachable.
 
-refused-office-alone = This needs the other offices, which can't be reached now.
-refused-out-of-reach = This room can't be reached, and there is no copy of it here. It comes back with the line.
-refused-home-reachable = The room can be reached again: go on there.
-refused-no-home-shard = This office can't keep rooms of its own.
-refused-branch-room = A branch has the members of the room that it branches from: change them there.
+refused-office-alone = Your office is isolated. Try again when it reconnects to the other offices.
+refused-out-of-reach = This room can't be reached, and your office has no copy of it. Try again when the connection is restored.
+refused-home-reachable = The original room is available again. Continue the conversation there.
+refused-no-home-shard = This office isn't set up to host rooms.
+refused-branch-room = A branch room has the same members as the original room. Manage members there.
 
 ## Isolation and failover
 provisional-full = This browser cannot keep backup copies of any more messages.

@@ -1,236 +1,236 @@
-contact-name = Mit wem Sie sprechen möchten: der Name, mit dem die Person sich anmeldet
+contact-name = Benutzername der Person, der Sie schreiben möchten
 no-contacts = Keine Kontakte
-no-contacts-text = Wo die Regeln Ihres Unternehmens einen genehmigten Kontakt verlangen, steht er hier.
+no-contacts-text = Wenn ein Kontakt laut Unternehmensrichtlinie genehmigt werden muss, erscheinen hier Ihre Anfragen und genehmigten Kontakte.
 contact-room = in { $room }
 contact-some-room = in einem Raum
 contact-by = Genehmigt von { $name }
-contact-ask = { $who } möchte mit { $whom } sprechen
+contact-ask = { $who } möchte { $whom } schreiben
 ask-state = { $state ->
-        [ASK_STATE_OPEN] Wartet auf Antwort
+        [ASK_STATE_OPEN] Ausstehend
         [ASK_STATE_ALLOWED] Genehmigt
        *[other] Abgelehnt
     }
 bot = Bot
-operator = Verwaltung
-locked-out = Ausgesperrt
-change-person = { $name } ändern
-make-operator = In die Verwaltung aufnehmen …
-take-operator = Aus der Verwaltung nehmen …
-officer = Aufsicht
-make-officer = In die Aufsicht aufnehmen …
-take-officer = Aus der Aufsicht nehmen …
-lock-out = Aussperren
-lock-out-text = Alle Sitzungen von { $name } enden sofort, und nichts lässt die Person mehr ein, bis die Verwaltung es tut.
-let-in = Wieder einlassen
-invite-person = Jemanden einladen
-invite-operator = Jemand anderes aus der Verwaltung muss zustimmen.
-invite-link = Schicken Sie diesen Link. Er gilt einmal, sieben Tage lang. Wer ihn benutzt hat, steht bei den Personen.
-make-link = Link anlegen
+operator = Operator
+locked-out = Deaktiviert
+change-person = { $name } verwalten
+make-operator = Rolle „Operator“ zuweisen …
+take-operator = Rolle „Operator“ entziehen …
+officer = Records Officer
+make-officer = Rolle „Records Officer“ zuweisen …
+take-officer = Rolle „Records Officer“ entziehen …
+lock-out = Deaktivieren
+lock-out-text = { $name } wird sofort überall abgemeldet und kann sich erst wieder anmelden, wenn ein Operator das Konto reaktiviert.
+let-in = Reaktivieren
+invite-person = Benutzer einladen
+invite-operator = Erfordert die Genehmigung eines weiteren Operators.
+invite-link = Senden Sie diesen Link an die eingeladene Person. Er kann einmal verwendet werden und gilt sieben Tage. Nach der Annahme erscheint die Person in der Liste.
+make-link = Link erstellen
 act-set-operator = { $operator ->
-        [yes] { $who } möchte { $whom } in die Verwaltung aufnehmen
-       *[no] { $who } möchte { $whom } aus der Verwaltung nehmen
+        [yes] { $who } möchte { $whom } die Rolle „Operator“ zuweisen
+       *[no] { $who } möchte { $whom } die Rolle „Operator“ entziehen
     }
 act-set-officer = { $officer ->
-        [yes] { $who } möchte { $whom } in die Aufsicht aufnehmen
-       *[no] { $who } möchte { $whom } aus der Aufsicht nehmen
+        [yes] { $who } möchte { $whom } die Rolle „Records Officer“ zuweisen
+       *[no] { $who } möchte { $whom } die Rolle „Records Officer“ entziehen
     }
-act-give-scope = { $who } möchte für einen Fall jemanden Nachrichten lesen lassen
-act-lift-hold = { $who } möchte eine Sperre aufheben
-act-keep-less = { $who } möchte Nachrichten nur noch { $days } Tage aufbewahren
-act-look = Zeigen
-act-put-up-book = { $who } möchte neue Regeln, wer mit wem sprechen darf: Fassung { $version }
-act-reset-password = { $who } möchte einen Link, mit dem { $whom } ein anderes Passwort wählt. Wer ihn öffnet, liest, was { $whom } liest
-act-end-tokens = { $who } möchte { $whom } noch einmal überall abmelden
-act-lock-out = { $who } meldet, dass { $whom } das Unternehmen verlassen hat, und möchte das Konto sperren
-act-change-sign-ins = { $who } möchte einen Tag lang ändern, unter welchen Namen sich Personen anmelden; wer den neuen Namen hat, kommt als diese Person herein
-act-other = { $who } möchte etwas, das diese Seite noch nicht kennt
-act-alone = Tritt von selbst in Kraft: { $time }
-act-waits = Wartet auf eine zweite Zustimmung.
-act-yes = Zustimmen
+act-give-scope = { $who } möchte einem Auditor für einen Fall Zugriff auf Nachrichten gewähren
+act-lift-hold = { $who } möchte eine Löschsperre aufheben
+act-keep-less = { $who } möchte die Aufbewahrungsfrist auf { $days } Tage verkürzen
+act-look = Details anzeigen
+act-put-up-book = { $who } möchte Version { $version } der Richtlinie aktivieren
+act-reset-password = { $who } möchte einen Link zum Zurücksetzen des Passworts von { $whom }. Wer den Link hat, kann sich als { $whom } anmelden und die Nachrichten des Kontos lesen
+act-end-tokens = { $who } möchte { $whom } erneut überall abmelden
+act-lock-out = { $who } meldet, dass { $whom } das Unternehmen verlassen hat, und möchte das Konto deaktivieren
+act-change-sign-ins = { $who } möchte einen Tag lang Anmeldenamen ändern dürfen. Wer sich mit einem neuen Namen anmeldet, erhält Zugriff auf das zugehörige Konto
+act-other = { $who } hat einen Antrag gestellt, den diese Version des Webclients nicht anzeigen kann
+act-alone = Tritt automatisch in Kraft: { $time }
+act-waits = Wartet auf eine zweite Genehmigung.
+act-yes = Genehmigen
 act-no = Ablehnen
-act-take-back = Zurücknehmen
-all-well = Alles in Ordnung
+act-take-back = Zurückziehen
+all-well = Der Cluster läuft fehlerfrei
 well-text = { $nodes ->
-        [one] Der eine Knoten antwortet
-       *[other] { $nodes } Knoten antworten
+        [one] 1 Knoten ist erreichbar
+       *[other] { $nodes } Knoten sind erreichbar
     }, und alle { $shards } Shards haben einen Leader.
 worries = { $worries ->
-        [one] Eine Sache braucht einen Blick
-       *[other] { $worries } Sachen brauchen einen Blick
+        [one] 1 Problem erkannt
+       *[other] { $worries } Probleme erkannt
     }
-worry-unconfirmed = Kein Leader des Cluster-Shards antwortet. Dies kann ein früherer Stand sein.
-worry-away = { $name } antwortet nicht.
-worry-leaderless = Ohne Leader: { $shards }. Ihre Räume nehmen jetzt keine Nachrichten an.
-worry-behind = Eine Replik hinkt nach: { $shards }.
-worry-clock = Die Uhr von { $name } geht um { $seconds } s falsch.
+worry-unconfirmed = Der Meta-Shard hat keinen erreichbaren Leader. Dieser Status ist möglicherweise veraltet.
+worry-away = { $name } ist nicht erreichbar.
+worry-leaderless = Shards ohne Leader: { $shards }. Räume auf diesen Shards nehmen keine Nachrichten an.
+worry-behind = Shards mit Replikationsrückstand: { $shards }.
+worry-clock = Die Uhr auf { $name } weicht um { $seconds } s ab.
 worry-releases = Knoten laufen mit verschiedenen Versionen: { $releases }.
-node-state = Zustand
+node-state = Status
 node = { $state ->
         [NODE_STATE_ACTIVE] Aktiv
-        [NODE_STATE_STANDBY] In Bereitschaft
-        [NODE_STATE_DECOMMISSIONING] Gibt seine Daten ab
-        [away] Antwortet nicht
+        [NODE_STATE_STANDBY] Standby
+        [NODE_STATE_DECOMMISSIONING] Wird stillgelegt
+        [away] Nicht erreichbar
        *[other] Unbekannt
     }
-leads = Leitet
+leads = Leader für
 leads-of = { $leaders } von { $voters } Shards
 release = Version
-disk = Platte
+disk = Speicher
 disk-free = { $size } frei
-worry-disk = Auf der Platte von { $name } sind noch { $size } frei. Unter einem halben Gigabyte nimmt er keine Nachrichten mehr an.
-feature-level = Formatstand
-cluster-id = Cluster
-act-keep-at-least = { $who } möchte ändern, wie lange Nachrichten aufbewahrt werden müssen
-act-erase-early = { $who } möchte Nachrichten endgültig löschen, die noch aufbewahrt werden müssen
-act-believe-time = { $who } sagt, dass die Uhren richtig gehen
-act-rescue = { $who } will den Standort { $site } endgültig aufgeben und mit den Kopien außerhalb weitermachen. Was nur dieser Standort hat, geht verloren. { $gone ->
-    [yes] Das gilt sofort, und ist nur richtig, wenn seine Rechner sicher zerstört oder abgeschaltet sind.
-   *[no] Das geschieht, sobald der Standort nicht mehr allein weiterarbeiten kann.
+worry-disk = Auf { $name } sind noch { $size } frei. Unter 0,5 GB nimmt der Knoten keine Nachrichten mehr an.
+feature-level = Feature-Level
+cluster-id = Cluster-ID
+act-keep-at-least = { $who } möchte die Mindestaufbewahrungsfrist ändern
+act-erase-early = { $who } möchte Nachrichten vor Ablauf der Mindestaufbewahrungsfrist endgültig löschen
+act-believe-time = { $who } möchte bestätigen, dass die Uhren der Knoten richtig gehen
+act-rescue = { $who } möchte ein Failover des Standorts { $site } auf seine externen Replikate erzwingen. Seine Knoten können dem Cluster nie wieder beitreten, und nur dort gespeicherte Daten gehen verloren. { $gone ->
+    [yes] Das Failover beginnt sofort. Genehmigen Sie es nur, wenn die Server des Standorts sicher zerstört oder abgeschaltet sind.
+   *[no] Das Failover beginnt, nachdem die Lease des Standorts abgelaufen ist.
   }
-act-set-office = { $who } will den Standort { $site } einrichten. Shards dort: { $shards }, jeder mit { $voters } Stimmen vor Ort. Stunden, die er allein weiterarbeitet: { $alone }, mit Anmeldung: { $signIn }. { $beyond ->
-    [yes] Eine Nachricht gilt als gesendet, sobald es außerhalb eine Kopie gibt.
-   *[no] Eine Nachricht gilt auch ohne Kopie außerhalb als gesendet.
+act-set-office = { $who } möchte den Standort { $site } konfigurieren. Eigene Shards: { $shards }, mit je { $voters } stimmberechtigten Replikaten vor Ort. Isoliert arbeitet der Standort { $alone } Std. weiter und erlaubt { $signIn } Std. lang Anmeldungen. { $beyond ->
+    [yes] Nachrichten werden bestätigt, sobald sie ein externes Replikat erreicht haben.
+   *[no] Nachrichten werden bestätigt, ohne auf ein externes Replikat zu warten.
   } { $copies ->
-    [yes] Der Standort hat Kopien aller Shards.
-   *[no] Der Standort bekommt keine Kopien anderer Shards.
+    [yes] Der Standort speichert Replikate aller Shards.
+   *[no] Der Standort erhält keine Replikate anderer Shards.
   }
 
-## Was ansteht
-waits-not-yours = Diese Seite ist für Verwaltung und Aufsicht
-nothing-waits = Für Sie steht nichts an.
-waits-acts = Jemand Zweites muss zustimmen
-waits-contacts = Jemand bittet um einen Kontakt
-waits-files = Dateien, in die kein Scanner sehen kann
-waits-files-all = Öffnen oder geschlossen lassen
-waits-held = Für die Prüfung
+## Offene Aufgaben
+waits-not-yours = Diese Seite ist Operatoren und Records Officers vorbehalten
+nothing-waits = Keine Anträge warten auf Ihre Entscheidung.
+waits-acts = Genehmigungsanträge
+waits-contacts = Kontaktanfragen
+waits-files = Nicht prüfbare Dateien
+waits-files-all = Quarantäne öffnen
+waits-held = Ausstehende Prüfungen
 waits-held-count = { $messages ->
-        [one] Eine Nachricht wartet, bis jemand sie prüft und durchlässt
-       *[other] { $messages } Nachrichten warten, bis jemand sie prüft und durchlässt
+        [one] 1 Nachricht wird zur Prüfung zurückgehalten
+       *[other] { $messages } Nachrichten werden zur Prüfung zurückgehalten
     }
 waits-passed-count = { $messages ->
-        [one] Eine Nachricht ist zugestellt und noch zu prüfen
-       *[other] { $messages } Nachrichten sind zugestellt und noch zu prüfen
+        [one] 1 zugestellte Nachricht muss geprüft werden
+       *[other] { $messages } zugestellte Nachrichten müssen geprüft werden
     }
-waits-oldest = Die älteste wurde am { $time } geschrieben.
+waits-oldest = Älteste Nachricht: { $time }.
 waits-reviews = Zu den Prüfungen
 unreviewed = { $people ->
-        [one] Niemand könnte freigeben, was die Regel „{ $rule }“ von einer Person zurückhält: { $names }.
-       *[other] Niemand könnte freigeben, was die Regel „{ $rule }“ von { $people } Personen zurückhält, etwa { $names }.
+        [one] Für 1 Benutzer fehlt ein Prüfer, der von der Regel „{ $rule }“ zurückgehaltene Nachrichten freigeben kann: { $names }.
+       *[other] Für { $people } Benutzer fehlt ein Prüfer, der von der Regel „{ $rule }“ zurückgehaltene Nachrichten freigeben kann, darunter { $names }.
     }
-unreviewed-cases = Jemanden prüfen lassen
-worry-time = Die meisten Uhren sind gesprungen. Bis ihre Zeit gilt, wird nichts nach seinem Alter gelöscht.
-worry-search = Die Suche antwortet nicht.
-worry-search-behind = Die Suche hinkt nach: Was nach { $time } gesagt wurde, findet sie noch nicht.
-refused-no-book = Es gibt noch kein Regelwerk: Schreiben Sie zuerst eines unter „Regeln“.
+unreviewed-cases = Prüfer zuweisen
+worry-time = Zeitsprung auf den meisten Knoten erkannt. Die fristgerechte Löschung pausiert, bis die Uhrzeit bestätigt ist.
+worry-search = Die Suche ist nicht verfügbar.
+worry-search-behind = Der Suchindex ist im Rückstand. Nachrichten nach { $time } werden noch nicht gefunden.
+refused-no-book = Es ist noch keine Richtlinie aktiv. Erstellen Sie zuerst eine unter „Richtlinie“.
 
 ## Kontakte
-contact-nobody = Niemand meldet sich als „{ $name }“ an.
-contact-choose = Wählen, wer gemeint ist
-contact-who = Mit wem möchte { $who } sprechen?
-contact-until = Ende ändern
-contact-last-day = Der letzte Tag
+contact-nobody = Es gibt kein Konto mit dem Benutzernamen „{ $name }“.
+contact-choose = Benutzer auswählen
+contact-who = Wem möchte { $who } schreiben?
+contact-until = Ablaufdatum ändern
+contact-last-day = Gültig bis
 
 ## Bots ohne Besitzer
-ownerless = Bots, deren Besitzer gegangen ist
-ownerless-text = Er gehörte { $name }. Er schreibt weiter und liest nichts.
-ownerless-give = Besitzer wählen
-ownerless-whose = Wem gehört { $name } von jetzt an?
+ownerless = Bots ohne Besitzer
+ownerless-text = Bisheriger Besitzer: { $name }. Der Bot kann weiterhin posten, aber keine Nachrichten lesen.
+ownerless-give = Besitzer zuweisen
+ownerless-whose = Neuen Besitzer für { $name } auswählen
 
-## Wohin Personen gehören
+## Zonen
 zone = { $zone ->
         [dmz] Kundendienst
         [outside] Kunden und Partner
-       *[inside] Eigene Personen
+       *[inside] Interne Benutzer
     }
 zone-text = { $zone ->
-        [dmz] Auch eigene Personen; Regeln können eigens von ihnen sprechen.
-        [outside] Sehen die Personen und Räume, die ihnen geöffnet wurden, und sonst niemanden.
-       *[inside] Finden alle, von denen keine Regel sie trennt.
+        [dmz] Beschäftigte, für die eigene Regeln gelten können.
+        [outside] Sehen nur die Personen und Räume, die für sie freigegeben wurden.
+       *[inside] Können alle Personen finden, sofern die Richtlinie es erlaubt.
     }
-zone-where = Gehört zu
-zone-of = Wohin { $name } gehört
-zone-ended-rules = Diese Regeln sprechen nicht mehr von { $name }:
-zone-new-rules = Diese Regeln sprechen ab jetzt von { $name }:
-change-zone = Zugehörigkeit ändern …
-guests-at = Adresse, an der sie sich anmelden
-guests-at-text = Die eines Routers der DMZ: Kein anderer lässt sie ein.
-all-people = Alle
+zone-where = Zone
+zone-of = Zone für { $name } ändern
+zone-ended-rules = Diese Regeln gelten nicht mehr für { $name }:
+zone-new-rules = Diese Regeln gelten jetzt für { $name }:
+change-zone = Zone ändern …
+guests-at = Anmelde-URL
+guests-at-text = Geben Sie die URL eines DMZ-Routers ein. Über andere Router können sich externe Benutzer nicht anmelden.
+all-people = Alle Benutzer
 only-guests = Kunden und Partner
-no-guests = Hier gibt es keine Kunden und Partner
+no-guests = Keine Kunden oder Partner
 guest-ends = { $end ->
         [none] Kein genehmigter Kontakt
-        [open] Darf ohne Ende mit jemandem hier sprechen
-       *[day] Darf bis { $day } mit jemandem hier sprechen
+        [open] Unbefristet genehmigter Kontakt
+       *[day] Genehmigter Kontakt bis { $day }
     }
 
 ## Speicher
-storage = Was der Speicher kosten wird
-storage-measure = Messen
+storage = Prognose der Speicherkosten
+storage-measure = Berechnen
 storage-years = Jahre
-storage-price = Preis für ein GB im Monat
+storage-price = Preis pro GB und Monat
 storage-indexes = Suchindexe
-storage-backups = Volle Sicherungen
+storage-backups = Vollsicherungen
 storage-column = { $column ->
-        [stored] Was gespeichert ist
+        [stored] Daten
         [now] Jetzt
-        [year] Dazu im Jahr
+        [year] Zuwachs pro Jahr
         [after] { $years ->
                 [one] Nach einem Jahr
                *[other] Nach { $years } Jahren
             }
-       *[cost] Kosten bis dahin
+       *[cost] Gesamtkosten
     }
 storage-part = { $name ->
-        [record] Die Aufzeichnungen, auf allen Platten
+        [record] Audit-Log (alle Replikate)
         [search] Suchindexe
         [files] Dateien
-        [backups] Sicherungen, mit einer Kopie der Dateien
-       *[all] Zusammen
+        [backups] Sicherungen (mit Dateien)
+       *[all] Gesamt
     }
-storage-without-files = Dateien fehlen darin und sind oft der größte Teil: { $why }
+storage-without-files = Die Prognose enthält keine Dateien, die oft den meisten Platz belegen: { $why }
 storage-text = { $days ->
-        [0] Wenn es weitergeht wie heute.
-        [one] Wenn es weitergeht wie am letzten Tag.
-       *[other] Wenn es weitergeht wie in den letzten { $days } Tagen.
-    } Niemand weiß, wie viele Menschen es sein werden und was die Aufbewahrungsfristen löschen.
-storage-young = Eine Woche oder mehr wäre aussagekräftiger.
+        [0] Basiert auf der heutigen Nutzung.
+        [one] Basiert auf der Nutzung des letzten Tages.
+       *[other] Basiert auf der Nutzung der letzten { $days } Tage.
+    } Aufbewahrungsfristen und Änderungen der Benutzerzahl sind nicht berücksichtigt.
+storage-young = Mit Daten aus mindestens einer Woche wird die Prognose zuverlässiger.
 
-## Konten, die enden
+## Ablauf von Konten
 account-until = Bis { $day }
-change-account-end = Ende des Kontos ändern…
-account-end-of = Bis wann { $name } Zugang hat
-account-last-day = Letzter Tag des Kontos
-account-last-day-text = Danach ist es gesperrt. Ohne einen Tag endet es nicht.
+change-account-end = Ablaufdatum ändern …
+account-end-of = Ablaufdatum für { $name }
+account-last-day = Konto gültig bis
+account-last-day-text = Nach diesem Datum wird das Konto deaktiviert. Ohne Datum gilt es unbefristet.
 
-## Was im Hintergrund arbeitet
-workers = Im Hintergrund
+## Hintergrunddienste
+workers = Hintergrunddienste
 worker = { $kind ->
         [scan] Virenscanner
         [search] Suchindex
         [backup] Sicherungen
-        [files] Dateiablage
+        [files] Dateispeicher
        *[other] { $name }
     }
 worker-moved = { $kind ->
-        [backup] Die neueste: { $time }.
-       *[other] Auf dem Laufenden.
+        [backup] Letzte Sicherung: { $time }.
+       *[other] Auf dem aktuellen Stand.
     }
-worker-stands = Arbeit wartet seit: { $time }.
+worker-stands = Kein Fortschritt seit { $time }.
 worker-missing = { $kind ->
-        [backup] Kein Zeitplan hat sich hier gemeldet. Falls kein eigener Job sichert, ginge bei einem Unglück alles verloren.
-        [scan] Keiner hat sich hier gemeldet. Dateien warten auf einen, außer der Cluster lässt sie ungeprüft öffnen.
-       *[other] Keiner hat sich hier gemeldet.
+        [backup] Kein Sicherungszeitplan erkannt. Wenn Sie nicht anderweitig sichern, können bei einem Totalausfall alle Nachrichten verloren gehen.
+        [scan] Nicht erkannt. Dateien können nur geöffnet werden, wenn der Cluster ungeprüfte Dateien zulässt.
+       *[other] Nicht erkannt.
     }
 worry-missing = { $kind ->
-        [backup] Kein Zeitplan für Sicherungen hat sich gemeldet.
-        [scan] Kein Virenscanner hat sich gemeldet.
-       *[other] Kein Suchindex hat sich gemeldet.
+        [backup] Kein Sicherungszeitplan erkannt.
+        [scan] Kein Virenscanner erkannt.
+       *[other] Kein Suchindex erkannt.
     }
 worry-worker = { $kind ->
-        [scan] Der Virenscanner kommt nicht weiter, neue Dateien lassen sich nicht öffnen. Seit: { $time }.
-        [search] Der Suchindex { $name } kommt nicht weiter. Seit: { $time }.
-        [backup] Was gesagt wurde, ist in keiner Sicherung von { $name }. Seit: { $time }.
-       *[other] Der Dienst { $name } kommt nicht weiter. Seit: { $time }.
+        [scan] Der Virenscanner hängt seit { $time }. Neue Dateien können nicht geöffnet werden.
+        [search] Der Suchindex { $name } hängt seit { $time }.
+        [backup] Der Sicherungszeitplan { $name } hat seit { $time } keine neuen Nachrichten gesichert.
+       *[other] Der Dienst { $name } hängt seit { $time }.
     }
 
 ## Isolation und Failover

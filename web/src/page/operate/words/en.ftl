@@ -1,236 +1,236 @@
-contact-name = Whom you want to talk to: the name by which they sign in
+contact-name = User name of the person you want to message
 no-contacts = No contacts
-no-contacts-text = Where your company's rules ask for an approved contact, it is here.
+no-contacts-text = If company policy requires approval to message someone, your requests and approved contacts appear here.
 contact-room = in { $room }
 contact-some-room = in one room
 contact-by = Approved by { $name }
-contact-ask = { $who } asks to talk to { $whom }
+contact-ask = { $who } wants to message { $whom }
 ask-state = { $state ->
-        [ASK_STATE_OPEN] Waits for an answer
+        [ASK_STATE_OPEN] Pending
         [ASK_STATE_ALLOWED] Approved
-       *[other] Refused
+       *[other] Rejected
     }
 bot = Bot
 operator = Operator
-locked-out = Locked out
-change-person = Change { $name }
-make-operator = Make an operator…
-take-operator = Take the operator's role…
+locked-out = Deactivated
+change-person = Manage { $name }
+make-operator = Grant operator role…
+take-operator = Revoke operator role…
 officer = Records officer
-make-officer = Make a records officer…
-take-officer = Take the records officer's role…
-lock-out = Lock out
-lock-out-text = All sessions of { $name } end at once, and nothing lets them in until an operator does.
-let-in = Let in again
-invite-person = Invite somebody
-invite-operator = Another operator has to agree.
-invite-link = Send this link to them. It works once, within seven days. They stand among the people once they have used it.
-make-link = Make a link
+make-officer = Grant records officer role…
+take-officer = Revoke records officer role…
+lock-out = Deactivate
+lock-out-text = { $name } will be signed out everywhere immediately, and can't sign in until an operator reactivates the account.
+let-in = Reactivate
+invite-person = Invite a user
+invite-operator = Requires approval by another operator.
+invite-link = Send this link to the new user. It works once and expires in seven days. The user appears in the list after accepting.
+make-link = Create link
 act-set-operator = { $operator ->
         [yes] { $who } wants to make { $whom } an operator
-       *[no] { $who } wants to take the operator's role from { $whom }
+       *[no] { $who } wants to revoke the operator role from { $whom }
     }
 act-set-officer = { $officer ->
         [yes] { $who } wants to make { $whom } a records officer
-       *[no] { $who } wants to take the records officer's role from { $whom }
+       *[no] { $who } wants to revoke the records officer role from { $whom }
     }
-act-give-scope = { $who } wants somebody to read messages for a case
-act-lift-hold = { $who } wants to lift a hold
-act-keep-less = { $who } wants messages to be kept for { $days } days only
-act-look = Show it
-act-put-up-book = { $who } wants new rules on who may talk to whom: version { $version }
-act-reset-password = { $who } wants a link by which { $whom } chooses another password. Whoever opens it reads what { $whom } reads
-act-end-tokens = { $who } wants to sign { $whom } out everywhere, again
-act-lock-out = { $who } says that { $whom } has left the company, and wants to lock them out
-act-change-sign-ins = { $who } wants to change for a day by what names people sign in; whoever has the new name comes in as that person
-act-other = { $who } wants something that this page does not know yet
-act-alone = It takes effect by itself: { $time }
-act-waits = It waits for another operator's yes.
-act-yes = Agree
-act-no = Refuse
-act-take-back = Take back
-all-well = All is well
+act-give-scope = { $who } wants to grant an auditor access to messages for a case
+act-lift-hold = { $who } wants to lift a legal hold
+act-keep-less = { $who } wants to shorten message retention to { $days } days
+act-look = View details
+act-put-up-book = { $who } wants to activate policy version { $version }
+act-reset-password = { $who } wants a password reset link for { $whom }. Anyone with the link can sign in as { $whom } and read their messages
+act-end-tokens = { $who } wants to sign { $whom } out everywhere again
+act-lock-out = { $who } reports that { $whom } has left the company and wants to deactivate the account
+act-change-sign-ins = { $who } wants permission, for one day, to change users' sign-in names. Anyone who signs in with a new name gets access to that user's account
+act-other = { $who } made a request that this version of the web client can't display
+act-alone = Takes effect automatically: { $time }
+act-waits = Waiting for a second approval.
+act-yes = Approve
+act-no = Reject
+act-take-back = Withdraw
+all-well = Cluster is healthy
 well-text = { $nodes ->
-        [one] The one node answers
-       *[other] { $nodes } nodes answer
+        [one] 1 node is reachable
+       *[other] { $nodes } nodes are reachable
     }, and all { $shards } shards have a leader.
 worries = { $worries ->
-        [one] One thing needs a look
-       *[other] { $worries } things need a look
+        [one] 1 issue needs attention
+       *[other] { $worries } issues need attention
     }
-worry-unconfirmed = No leader of the cluster's own shard answers. This may be an earlier state.
-worry-away = { $name } does not answer.
-worry-leaderless = Without a leader: { $shards }. Their rooms take no messages now.
-worry-behind = A replica lags: { $shards }.
-worry-clock = The clock of { $name } is off by { $seconds } s.
-worry-releases = Nodes run different releases: { $releases }.
-node-state = State
+worry-unconfirmed = The meta shard has no reachable leader. This status may be out of date.
+worry-away = { $name } is unreachable.
+worry-leaderless = Shards without a leader: { $shards }. Rooms on these shards can't accept messages.
+worry-behind = Shards with a lagging replica: { $shards }.
+worry-clock = The clock on { $name } is off by { $seconds } s.
+worry-releases = Nodes are running different versions: { $releases }.
+node-state = Status
 node = { $state ->
         [NODE_STATE_ACTIVE] Active
         [NODE_STATE_STANDBY] Standby
-        [NODE_STATE_DECOMMISSIONING] Moving its data away
-        [away] Does not answer
+        [NODE_STATE_DECOMMISSIONING] Decommissioning
+        [away] Unreachable
        *[other] Unknown
     }
-leads = Leads
+leads = Leader for
 leads-of = { $leaders } of { $voters } shards
-release = Release
+release = Version
 disk = Disk
 disk-free = { $size } free
-worry-disk = The disk of { $name } has { $size } left. Below half a gigabyte it takes no more messages.
+worry-disk = { $name } has { $size } of free disk space. Below 0.5 GB, the node stops accepting messages.
 feature-level = Feature level
-cluster-id = Cluster
-act-keep-at-least = { $who } wants to change for how long messages must be kept
-act-erase-early = { $who } wants to erase messages that must still be kept
-act-believe-time = { $who } says that the clocks are right
-act-rescue = { $who } wants to give up the office { $site } for good, and to go on from the copies outside. What only that office has is lost. { $gone ->
-    [yes] Say yes only if you know that its machines are destroyed or switched off: nothing is waited for.
-   *[no] That happens once the office can no longer be working alone.
+cluster-id = Cluster ID
+act-keep-at-least = { $who } wants to change the minimum retention period
+act-erase-early = { $who } wants to erase messages before their minimum retention period ends
+act-believe-time = { $who } wants to confirm that the node clocks are correct
+act-rescue = { $who } wants to force a failover of the { $site } office to its off-site replicas. The office's nodes can never rejoin, and data stored only there will be lost. { $gone ->
+    [yes] The failover starts immediately. Approve only if you know that the office's machines are destroyed or powered off.
+   *[no] The failover starts after the office's lease has expired.
   }
-act-set-office = { $who } wants to set the office { $site }. Shards at home: { $shards }, each with { $voters } voters there. Hours that it goes on alone: { $alone }, with sign-in: { $signIn }. { $beyond ->
-    [yes] A message counts as sent once it has a copy outside.
-   *[no] A message counts as sent without a copy outside.
+act-set-office = { $who } wants to configure the { $site } office. Home shards: { $shards }, each with { $voters } voters in the office. When isolated, the office keeps working for { $alone } h and allows sign-in for { $signIn } h. { $beyond ->
+    [yes] Messages are acknowledged once they reach an off-site replica.
+   *[no] Messages are acknowledged without waiting for an off-site replica.
   } { $copies ->
-    [yes] The office has copies of all shards.
-   *[no] The office gets no copies of other shards.
+    [yes] The office stores replicas of all shards.
+   *[no] The office gets no replicas of other shards.
   }
 
-## What waits
-waits-not-yours = This page is for operators and records officers
-nothing-waits = Nothing waits for you.
-waits-acts = A second person has to say yes
-waits-contacts = People ask for a contact
-waits-files = Files that no scanner can look into
-waits-files-all = Open them, or leave them closed
-waits-held = For reviewers
+## Pending tasks
+waits-not-yours = Only operators and records officers can view this page
+nothing-waits = No requests are waiting for your decision.
+waits-acts = Approval requests
+waits-contacts = Contact requests
+waits-files = Files that couldn't be scanned
+waits-files-all = Review quarantined files
+waits-held = Review queue
 waits-held-count = { $messages ->
-        [one] One message waits until a reviewer lets it through
-       *[other] { $messages } messages wait until a reviewer lets them through
+        [one] 1 message is held for review
+       *[other] { $messages } messages are held for review
     }
 waits-passed-count = { $messages ->
-        [one] One message has passed, and is still to be looked at
-       *[other] { $messages } messages have passed, and are still to be looked at
+        [one] 1 delivered message needs review
+       *[other] { $messages } delivered messages need review
     }
-waits-oldest = The oldest was written on { $time }.
-waits-reviews = To the reviews
+waits-oldest = Oldest message: { $time }.
+waits-reviews = Go to reviews
 unreviewed = { $people ->
-        [one] Nobody could release what the rule “{ $rule }” holds of one person: { $names }.
-       *[other] Nobody could release what the rule “{ $rule }” holds of { $people } people, such as { $names }.
+        [one] 1 user has no reviewer for messages held by the rule “{ $rule }”: { $names }.
+       *[other] { $people } users have no reviewer for messages held by the rule “{ $rule }”, including { $names }.
     }
-unreviewed-cases = Let somebody review
-worry-time = Most clocks have leapt. Until their time is believed, nothing is erased by its age.
-worry-search = Search does not answer.
-worry-search-behind = Search lags: what was said after { $time } is not found yet.
-refused-no-book = There is no rule book yet: write one under “Rules” first.
+unreviewed-cases = Assign a reviewer
+worry-time = Clock jump detected on most nodes. Retention is paused until the time is confirmed.
+worry-search = Search is unavailable.
+worry-search-behind = The search index is behind. Messages sent after { $time } aren't searchable yet.
+refused-no-book = No policy is active yet. Create one under “Policy” first.
 
 ## Contacts
-contact-nobody = Nobody signs in as “{ $name }”.
-contact-choose = Choose who is meant
-contact-who = Whom does { $who } want to talk to?
-contact-until = Change the end
-contact-last-day = The last day
+contact-nobody = No account has the user name “{ $name }”.
+contact-choose = Select user
+contact-who = Who does { $who } want to message?
+contact-until = Change expiry date
+contact-last-day = Valid until
 
 ## Bots without an owner
-ownerless = Bots whose owner has left
-ownerless-text = It belonged to { $name }. It goes on posting, and reads nothing.
-ownerless-give = Choose an owner
-ownerless-whose = Who owns { $name } from now on?
+ownerless = Bots without an owner
+ownerless-text = Previously owned by { $name }. This bot can still post, but can't read messages.
+ownerless-give = Assign owner
+ownerless-whose = Select a new owner for { $name }
 
-## Where people belong
+## Zones
 zone = { $zone ->
         [dmz] Customer service
         [outside] Customers and partners
-       *[inside] Own people
+       *[inside] Internal users
     }
 zone-text = { $zone ->
-        [dmz] Own people, too, of whom rules can speak by themselves.
-        [outside] See the people and rooms that were opened to them, and nobody else.
-       *[inside] Find everybody whom no rule keeps from them.
+        [dmz] Employees who can be covered by separate policy rules.
+        [outside] Can see only the people and rooms they have been given access to.
+       *[inside] Can find anyone, unless the policy prevents it.
     }
-zone-where = Belongs to
-zone-of = Where { $name } belongs
-zone-ended-rules = These rules no longer speak of { $name }:
-zone-new-rules = These rules speak of { $name } from now on:
-change-zone = Change where they belong…
-guests-at = Address at which they sign in
-guests-at-text = That of a router of the DMZ: no other one lets them in.
-all-people = Everybody
+zone-where = Zone
+zone-of = Change zone for { $name }
+zone-ended-rules = These rules no longer apply to { $name }:
+zone-new-rules = These rules now apply to { $name }:
+change-zone = Change zone…
+guests-at = Sign-in URL
+guests-at-text = Enter the URL of a DMZ router. External users can't sign in through other routers.
+all-people = All users
 only-guests = Customers and partners
-no-guests = There are no customers and partners here
+no-guests = No customers or partners
 guest-ends = { $end ->
         [none] No approved contact
-        [open] May talk to somebody here without an end
-       *[day] May talk to somebody here until { $day }
+        [open] Has an approved contact with no expiry date
+       *[day] Has an approved contact until { $day }
     }
 
 ## Storage
-storage = What storage will cost
-storage-measure = Measure it
+storage = Storage cost forecast
+storage-measure = Calculate
 storage-years = Years
-storage-price = Price of a GB a month
+storage-price = Price per GB per month
 storage-indexes = Search indexes
 storage-backups = Full backups kept
 storage-column = { $column ->
-        [stored] What is stored
+        [stored] Data
         [now] Now
-        [year] A year adds
+        [year] Growth per year
         [after] { $years ->
-                [one] After a year
+                [one] After 1 year
                *[other] After { $years } years
             }
-       *[cost] Costs until then
+       *[cost] Cumulative cost
     }
 storage-part = { $name ->
-        [record] The record, on all disks
+        [record] Audit log (all replicas)
         [search] Search indexes
         [files] Files
-        [backups] Backups, with a copy of the files
-       *[all] All of it
+        [backups] Backups (including files)
+       *[all] Total
     }
-storage-without-files = Files are not in it, and often the largest part: { $why }
+storage-without-files = This forecast excludes files, which often use the most space: { $why }
 storage-text = { $days ->
-        [0] If it goes on as today.
-        [one] If it goes on as in the last day.
-       *[other] If it goes on as in the last { $days } days.
-    } Nobody knows how many people there will be, or what retention will erase.
-storage-young = A week or more would say it better.
+        [0] Based on today's usage.
+        [one] Based on usage in the last day.
+       *[other] Based on usage in the last { $days } days.
+    } The forecast ignores retention and changes in the number of users.
+storage-young = It is more reliable with at least a week of data.
 
-## Accounts that end
+## Account expiry
 account-until = Until { $day }
-change-account-end = Change the account's end…
-account-end-of = Until when { $name } comes in
-account-last-day = The account's last day
-account-last-day-text = After it they are locked out. Without one the account does not end.
+change-account-end = Change expiry date…
+account-end-of = Account expiry for { $name }
+account-last-day = Account valid until
+account-last-day-text = The account is deactivated after this date. Leave blank for no expiry.
 
-## What works in the background
-workers = In the background
+## Background workers
+workers = Background workers
 worker = { $kind ->
         [scan] Virus scanner
         [search] Search index
         [backup] Backups
-        [files] Store of files
+        [files] File storage
        *[other] { $name }
     }
 worker-moved = { $kind ->
-        [backup] The newest one: { $time }.
-       *[other] It keeps up.
+        [backup] Last backup: { $time }.
+       *[other] Up to date.
     }
-worker-stands = Work has waited for it since: { $time }.
+worker-stands = Stalled since { $time }.
 worker-missing = { $kind ->
-        [backup] No schedule has reported here. Unless a job of your own takes backups, a disaster would take all that was said.
-        [scan] None has reported here. Files wait for one, unless the cluster is set to let them be opened unscanned.
-       *[other] None has reported here.
+        [backup] No backup schedule detected. Unless you take backups another way, a disaster could destroy all messages.
+        [scan] Not detected. Files can't be opened unless the cluster is configured to allow unscanned files.
+       *[other] Not detected.
     }
 worry-missing = { $kind ->
-        [backup] No schedule of backups has reported.
-        [scan] No virus scanner has reported.
-       *[other] No search index has reported.
+        [backup] No backup schedule detected.
+        [scan] No virus scanner detected.
+       *[other] No search index detected.
     }
 worry-worker = { $kind ->
-        [scan] The virus scanner does not go on, and new files can't be opened. Since: { $time }.
-        [search] The search index { $name } does not go on. Since: { $time }.
-        [backup] What was said is in no backup of { $name }. Since: { $time }.
-       *[other] The worker { $name } does not go on. Since: { $time }.
+        [scan] The virus scanner has been stalled since { $time }. New files can't be opened.
+        [search] The search index { $name } has been stalled since { $time }.
+        [backup] The backup schedule { $name } has not backed up new messages since { $time }.
+       *[other] The worker { $name } has been stalled since { $time }.
     }
 
 ## Isolation and failover

@@ -1,21 +1,21 @@
 push-state = { $state ->
-    [on] This device is notified even while Hansard is closed.
-    [pending] Setting up notifications for when Hansard is closed…
-    [no-worker] Notifications come only while Hansard is open: your company has not set up push. Ask whoever runs Hansard.
-    [unsupported] This browser can’t be notified while Hansard is closed. Try another one, outside a private window.
-    [token] Notifications come only while Hansard is open, since you came in with a token. Sign in to get them at any time.
-    [refused] Notifications come only while Hansard is open: your company does not allow this browser’s push service. Try another browser.
-    [failed] Notifications come only while Hansard is open: this browser could not subscribe to its push service. Check the network, leave a private window, and load the page again.
-   *[off] Once switched on, notifications come even while Hansard is closed.
+    [on] This device receives notifications even when Hansard is closed.
+    [pending] Setting up push notifications…
+    [no-worker] Notifications work only while Hansard is open, because your company hasn't set up push notifications. Contact your IT team.
+    [unsupported] This browser can't receive notifications when Hansard is closed. Try another browser, with private browsing turned off.
+    [token] Notifications work only while Hansard is open, because you're using an access token. Sign in to get push notifications.
+    [refused] Notifications work only while Hansard is open, because your company doesn't allow this browser's push service. Try another browser.
+    [failed] Notifications work only while Hansard is open, because this browser couldn't subscribe to its push service. Check your connection, turn off private browsing, and reload the page.
+   *[off] Turn on notifications to receive them even when Hansard is closed.
 }
-push-home-screen = To be notified on an iPhone or iPad, tap Share and then “Add to Home Screen”. Open Hansard from there, and switch notifications on in Settings.
+push-home-screen = To get notifications on an iPhone or iPad, tap Share, then “Add to Home Screen”. Open Hansard from your Home Screen and turn on notifications in Settings.
 push-understood = Got it
-push-devices = Devices that are notified
+push-devices = Devices with push notifications
 push-this-device = This device
-push-since = Notified since { $day }
+push-since = Added { $day }
 push-remove = Remove
 push-test = Send a test notification
-push-test-sent = A test is on its way to your devices.
+push-test-sent = Test notification sent to your devices.
 push-test-body = Notifications work on this device.
 push-messages = New messages
-push-unsent = A message of yours is not sent yet.
+push-unsent = You have an unsent message.

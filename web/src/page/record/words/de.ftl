@@ -1,61 +1,61 @@
-tab-talks = Gespräche
+tab-talks = Unterhaltungen
 tab-collections = Sammlungen
 tab-reviews = Prüfungen
 tab-cases = Fälle
-tab-proofs = Beweis
-tab-holds = Sperren
+tab-proofs = Integrität
+tab-holds = Löschsperren
 tab-keeping = Fristen
 tab-quarantine = Quarantäne
-tab-looks = Einsichten
+tab-looks = Zugriffe
 tab-notice = Hinweis
 
-## Warum jemand hineinsieht
-why-look = Warum sehen Sie hinein?
-why-look-text = Fall und Grund werden mit allem aufgezeichnet, was Sie öffnen. Die Aufsicht kann es sehen.
+## Audit-Sitzungen
+why-look = Audit-Sitzung starten
+why-look-text = Jeder Zugriff wird mit Fall und Grund protokolliert. Records Officers können das Protokoll einsehen.
 case = Fall
-look-reason = Was Sie suchen
-look-reason-hint = Was zur Bestellung vom 17. März gesagt wurde
-look-begin = Beginnen
-look-end = Beenden
+look-reason = Grund für den Zugriff
+look-reason-hint = Nachrichten zur Bestellung vom 17. März
+look-begin = Sitzung starten
+look-end = Sitzung beenden
 looking = { $case } · { $reason }
-no-case = Sie arbeiten an keinem Fall
-no-case-text = Sobald Sie für einen Fall etwas lesen dürfen, steht es hier.
+no-case = Ihnen ist kein Fall zugewiesen
+no-case-text = Ein Fall erscheint hier, sobald ein Records Officer Ihnen Zugriff gewährt.
 
-## Gespräche
-talk = Gespräch
-find-text = Alle freigegebenen Texte durchsuchen, auch geänderte und gelöschte
-find-who = Wer es sagte
-looking-for = Sucht …
+## Unterhaltungen
+talk = Unterhaltung
+find-text = Alle freigegebenen Nachrichten durchsuchen, auch bearbeitete und gelöschte
+find-who = Absender
+looking-for = Suche läuft …
 record-hits = { $hits ->
-        [0] Nichts gefunden.
-        [one] Ein Eintrag gefunden.
+        [0] Keine Ergebnisse.
+        [one] 1 Eintrag gefunden.
        *[other] { $more ->
-                [yes] Die ersten { $hits } Einträge.
+                [yes] Die ersten { $hits } Einträge werden angezeigt.
                *[no] { $hits } Einträge gefunden.
             }
     }
-pick-hit = Nr. { $seq } von { $who } in { $talk } wählen
-to-talks = Alle Gespräche zeigen
-newer = Neuere
-filter-talks = Gespräch nach Raum oder Personen finden
-no-talks = Nichts ist freigegeben
-no-talks-text = Es gibt kein Gespräch, aus dem Sie für diesen Fall etwas lesen dürfen.
+pick-hit = Eintrag { $seq } von { $who } in { $talk } auswählen
+to-talks = Alle Unterhaltungen anzeigen
+newer = Neuere anzeigen
+filter-talks = Nach Raum oder Mitglied filtern
+no-talks = Keine Unterhaltungen freigegeben
+no-talks-text = Ihr Zugriff für diesen Fall umfasst keine Unterhaltungen.
 since-day = seit { $day }
 entries = { $entries ->
-        [one] ein Eintrag
+        [one] 1 Eintrag
        *[other] { $entries } Einträge
     }
-as-of = Wie es die Beteiligten sahen: { $time }
-as-of-now = Wie es die Beteiligten jetzt sehen
-seen-at = Gesehen am
+as-of = Ansicht der Mitglieder am { $time }
+as-of-now = Aktuelle Ansicht der Mitglieder
+seen-at = Stand vom
 seen-now = Jetzt
-as-written = Alles, was je geschrieben wurde
+as-written = Vollständiger Verlauf
 people-then = { $people ->
-        [one] Eine Person war dabei
-       *[other] { $people } Personen waren dabei
+        [one] 1 Mitglied zu diesem Zeitpunkt
+       *[other] { $people } Mitglieder zu diesem Zeitpunkt
     }
 more-then = Und { $people } weitere.
-nothing-then = Bis dahin wurde nichts gesagt
+nothing-then = Keine Nachrichten vor diesem Zeitpunkt
 nothing-then-text = Wählen Sie einen späteren Zeitpunkt.
 talk-gap = { $reason ->
         [GAP_REASON_ERASED] { $entries ->
@@ -63,90 +63,90 @@ talk-gap = { $reason ->
                *[other] { $entries } Einträge wurden endgültig gelöscht
             }
         [GAP_REASON_RETENTION] { $entries ->
-                [one] Ein Eintrag wird nicht mehr aufbewahrt
-               *[other] { $entries } Einträge werden nicht mehr aufbewahrt
+                [one] Ein Eintrag wurde nach Ablauf der Aufbewahrungsfrist gelöscht
+               *[other] { $entries } Einträge wurden nach Ablauf der Aufbewahrungsfrist gelöscht
             }
         [GAP_REASON_LOST] Nach einem Failover oder einer Wiederherstellung können hier Einträge fehlen
        *[other] { $entries ->
-                [one] Ein Eintrag ist Ihnen nicht freigegeben
-               *[other] { $entries } Einträge sind Ihnen nicht freigegeben
+                [one] Ein Eintrag ist nicht für Sie freigegeben
+               *[other] { $entries } Einträge sind nicht für Sie freigegeben
             }
     }
-entry-number = Nr. { $seq }
-edit-of = Neuer Text von Nr. { $seq }
+entry-number = Eintrag { $seq }
+edit-of = Bearbeitung von Eintrag { $seq }
 redacted = Gelöscht
 was-edited = Später bearbeitet
-was-held = Geschrieben am { $time }, zur Prüfung angehalten und von { $who } durchgelassen.
-readers = Wer es lesen konnte
+was-held = Geschrieben am { $time }, zur Prüfung zurückgehalten und von { $who } freigegeben.
+readers = Wer Zugriff hatte
 readers-were = { $people ->
-        [0] Niemand sonst konnte es lesen.
-       *[other] Lesen konnten es:
+        [0] Niemand sonst hatte Zugriff.
+       *[other] Benutzer mit Zugriff:
     }
-file-opened-by = { $who } hat eine Datei von Nr. { $seq } freigegeben, die kein Scanner prüfen konnte
-show-versions = Alle Fassungen zeigen
-hide-versions = Fassungen verbergen
+file-opened-by = { $who } hat eine nicht prüfbare Datei in Eintrag { $seq } freigegeben
+show-versions = Bearbeitungsverlauf anzeigen
+hide-versions = Bearbeitungsverlauf ausblenden
 version-kind = { $kind ->
-        [edit] { $who } änderte es in
-        [redaction] { $who } löschte es
-       *[other] { $who } schrieb
+        [edit] Bearbeitet von { $who }
+        [redaction] Gelöscht von { $who }
+       *[other] Geschrieben von { $who }
     }
 because = Grund: { $reason }
 file-judged = { $state ->
-        [FILE_STATE_CLEAN] Ein Scanner hat in einer Datei von Nr. { $seq } nichts gefunden
-        [FILE_STATE_INFECTED] Ein Scanner hat in einer Datei von Nr. { $seq } einen Virus gefunden
-       *[other] Kein Scanner konnte in eine Datei von Nr. { $seq } sehen
+        [FILE_STATE_CLEAN] Eine Datei in Eintrag { $seq } hat die Virenprüfung bestanden
+        [FILE_STATE_INFECTED] In einer Datei in Eintrag { $seq } wurde ein Virus erkannt
+       *[other] Eine Datei in Eintrag { $seq } konnte nicht geprüft werden
     }
 audit-scheduled = Geplant
-audit-scheduled-for = Zu senden am { $time }. Kein anderes Mitglied sieht diesen Eintrag.
+audit-scheduled-for = Geplant für { $time }. Andere Mitglieder sehen diesen Eintrag nicht.
 audit-call = Anruf, nicht aufgezeichnet
-audit-confirmations = Wer es bestätigt hat
+audit-confirmations = Bestätigungen anzeigen
 audit-confirmed-count = Bestätigt: { $confirmed } von { $people }
 audit-not-confirmed = Nicht bestätigt
 audit-confirmed-late = Verspätet
 talk-about = { $kind ->
-        [acknowledgement_asked] { $who } bat, Nr. { $seq } bis { $due } zu bestätigen
-        [acknowledged] { $who } bestätigte, Nr. { $seq } gelesen zu haben
-        [acknowledgement_reminded] Wer Nr. { $seq } nicht bestätigt hatte, wurde erinnert
-        [call_joined] { $who } ging in den Anruf von Nr. { $seq }
-        [schedule_cancelled] { $who } nahm die geplante Nachricht Nr. { $seq } zurück
-        [schedule_failed] Die geplante Nachricht Nr. { $seq } wurde nicht gesendet
-        [redaction] { $who } löschte Nr. { $seq }
-        [reaction] { $who } reagierte auf Nr. { $seq } mit { $reaction }
-       *[other] { $who } nahm { $reaction } von Nr. { $seq } zurück
+        [acknowledgement_asked] { $who } hat für Eintrag { $seq } eine Lesebestätigung bis { $due } angefordert
+        [acknowledged] { $who } hat Eintrag { $seq } als gelesen bestätigt
+        [acknowledgement_reminded] Mitglieder, die Eintrag { $seq } nicht bestätigt hatten, wurden erinnert
+        [call_joined] { $who } ist dem Anruf in Eintrag { $seq } beigetreten
+        [schedule_cancelled] { $who } hat die geplante Nachricht in Eintrag { $seq } zurückgezogen
+        [schedule_failed] Die geplante Nachricht in Eintrag { $seq } wurde nicht gesendet
+        [redaction] { $who } hat die Nachricht in Eintrag { $seq } gelöscht
+        [reaction] { $who } hat auf Eintrag { $seq } mit { $reaction } reagiert
+       *[other] { $who } hat { $reaction } von Eintrag { $seq } entfernt
     }
 
 ## Fälle
-cases-text = Ein Fall sagt, warum jemand lesen darf, was andere geschrieben haben.
-no-cases = Es gibt noch keinen Fall
-open-case = Fall öffnen
-case-number = Nummer
+cases-text = Ein Fall dokumentiert, warum ein Auditor die Nachrichten anderer Benutzer lesen darf.
+no-cases = Noch keine Fälle
+open-case = Fall eröffnen
+case-number = Fallnummer
 case-number-hint = 2026-014
-case-title = Worum es geht
-case-opened = Geöffnet am { $day } von { $who }
+case-title = Titel
+case-opened = Eröffnet am { $day } von { $who }
 case-closed = Geschlossen
-change-case = Fall { $number } ändern
-close-case = Schließen
-reopen-case = Wieder öffnen
-ask-scope = Jemanden lesen lassen
-ask-scope-text = Eine zweite Person aus Aufsicht oder Verwaltung muss zustimmen. Jede Einsicht wird aufgezeichnet.
-ask = Beantragen
-auditor = Wer liest
-scope-what = Was gelesen werden darf
-scope-life = Wie lange
-scope-nobody = Wählen Sie, wer liest.
-exports-direct = Auch Direktnachrichten dürfen exportiert werden
-reviews-alone = Nur zum Prüfen
-figures-alone = Nur für Zahlen ohne Namen
+change-case = Fall { $number } verwalten
+close-case = Fall schließen
+reopen-case = Fall wieder öffnen
+ask-scope = Zugriff gewähren
+ask-scope-text = Erfordert die Genehmigung eines zweiten Records Officers oder Operators. Jeder Zugriff wird protokolliert.
+ask = Genehmigung beantragen
+auditor = Auditor
+scope-what = Umfang
+scope-life = Dauer
+scope-nobody = Wählen Sie einen Auditor aus.
+exports-direct = Export von Direktnachrichten erlauben
+reviews-alone = Nur Prüfungen
+figures-alone = Nur anonyme Statistiken
 scope-state = { $state ->
-        [SCOPE_STATE_ASKED] Wartet auf eine zweite Zustimmung
+        [SCOPE_STATE_ASKED] Genehmigung ausstehend
         [SCOPE_STATE_GIVEN] Bis { $day }
        *[other] Beendet
     }
-end-scope = Beenden
+end-scope = Widerrufen
 
-## Worum es geht
-extent-empty = Sagen Sie, worum es geht: Personen, Räume, Tage oder Wörter.
-extent-people = was { $names } sehen konnte
+## Umfang
+extent-empty = Legen Sie den Umfang fest: Personen, Räume, Zeitraum oder Stichwörter.
+extent-people = für { $names } sichtbare Nachrichten
 extent-rooms = in { $names }
 extent-from = seit { $day }
 extent-until = vor { $day }
@@ -154,221 +154,221 @@ extent-words = mit { $words }
 add-person = + Person
 add-group = + Gruppe
 add-talk = + Raum
-take-away = Wegnehmen
-find-group = Gruppe nach Namen finden
-find-talk = Raum finden, oder Adresse einfügen
+take-away = Entfernen
+find-group = Gruppe nach Namen suchen
+find-talk = Raum suchen oder Link einfügen
 
-## Sperren
-holds-text = Was eine Sperre nennt, bleibt erhalten, was immer Fristen oder eine Löschung sagen.
-no-holds = Nichts ist gesperrt
-place-hold = Sperre setzen
-hold-now = Ab jetzt sperren
-hold-what = Was erhalten bleibt
-hold-reason = Warum
-hold-words = Nur Nachrichten mit einem dieser Wörter
+## Löschsperren
+holds-text = Eine Löschsperre (Legal Hold) bewahrt Nachrichten unabhängig von Aufbewahrungsfristen und Löschanträgen auf.
+no-holds = Keine Löschsperren
+place-hold = Neue Löschsperre
+hold-now = Löschsperre setzen
+hold-what = Aufzubewahrende Nachrichten
+hold-reason = Grund
+hold-words = Nur Nachrichten mit einem dieser Stichwörter
 hold-words-hint = Rechnung, Liefertermin
-hold-no-case = Öffnen Sie zuerst einen Fall.
+hold-no-case = Eröffnen Sie zuerst einen Fall.
 hold-placed = Gesetzt am { $day } von { $who }
 hold-lifted = Aufgehoben am { $day }
 lift-hold = Aufheben …
 
 ## Fristen
-keeping-text = Nach dieser Zeit werden Nachrichten endgültig gelöscht, wenn keine Sperre sie erhält.
+keeping-text = Nach Ablauf der Aufbewahrungsfrist werden Nachrichten endgültig gelöscht, sofern keine Löschsperre besteht.
 new-rule = Neue Frist
-keep-what = Welche Nachrichten
-keep-everything = Alle übrigen
-keep-one-room = Die eines Raums
-keep-one-group = Die von Mitgliedern einer Gruppe
-keep-room = Im Raum „{ $name }“
-keep-group = Von { $name }
+keep-what = Gilt für
+keep-everything = Alle übrigen Nachrichten
+keep-one-room = Nachrichten in einem Raum
+keep-one-group = Nachrichten von Mitgliedern einer Gruppe
+keep-room = Nachrichten in „{ $name }“
+keep-group = Nachrichten von { $name }
 keep-nothing = Wählen Sie einen Raum oder eine Gruppe.
-keep-how-long = Tage
-keep-hint = Eine kürzere Frist als jetzt braucht eine zweite Zustimmung.
-keep-ever = Bleiben für immer
-keep-short = Bleiben weniger als einen Tag
+keep-how-long = Aufbewahrungsfrist (Tage)
+keep-hint = Das Verkürzen der Frist erfordert eine zweite Genehmigung.
+keep-ever = Unbefristete Aufbewahrung
+keep-short = Aufbewahrung: weniger als 1 Tag
 keep-days = { $days ->
-        [one] Bleiben einen Tag
-       *[other] Bleiben { $days } Tage
+        [one] Aufbewahrung: 1 Tag
+       *[other] Aufbewahrung: { $days } Tage
     }
 
-## Einsichten
-looks-text = Alles, was mit den Aufzeichnungen geschieht, ist selbst ein Eintrag.
-only-case = Nur dieser Fall
+## Zugriffe
+looks-text = Jede Compliance-Aktion wird protokolliert, auch das Lesen des Audit-Logs.
+only-case = Nach Fall filtern
 deed = { $kind ->
-        [auditor_read] hat hineingesehen
-        [export] hat exportiert
-        [account_changed] hat geändert, was jemand darf
-        [case_saved] hat einen Fall geändert
-        [scope_asked] hat beantragt, dass jemand lesen darf
-        [scope_ended] hat beendet, was jemand lesen darf
-        [hold_placed] hat eine Sperre gesetzt
-        [retention_set] hat festgelegt oder beantragt, wie lange Nachrichten bleiben
-        [least_set] hat festgelegt oder beantragt, wie lange Nachrichten mindestens bleiben
-        [erasure_asked] hat um ein zweites Ja zu einer Löschung gebeten
-        [erased] hat eine Löschung verlangt
+        [auditor_read] hat auf das Audit-Log zugegriffen
+        [export] hat Daten exportiert
+        [account_changed] hat Berechtigungen geändert
+        [case_saved] hat einen Fall erstellt oder geändert
+        [scope_asked] hat Zugriff für einen Auditor beantragt
+        [scope_ended] hat den Zugriff eines Auditors widerrufen
+        [hold_placed] hat eine Löschsperre gesetzt
+        [retention_set] hat eine Aufbewahrungsfrist festgelegt oder beantragt
+        [least_set] hat eine Mindestaufbewahrungsfrist festgelegt oder beantragt
+        [erasure_asked] hat die Genehmigung einer Löschung beantragt
+        [erased] hat eine Löschung veranlasst
         [notice_published] hat den Hinweis veröffentlicht
-        [notice_accepted] hat den Hinweis angenommen
-        [collection_saved] hat eine Sammlung angelegt oder beschrieben
-        [collected] hat eine Sammlung geändert
-        [act_asked] hat eine zweite Zustimmung beantragt
-        [act_confirmed] hat als zweite Person zugestimmt
-        [act_refused] hat als zweite Person abgelehnt
+        [notice_accepted] hat dem Hinweis zugestimmt
+        [collection_saved] hat eine Sammlung erstellt oder bearbeitet
+        [collected] hat den Inhalt einer Sammlung geändert
+        [act_asked] hat eine Genehmigung beantragt
+        [act_confirmed] hat einen Antrag genehmigt
+        [act_refused] hat einen Antrag abgelehnt
        *[other] { $kind }
     }
 
 ## Der Hinweis
-notice-text = Alle nehmen ihn an, bevor sie schreiben.
-notice-published = Fassung { $version }, veröffentlicht am { $day } von { $who }
+notice-text = Benutzer müssen diesem Hinweis zustimmen, bevor sie Hansard verwenden können.
+notice-published = Version { $version }, veröffentlicht am { $day } von { $who }
 new-notice = Neuer Hinweis
-new-notice-text = Alle werden gebeten, ihn anzunehmen, bevor es weitergeht.
+new-notice-text = Alle Benutzer müssen dem neuen Hinweis zustimmen, bevor sie fortfahren können.
 notice-words = Text
 publish = Veröffentlichen
-programs-until = Programme kommen ohne ihn aus bis
-programs-until-text = Für Bots und Skripte, deren Besitzer Zeit brauchen.
+programs-until = Bots und Skripte ausnehmen bis
+programs-until-text = So bleibt ihren Besitzern Zeit, dem Hinweis zuzustimmen.
 accepted = { $people ->
-        [one] Eine Person hat ihn angenommen
-       *[other] { $people } Personen haben ihn angenommen
+        [one] 1 Benutzer hat zugestimmt
+       *[other] { $people } Benutzer haben zugestimmt
     }
 not-accepted = { $people ->
-        [0] Es fehlt niemand
-        [one] Eine Person hat ihn noch nicht angenommen
-       *[other] { $people } Personen haben ihn noch nicht angenommen
+        [0] Alle haben zugestimmt
+        [one] 1 Benutzer hat noch nicht zugestimmt
+       *[other] { $people } Benutzer haben noch nicht zugestimmt
     }
 and-more = Und { $people } weitere.
 
-## Ob alles da ist
-proof-text = Jeder Eintrag trägt einen Fingerabdruck aller Einträge vor ihm, und die Rechner, die sie aufbewahren, unterschreiben gemeinsam den neuesten. Nichts lässt sich später ändern, herausnehmen oder einfügen, ohne dass es sich hier zeigt.
-proof-again = Noch einmal prüfen
-proof-good = Die Aufzeichnungen sind vollständig
-proof-bad = Die Aufzeichnungen brauchen einen Blick
-proof-entries = Alle { $entries } Einträge sind da, unterschrieben von mehr als der Hälfte der Rechner, die sie aufbewahren. Geprüft von diesem Browser um { $time }.
-proof-since = Was er seit dem { $day } gesehen hat, ist unverändert.
-proof-first = Ab jetzt merkt er auch, wenn einer davon je geändert wird.
-proof-none = Noch hat kein Rechner etwas unterschrieben. Prüfen Sie in einer Minute noch einmal.
+## Integrität
+proof-text = Die Server, die das Audit-Log speichern, signieren gemeinsam einen kryptografischen Fingerabdruck aller Einträge. Diese Prüfung erkennt nachträglich geänderte, entfernte oder eingefügte Einträge.
+proof-again = Erneut prüfen
+proof-good = Audit-Log verifiziert
+proof-bad = Audit-Log konnte nicht verifiziert werden
+proof-entries = Alle { $entries } Einträge sind von der Mehrheit der zuständigen Server signiert. Von diesem Browser geprüft um { $time }.
+proof-since = Alle seit dem { $day } geprüften Einträge sind unverändert.
+proof-first = Künftige Prüfungen in diesem Browser erkennen jede Änderung an diesen Einträgen.
+proof-none = Es liegen noch keine Signaturen vor. Prüfen Sie in einer Minute erneut.
 proof-fault = { $fault ->
-        [unsigned] { $part }: Nur { $signed } von { $voters } Rechnern haben unterschrieben. Prüfen Sie in einer Minute noch einmal. Bleibt es so, fragen Sie die Verwaltung.
-        [older] { $part }: Es fehlen Einträge, die dieser Browser gesehen hat. Prüfen Sie in einer Minute noch einmal. Bleibt es so, bewahren Sie die Daten dieses Browsers auf und ziehen Sie jemanden vom Fach hinzu.
-        [silent] { $part }: Die Server zeigen nichts davon, obwohl dieser Browser Einträge davon gesehen hat. Prüfen Sie in einer Minute noch einmal. Bleibt es so, bewahren Sie die Daten dieses Browsers auf und ziehen Sie jemanden vom Fach hinzu.
-        [changed] { $part }: Frühere Einträge sind nicht mehr, was sie waren. Bewahren Sie die Daten dieses Browsers auf, und ziehen Sie jemanden vom Fach hinzu.
-        [other] { $part }: Das sind andere Aufzeichnungen als die, die dieser Browser kennt. Vielleicht stammen sie aus einer Sicherung: Die Verwaltung weiß, von wann, und was verloren ging.
-       *[broken] { $part }: Was die Server sagen, ist nicht lesbar. Fragen Sie die Verwaltung.
+        [unsigned] { $part }: Nur { $signed } von { $voters } Servern haben signiert. Prüfen Sie in einer Minute erneut. Besteht das Problem weiterhin, wenden Sie sich an einen Operator.
+        [older] { $part }: Bereits geprüfte Einträge fehlen. Prüfen Sie in einer Minute erneut. Besteht das Problem weiterhin, sichern Sie die Daten dieses Browsers und wenden Sie sich an die IT-Sicherheit.
+        [silent] { $part }: Die Server liefern keine Daten zu diesem bereits geprüften Shard. Prüfen Sie in einer Minute erneut. Besteht das Problem weiterhin, sichern Sie die Daten dieses Browsers und wenden Sie sich an die IT-Sicherheit.
+        [changed] { $part }: Frühere Einträge wurden verändert. Sichern Sie die Daten dieses Browsers und wenden Sie sich an die IT-Sicherheit.
+        [other] { $part }: Dies ist nicht das Audit-Log, das dieser Browser zuvor geprüft hat. Möglicherweise wurde es aus einer Sicherung wiederhergestellt. Fragen Sie einen Operator nach Zeitpunkt und Datenverlust.
+       *[broken] { $part }: Die Serverantwort ist ungültig. Wenden Sie sich an einen Operator.
     }
-proof-anew = Ab jetzt diese beobachten
-proof-unchecked = Das lässt sich hier nicht prüfen
-proof-cannot = Ihr Browser prüft Unterschriften nur über https, und in einer aktuellen Version.
-proof-column = Teil
+proof-anew = Als neue Referenz übernehmen
+proof-unchecked = Prüfung nicht möglich
+proof-cannot = Die Signaturprüfung erfordert HTTPS und einen aktuellen Browser.
+proof-column = Shard
 proof-size = Einträge
-proof-signed = Von Rechnern
-proof-made = Unterschrieben
+proof-signed = Signaturen
+proof-made = Zuletzt signiert
 proof-signers = { $signed } von { $voters }
-proof-meta = Personen und Rechte
-proof-part = Räume, Teil { $number }
-proof-others = Um es anderen zu beweisen, exportieren Sie, was sie brauchen. Auf jedem Rechner prüft das einen Export:
+proof-meta = Benutzer und Berechtigungen
+proof-part = Räume, Shard { $number }
+proof-others = Als Nachweis für Dritte dient ein Export. Er lässt sich auf jedem Computer prüfen mit:
 
 ## Sammlungen
 collection = Sammlung
-collection-hint = Eine vorhandene, oder der Name einer neuen.
-collection-for = Wofür sie ist
+collection-hint = Wählen Sie eine vorhandene Sammlung oder geben Sie einen neuen Namen ein.
+collection-for = Beschreibung
 collection-made = { $messages ->
-        [one] Eine Nachricht · angelegt am { $day } von { $who }
-       *[other] { $messages } Nachrichten · angelegt am { $day } von { $who }
+        [one] 1 Nachricht · erstellt am { $day } von { $who }
+       *[other] { $messages } Nachrichten · erstellt am { $day } von { $who }
     }
 collection-empty = Diese Sammlung ist leer
-collections-text = Was in diesem Fall zählt, mit Notizen und Schlagwörtern. Alle, die an dem Fall arbeiten, sehen es.
-no-collections = Es gibt noch keine Sammlung
-no-collections-text = Nachrichten kommen aus einem Gespräch hinein, oder aus den Treffern einer Suche.
+collections-text = Sammlungen bündeln relevante Nachrichten mit Notizen und Schlagwörtern. Sie sind für alle sichtbar, die an diesem Fall arbeiten.
+no-collections = Noch keine Sammlungen
+no-collections-text = Fügen Sie Nachrichten aus einer Unterhaltung oder aus Suchergebnissen hinzu.
 all-collections = Alle Sammlungen
 new-collection = Neue Sammlung
-collect-one = Sammeln
+collect-one = Zur Sammlung hinzufügen
 collect-some = { $messages ->
-        [one] Diese Nachricht sammeln
-       *[other] Diese { $messages } Nachrichten sammeln
+        [one] 1 Nachricht zur Sammlung hinzufügen
+       *[other] { $messages } Nachrichten zur Sammlung hinzufügen
     }
-collect-now = Sammeln
-collect-note = Warum es zählt
+collect-now = Hinzufügen
+collect-note = Notiz
 collect-tags = Schlagwörter
 collect-tags-hint = Preis, Lieferung
-collected = Es ist in „{ $collection }“.
-collected-by = Von { $who }, { $day }
-collected-gone = Ihnen nicht freigegeben, oder gelöscht.
-change-note = Notiz ändern
-take-out = Herausnehmen
-hand-over = Übergeben
-hand-over-text = Ein Archiv mit allem: jeder Fassung jeder Nachricht, wer sie lesen konnte, und dem Beweis, dass nichts geändert wurde.
-hand-over-as = Als
+collected = Zu „{ $collection }“ hinzugefügt.
+collected-by = Hinzugefügt von { $who } am { $day }
+collected-gone = Diese Nachricht ist nicht für Sie freigegeben oder wurde endgültig gelöscht.
+change-note = Notiz bearbeiten
+take-out = Aus der Sammlung entfernen
+hand-over = Sammlung exportieren
+hand-over-text = Das Archiv enthält alle Versionen jeder Nachricht, die Personen mit Zugriff und einen Integritätsnachweis.
+hand-over-as = Format
 hand-over-format = { $format ->
-        [html] Seiten zum Lesen und Drucken
-        [eml] E-Mails
-       *[rsmf] RSMF, für Relativity und andere
+        [html] HTML, zum Lesen und Drucken
+        [eml] E-Mail (EML)
+       *[rsmf] RSMF, für Relativity und andere E-Discovery-Tools
     }
-hand-over-with = Mit
-hand-over-files = Den Dateien der Nachrichten
-hand-over-notes = Notizen und Schlagwörtern
-hand-over-numbers = Laufende Nummern beginnen mit
-hand-over-first = Die erste Nummer
-hand-over-blacken = Was zurückgehalten wird
-hand-over-blacken-text = Eine Tabelle als CSV mit den Spalten room, seq, passage, file und ground. Notizen und Schlagwörter entfallen dann.
-hand-over-done = Es ist gespeichert. Entpackt lässt es sich auf jedem Computer prüfen:
+hand-over-with = Einschließen
+hand-over-files = Anhänge
+hand-over-notes = Notizen und Schlagwörter
+hand-over-numbers = Präfix der laufenden Nummern
+hand-over-first = Startnummer
+hand-over-blacken = Zu schwärzende Inhalte
+hand-over-blacken-text = Eine CSV-Datei mit den Spalten room, seq, passage, file und ground. Geschwärzte Exporte enthalten keine Notizen und Schlagwörter.
+hand-over-done = Export heruntergeladen. Nach dem Entpacken lässt er sich auf jedem Computer prüfen mit:
 hand-over-left-out = { $files ->
-        [one] Eine Datei fehlt: Niemand darf sie öffnen, oder sie wird zurückgehalten.
-       *[other] { $files } Dateien fehlen: Niemand darf sie öffnen, oder sie werden zurückgehalten.
+        [one] 1 Datei wurde ausgelassen, weil sie blockiert oder geschwärzt ist.
+       *[other] { $files } Dateien wurden ausgelassen, weil sie blockiert oder geschwärzt sind.
     }
-hand-over-elsewhere = Was zurückgehalten wird, steht auch an anderer Stelle und ist dort zu lesen:
-hand-over-command = Im Terminal schreibt dieser Befehl dasselbe in einen Ordner, wie groß es auch ist:
+hand-over-elsewhere = Einige geschwärzte Inhalte sind an anderer Stelle im Export noch sichtbar:
+hand-over-command = Mit diesem Befehl exportieren Sie ohne Größenlimit in einen Ordner:
 export = Exportieren
-exporting = Das Archiv wird geschrieben
+exporting = Archiv wird erstellt
 
 ## Prüfungen
-reviews-waiting = Wartet
-reviews-decided = Entschieden
-no-reviews = Nichts wartet auf Sie
-no-reviews-text = Was eine Regel zurückhält oder findet, und was zufällig gezogen wird, steht hier, soweit Sie es für diesen Fall lesen dürfen.
+reviews-waiting = Ausstehend
+reviews-decided = Abgeschlossen
+no-reviews = Keine Prüfungen vorhanden
+no-reviews-text = Hier erscheinen für Sie freigegebene Nachrichten, die eine Inhaltsregel zurückhält oder markiert oder die als Stichprobe ausgewählt wurden.
 review-reason = { $reason ->
-        [REVIEW_REASON_HELD] Zurückgehalten: Noch hat es niemand gesehen
-        [REVIEW_REASON_FOUND] Eine Regel hat etwas gefunden
-       *[other] Zufällig gezogen
+        [REVIEW_REASON_HELD] Zurückgehalten, noch nicht zugestellt
+        [REVIEW_REASON_FOUND] Von einer Inhaltsregel markiert
+       *[other] Stichprobe
     }
 review-kind = { $kind ->
-        [renamed] neuer Name des Raums
-        [scheduled] später zu sendende Nachricht
-        [edit] neuer Text von Nr. { $seq }
+        [renamed] Umbenennung des Raums
+        [scheduled] geplante Nachricht
+        [edit] Bearbeitung von Eintrag { $seq }
         [room_created] Name eines neuen Raums
         [topic] Thema des Raums
-        [reaction] Reaktion auf Nr. { $seq }
+        [reaction] Reaktion auf Eintrag { $seq }
        *[other] { $kind }
     }
 review-to = an { $who }
-review-files = Mit Dateien: { $names }
+review-files = Anhänge: { $names }
 review-rules = Regel: { $rules }.
-review-gone = Der Text ist weg: er wurde gelöscht, oder seine Zeit war um.
-review-note = Warum, für die Aufzeichnungen
+review-gone = Der Text ist nicht verfügbar, weil er gelöscht wurde oder seine Aufbewahrungsfrist abgelaufen ist.
+review-note = Begründung (wird protokolliert)
 review-decide = { $decision ->
         [REVIEW_DECISION_RELEASED] Freigeben
-        [REVIEW_DECISION_REJECTED] Zurückhalten
-       *[other] Gesehen
+        [REVIEW_DECISION_REJECTED] Ablehnen
+       *[other] Geprüft
     }
 review-decided = { $decision ->
-        [REVIEW_DECISION_RELEASED] { $who } hat es freigegeben, { $time }.
-        [REVIEW_DECISION_REJECTED] { $who } hat es zurückgehalten, { $time }.
-       *[other] { $who } hat es gesehen, { $time }.
+        [REVIEW_DECISION_RELEASED] Freigegeben von { $who }, { $time }.
+        [REVIEW_DECISION_REJECTED] Abgelehnt von { $who }, { $time }.
+       *[other] Geprüft von { $who }, { $time }.
     }
-show-talk = Gespräch zeigen
+show-talk = Unterhaltung anzeigen
 
 ## Was der Server ablehnt
-refused-review-unknown = Das steht nicht in Ihrer Warteschlange, oder es ist Ihnen nicht freigegeben.
-refused-review-decided = Darüber hat schon jemand entschieden.
+refused-review-unknown = Dieser Eintrag ist nicht in Ihrer Warteschlange oder Sie haben keinen Zugriff.
+refused-review-decided = Diese Prüfung ist bereits abgeschlossen.
 refused-collection-unknown = Diese Sammlung gibt es in diesem Fall nicht.
 
 ## Quarantäne
-quarantine-text = Dateien, die niemand öffnen kann. Was sich nicht prüfen ließ, können Sie für alle öffnen, die die Nachricht sehen.
-no-quarantine = Keine Datei ist geschlossen
+quarantine-text = Dateien in Quarantäne können nicht geöffnet werden. Nicht prüfbare Dateien können Sie für alle freigeben, die die Nachricht sehen.
+no-quarantine = Keine Dateien in Quarantäne
 quarantine-state = { $state ->
-        [FILE_STATE_INFECTED] Virus
+        [FILE_STATE_INFECTED] Virus erkannt
        *[other] Nicht prüfbar
     }
-release-file = Öffnen …
-release-file-text = Alle, die die Nachricht sehen, können die Datei dann öffnen, obwohl kein Scanner hineingesehen hat. Aufgezeichnet wird, dass Sie es waren, und warum.
-release-why = Warum
+release-file = Datei freigeben
+release-file-text = Diese Datei wurde nicht auf Viren geprüft. Alle, die die Nachricht sehen, können sie dann öffnen. Ihr Name und der Grund werden im Audit-Log protokolliert.
+release-why = Grund
 
 ## Isolation und Failover
 audit-recovered = Nach einem Failover von den Datenträgern des Standorts wiederhergestellt. Ursprünglich gesendet: { $time }.

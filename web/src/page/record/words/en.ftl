@@ -1,369 +1,369 @@
-tab-talks = Talks
+tab-talks = Conversations
 tab-collections = Collections
 tab-reviews = Reviews
 tab-cases = Cases
-tab-proofs = Proof
-tab-holds = Holds
+tab-proofs = Integrity
+tab-holds = Legal holds
 tab-keeping = Retention
 tab-quarantine = Quarantine
-tab-looks = Looks
+tab-looks = Access log
 tab-notice = Notice
 
-## Why somebody looks
-why-look = Why are you looking?
-why-look-text = Case and reason are put on the record with everything that you open. Records officers can see them.
+## Audit sessions
+why-look = Start an audit session
+why-look-text = Everything you open is logged with this case and reason. Records officers can see the log.
 case = Case
-look-reason = What you are looking for
-look-reason-hint = What was said about the order of 17 March
-look-begin = Begin
-look-end = End
+look-reason = Reason for access
+look-reason-hint = Messages about the 17 March order
+look-begin = Start session
+look-end = End session
 looking = { $case } · { $reason }
-no-case = You work on no case
-no-case-text = Once a records officer lets you read something for a case, it is here.
+no-case = No cases assigned to you
+no-case-text = A case appears here when a records officer grants you access.
 
-## Talks
-talk = Talk
-find-text = Search all texts in scope, changed and deleted ones too
-find-who = Who said it
+## Conversations
+talk = Conversation
+find-text = Search all messages in scope, including edited and deleted ones
+find-who = Sender
 looking-for = Searching…
 record-hits = { $hits ->
-        [0] Nothing found.
-        [one] One entry found.
+        [0] No results.
+        [one] 1 entry found.
        *[other] { $more ->
-                [yes] The first { $hits } entries.
+                [yes] Showing the first { $hits } entries.
                *[no] { $hits } entries found.
             }
     }
-pick-hit = Choose no. { $seq } of { $who } in { $talk }
-to-talks = Show all talks
-newer = Newer
-filter-talks = Find a talk by its room or its people
-no-talks = Nothing is in scope
-no-talks-text = There is no talk in which this case lets you read something.
+pick-hit = Select entry { $seq } from { $who } in { $talk }
+to-talks = Show all conversations
+newer = Show newer
+filter-talks = Filter by room or member
+no-talks = No conversations in scope
+no-talks-text = Your access for this case doesn't cover any conversations.
 since-day = since { $day }
 entries = { $entries ->
-        [one] one entry
+        [one] 1 entry
        *[other] { $entries } entries
     }
-as-of = As its people saw it on { $time }
-as-of-now = As its people see it now
-seen-at = As seen at
+as-of = As members saw it on { $time }
+as-of-now = As members see it now
+seen-at = View as of
 seen-now = Now
-as-written = All that was ever written
+as-written = Full history
 people-then = { $people ->
-        [one] One person was there
-       *[other] { $people } people were there
+        [one] 1 member at that time
+       *[other] { $people } members at that time
     }
 more-then = And { $people } more.
-nothing-then = Nothing was said by then
-nothing-then-text = Choose a later moment.
+nothing-then = No messages before this time
+nothing-then-text = Choose a later time.
 talk-gap = { $reason ->
         [GAP_REASON_ERASED] { $entries ->
-                [one] One entry was erased for good
-               *[other] { $entries } entries were erased for good
+                [one] 1 entry was permanently erased
+               *[other] { $entries } entries were permanently erased
             }
         [GAP_REASON_RETENTION] { $entries ->
-                [one] One entry is no longer kept
-               *[other] { $entries } entries are no longer kept
+                [one] 1 entry was erased by the retention policy
+               *[other] { $entries } entries were erased by the retention policy
             }
         [GAP_REASON_LOST] Entries may be missing here after a failover or a restore
        *[other] { $entries ->
-                [one] One entry is out of your scope
-               *[other] { $entries } entries are out of your scope
+                [one] 1 entry is outside your scope
+               *[other] { $entries } entries are outside your scope
             }
     }
-entry-number = No. { $seq }
-edit-of = New text of no. { $seq }
+entry-number = Entry { $seq }
+edit-of = Edit of entry { $seq }
 redacted = Deleted
 was-edited = Edited later
-was-held = Written on { $time }, held for review, and let through by { $who }.
-readers = Who could read it
+was-held = Written on { $time }, held for review, and released by { $who }.
+readers = Who had access
 readers-were = { $people ->
-        [0] Nobody else could read it.
-       *[other] It could be read by:
+        [0] No one else had access.
+       *[other] Users with access:
     }
-file-opened-by = { $who } opened a file of no. { $seq } that no scanner could look into
-show-versions = Show all its versions
-hide-versions = Hide its versions
+file-opened-by = { $who } released an unscannable file in entry { $seq }
+show-versions = Show edit history
+hide-versions = Hide edit history
 version-kind = { $kind ->
-        [edit] { $who } changed it to
-        [redaction] { $who } deleted it
-       *[other] { $who } wrote
+        [edit] Edited by { $who }
+        [redaction] Deleted by { $who }
+       *[other] Written by { $who }
     }
 because = Reason: { $reason }
 file-judged = { $state ->
-        [FILE_STATE_CLEAN] A scanner found nothing in a file of no. { $seq }
-        [FILE_STATE_INFECTED] A scanner found a virus in a file of no. { $seq }
-       *[other] No scanner could look into a file of no. { $seq }
+        [FILE_STATE_CLEAN] A file in entry { $seq } passed the virus scan
+        [FILE_STATE_INFECTED] A virus was detected in a file in entry { $seq }
+       *[other] A file in entry { $seq } couldn't be scanned
     }
 audit-scheduled = Scheduled
-audit-scheduled-for = To be sent on { $time }. No other member sees this entry.
+audit-scheduled-for = Scheduled for { $time }. Other members can't see this entry.
 audit-call = Call, not recorded
-audit-confirmations = Who has confirmed it
+audit-confirmations = View confirmations
 audit-confirmed-count = Confirmed by { $confirmed } of { $people }
 audit-not-confirmed = Not confirmed
 audit-confirmed-late = Late
 talk-about = { $kind ->
-        [acknowledgement_asked] { $who } gave members until { $due } to confirm no. { $seq }
-        [acknowledged] { $who } confirmed having read no. { $seq }
-        [acknowledgement_reminded] Those who had not confirmed no. { $seq } were reminded
-        [call_joined] { $who } went to the call of no. { $seq }
-        [schedule_cancelled] { $who } took scheduled message no. { $seq } back
-        [schedule_failed] Scheduled message no. { $seq } was not sent
-        [redaction] { $who } deleted no. { $seq }
-        [reaction] { $who } reacted to no. { $seq } with { $reaction }
-       *[other] { $who } took { $reaction } away from no. { $seq }
+        [acknowledgement_asked] { $who } requested read confirmation for entry { $seq }, due { $due }
+        [acknowledged] { $who } confirmed reading entry { $seq }
+        [acknowledgement_reminded] Members who hadn't confirmed entry { $seq } were reminded
+        [call_joined] { $who } joined the call in entry { $seq }
+        [schedule_cancelled] { $who } cancelled the scheduled message in entry { $seq }
+        [schedule_failed] The scheduled message in entry { $seq } was not sent
+        [redaction] { $who } deleted the message in entry { $seq }
+        [reaction] { $who } reacted to entry { $seq } with { $reaction }
+       *[other] { $who } removed { $reaction } from entry { $seq }
     }
 
 ## Cases
-cases-text = A case says why somebody may read what others wrote.
-no-cases = There is no case yet
+cases-text = A case documents why an auditor may read other users' messages.
+no-cases = No cases yet
 open-case = Open a case
-case-number = Number
+case-number = Case number
 case-number-hint = 2026-014
-case-title = What it is about
+case-title = Title
 case-opened = Opened on { $day } by { $who }
 case-closed = Closed
-change-case = Change case { $number }
-close-case = Close
-reopen-case = Open again
-ask-scope = Let somebody read
-ask-scope-text = A second records officer or operator has to agree. Each look is put on the record.
-ask = Ask for it
-auditor = Who reads
-scope-what = What may be read
-scope-life = For how long
-scope-nobody = Choose who reads.
-exports-direct = Direct messages may be exported, too
-reviews-alone = For reviews alone
-figures-alone = Only for figures without names
+change-case = Manage case { $number }
+close-case = Close case
+reopen-case = Reopen case
+ask-scope = Grant access
+ask-scope-text = Requires approval by a second records officer or operator. Every access is logged.
+ask = Request approval
+auditor = Auditor
+scope-what = Scope
+scope-life = Duration
+scope-nobody = Select an auditor.
+exports-direct = Allow exporting direct messages
+reviews-alone = Reviews only
+figures-alone = Anonymous statistics only
 scope-state = { $state ->
-        [SCOPE_STATE_ASKED] Waits for a second yes
+        [SCOPE_STATE_ASKED] Pending approval
         [SCOPE_STATE_GIVEN] Until { $day }
        *[other] Ended
     }
-end-scope = End
+end-scope = Revoke
 
-## What it is about
-extent-empty = Say what it is about: people, rooms, days or words.
-extent-people = what { $names } could see
+## Scope
+extent-empty = Define the scope by people, rooms, dates or keywords.
+extent-people = messages visible to { $names }
 extent-rooms = in { $names }
 extent-from = since { $day }
 extent-until = before { $day }
-extent-words = with { $words }
+extent-words = containing { $words }
 add-person = + Person
 add-group = + Group
 add-talk = + Room
-take-away = Take away
+take-away = Remove
 find-group = Find a group by name
-find-talk = Find a room, or paste its address
+find-talk = Find a room or paste its link
 
-## Holds
-holds-text = What a hold is about is kept, whatever retention or an erasure says.
-no-holds = Nothing is on hold
-place-hold = Place a hold
-hold-now = Hold from now on
-hold-what = What is kept
-hold-reason = Why
-hold-words = Only messages with one of these words
+## Legal holds
+holds-text = A legal hold preserves messages, overriding retention policies and erasure requests.
+no-holds = No legal holds
+place-hold = New legal hold
+hold-now = Place hold
+hold-what = Messages to preserve
+hold-reason = Reason
+hold-words = Only messages containing any of these keywords
 hold-words-hint = invoice, delivery date
 hold-no-case = Open a case first.
 hold-placed = Placed on { $day } by { $who }
 hold-lifted = Lifted on { $day }
-lift-hold = Lift…
+lift-hold = Lift hold…
 
 ## Retention
-keeping-text = After this time messages are erased for good, unless a hold keeps them.
+keeping-text = Messages are permanently erased after their retention period, unless they are under a legal hold.
 new-rule = New rule
-keep-what = Which messages
-keep-everything = All others
-keep-one-room = Those of a room
-keep-one-group = Those that a group's members write
-keep-room = In the room “{ $name }”
-keep-group = By { $name }
+keep-what = Applies to
+keep-everything = All other messages
+keep-one-room = Messages in a room
+keep-one-group = Messages from members of a group
+keep-room = Messages in “{ $name }”
+keep-group = Messages from { $name }
 keep-nothing = Choose a room or a group.
-keep-how-long = Days
-keep-hint = To keep them for less time than now takes a second person's yes.
-keep-ever = Kept for ever
+keep-how-long = Retention period (days)
+keep-hint = Shortening the retention period requires a second approval.
+keep-ever = Kept indefinitely
 keep-short = Kept for less than a day
 keep-days = { $days ->
-        [one] Kept for a day
+        [one] Kept for 1 day
        *[other] Kept for { $days } days
     }
 
-## Looks
-looks-text = Everything that is done with the record is an entry of it.
-only-case = Only this case
+## Access log
+looks-text = Every compliance action, including reading the audit log, is itself logged.
+only-case = Filter by case
 deed = { $kind ->
-        [auditor_read] looked
-        [export] exported
-        [account_changed] changed what somebody may do
-        [case_saved] changed a case
-        [scope_asked] asked for somebody to read
-        [scope_ended] ended what somebody may read
-        [hold_placed] placed a hold
-        [retention_set] set, or asked to set, how long messages are kept
-        [least_set] set, or asked to set, how long messages must be kept
-        [erasure_asked] asked for a second yes to an erasure
-        [erased] asked for an erasure
+        [auditor_read] accessed the audit log
+        [export] exported data
+        [account_changed] changed a user's permissions
+        [case_saved] created or updated a case
+        [scope_asked] requested access for an auditor
+        [scope_ended] revoked an auditor's access
+        [hold_placed] placed a legal hold
+        [retention_set] set or requested a retention period
+        [least_set] set or requested a minimum retention period
+        [erasure_asked] requested approval for an erasure
+        [erased] requested an erasure
         [notice_published] published the notice
         [notice_accepted] accepted the notice
-        [collection_saved] made or described a collection
-        [collected] changed what is in a collection
-        [act_asked] asked for a second yes
-        [act_confirmed] gave the second yes
-        [act_refused] refused the second yes
+        [collection_saved] created or updated a collection
+        [collected] changed a collection's contents
+        [act_asked] requested approval
+        [act_confirmed] approved a request
+        [act_refused] rejected a request
        *[other] { $kind }
     }
 
 ## The notice
-notice-text = People accept it before they talk.
+notice-text = Users must accept this notice before they can use Hansard.
 notice-published = Version { $version }, published on { $day } by { $who }
 new-notice = New notice
-new-notice-text = Everybody is asked to accept it before they can go on.
+new-notice-text = All users must accept the new notice before they can continue.
 notice-words = Text
 publish = Publish
-programs-until = Programs go on without it until
-programs-until-text = For bots and scripts whose owners need time.
+programs-until = Exempt bots and scripts until
+programs-until-text = Gives their owners time to accept the notice.
 accepted = { $people ->
-        [one] One person has accepted it
-       *[other] { $people } people have accepted it
+        [one] 1 user has accepted
+       *[other] { $people } users have accepted
     }
 not-accepted = { $people ->
-        [0] Nobody is missing
-        [one] One person has not accepted it yet
-       *[other] { $people } people have not accepted it yet
+        [0] Everyone has accepted
+        [one] 1 user hasn't accepted yet
+       *[other] { $people } users haven't accepted yet
     }
 and-more = And { $people } more.
 
-## Whether all is there
-proof-text = Each entry carries a fingerprint of all entries before it, and the machines that keep the record sign the newest one together. Nothing can be changed, taken out or put in later without it showing here.
+## Integrity
+proof-text = The servers that store the audit log jointly sign a cryptographic fingerprint of all its entries. This check detects entries that were later changed, removed or inserted.
 proof-again = Check again
-proof-good = The record is whole
-proof-bad = The record needs a look
-proof-entries = All { $entries } entries are there, signed by more than half of the machines that keep them. Checked by this browser at { $time }.
-proof-since = What it has seen since { $day } is unchanged.
-proof-first = From now on it also notices if any of them is ever changed.
-proof-none = No machine has signed anything yet. Check again in a minute.
+proof-good = Audit log verified
+proof-bad = Audit log couldn't be verified
+proof-entries = All { $entries } entries are signed by a majority of the servers that store them. Verified by this browser at { $time }.
+proof-since = Every entry verified since { $day } is unchanged.
+proof-first = Future checks in this browser will detect any change to these entries.
+proof-none = No signatures are available yet. Check again in a minute.
 proof-fault = { $fault ->
-        [unsigned] { $part }: only { $signed } of { $voters } machines have signed. Check again in a minute. If it stays so, ask the operators.
-        [older] { $part }: entries are missing that this browser has seen. Check again in a minute. If it stays so, keep this browser's data and have an expert look.
-        [silent] { $part }: the servers show nothing of it, though this browser has seen entries of it. Check again in a minute. If it stays so, keep this browser's data and have an expert look.
-        [changed] { $part }: earlier entries are not what they were. Keep this browser's data, and have an expert look.
-        [other] { $part }: this is another record than the one that this browser knows. It may have been restored from a backup: the operators can say when, and what was lost.
-       *[broken] { $part }: what the servers say can't be read. Ask the operators.
+        [unsigned] { $part }: only { $signed } of { $voters } servers have signed. Check again in a minute. If the problem persists, contact an operator.
+        [older] { $part }: previously verified entries are missing. Check again in a minute. If the problem persists, preserve this browser's data and contact a security expert.
+        [silent] { $part }: the servers returned no data for this previously verified shard. Check again in a minute. If the problem persists, preserve this browser's data and contact a security expert.
+        [changed] { $part }: earlier entries have been modified. Preserve this browser's data and contact a security expert.
+        [other] { $part }: this isn't the audit log that this browser verified before. It may have been restored from a backup. Ask an operator when that happened and what was lost.
+       *[broken] { $part }: the server response is invalid. Contact an operator.
     }
-proof-anew = Watch this record from now on
-proof-unchecked = This can't be checked here
-proof-cannot = Your browser checks signatures only over https, and in a current version.
-proof-column = Part
+proof-anew = Accept as new baseline
+proof-unchecked = Verification is unavailable
+proof-cannot = Verifying signatures requires HTTPS and an up-to-date browser.
+proof-column = Shard
 proof-size = Entries
-proof-signed = By machines
-proof-made = Signed
+proof-signed = Signatures
+proof-made = Last signed
 proof-signers = { $signed } of { $voters }
-proof-meta = People and rights
-proof-part = Rooms, part { $number }
-proof-others = To prove it to others, export what they need. On any computer this checks an export:
+proof-meta = Users and permissions
+proof-part = Rooms, shard { $number }
+proof-others = To prove integrity to a third party, give them an export. They can verify it on any computer with:
 
 ## Collections
 collection = Collection
-collection-hint = One that is there, or the name of a new one.
-collection-for = What it is for
+collection-hint = Select an existing collection or enter a new name.
+collection-for = Description
 collection-made = { $messages ->
-        [one] One message · made on { $day } by { $who }
-       *[other] { $messages } messages · made on { $day } by { $who }
+        [one] 1 message · created on { $day } by { $who }
+       *[other] { $messages } messages · created on { $day } by { $who }
     }
 collection-empty = This collection is empty
-collections-text = What matters in this case, with notes and tags. Whoever works on the case sees it.
-no-collections = There is no collection yet
-no-collections-text = Messages get there from a talk, or from what a search has found.
+collections-text = Collections group relevant messages with notes and tags. Everyone working on this case can see them.
+no-collections = No collections yet
+no-collections-text = Add messages from a conversation or from search results.
 all-collections = All collections
 new-collection = New collection
-collect-one = Collect
+collect-one = Add to collection
 collect-some = { $messages ->
-        [one] Collect this message
-       *[other] Collect these { $messages } messages
+        [one] Add 1 message to collection
+       *[other] Add { $messages } messages to collection
     }
-collect-now = Collect
-collect-note = Why it matters
+collect-now = Add
+collect-note = Note
 collect-tags = Tags
 collect-tags-hint = price, delivery
-collected = It is in “{ $collection }”.
-collected-by = By { $who }, { $day }
-collected-gone = Out of your scope, or erased.
-change-note = Change note
-take-out = Take it out
-hand-over = Hand it over
-hand-over-text = An archive of all of it, with each version of each message, who could read it, and the proof that nothing was changed.
-hand-over-as = As
+collected = Added to “{ $collection }”.
+collected-by = Added by { $who } on { $day }
+collected-gone = This message is outside your scope or has been erased.
+change-note = Edit note
+take-out = Remove from collection
+hand-over = Export collection
+hand-over-text = Download an archive with every version of each message, who had access to it, and proof that nothing was altered.
+hand-over-as = Format
 hand-over-format = { $format ->
-        [html] Pages, to be read and printed
-        [eml] E-mails
-       *[rsmf] RSMF, for Relativity and others
+        [html] HTML, for reading and printing
+        [eml] E-mail (EML)
+       *[rsmf] RSMF, for Relativity and other e-discovery tools
     }
-hand-over-with = With
-hand-over-files = The files of the messages
+hand-over-with = Include
+hand-over-files = Attachments
 hand-over-notes = Notes and tags
-hand-over-numbers = Production numbers begin with
-hand-over-first = The first number
-hand-over-blacken = What is kept back
-hand-over-blacken-text = A table in CSV with the columns room, seq, passage, file and ground. Notes and tags are left out then.
-hand-over-done = It is saved. Unpacked, it can be checked on any computer:
+hand-over-numbers = Production number prefix
+hand-over-first = Starting number
+hand-over-blacken = Content to mask
+hand-over-blacken-text = A CSV file with the columns room, seq, passage, file and ground. Masked exports exclude notes and tags.
+hand-over-done = Export downloaded. To verify it on any computer, unzip it and run:
 hand-over-left-out = { $files ->
-        [one] One file is left out: nobody may open it, or it is kept back.
-       *[other] { $files } files are left out: nobody may open them, or they are kept back.
+        [one] 1 file was excluded because it is blocked or masked.
+       *[other] { $files } files were excluded because they are blocked or masked.
     }
-hand-over-elsewhere = What is kept back stands elsewhere, too, and is shown there:
-hand-over-command = At a terminal this writes the same into a folder, however large it is:
+hand-over-elsewhere = Some masked content is still visible elsewhere in the export:
+hand-over-command = To export to a folder with no size limit, run this command:
 export = Export
-exporting = The archive is being written
+exporting = Creating archive
 
 ## Reviews
-reviews-waiting = Waiting
-reviews-decided = Decided
-no-reviews = Nothing waits for you
-no-reviews-text = What a rule holds or finds, and what is drawn at random, is here, as far as this case lets you read it.
+reviews-waiting = Pending
+reviews-decided = Completed
+no-reviews = No reviews to show
+no-reviews-text = Messages within your scope appear here when a content rule holds or flags them, or when they are randomly sampled.
 review-reason = { $reason ->
-        [REVIEW_REASON_HELD] Held: nobody has seen it yet
-        [REVIEW_REASON_FOUND] A rule found something
-       *[other] Drawn at random
+        [REVIEW_REASON_HELD] Held, not yet delivered
+        [REVIEW_REASON_FOUND] Flagged by a content rule
+       *[other] Random sample
     }
 review-kind = { $kind ->
-        [renamed] new name of the room
-        [scheduled] message to be sent later
-        [edit] new text of no. { $seq }
+        [renamed] room name change
+        [scheduled] scheduled message
+        [edit] edit of entry { $seq }
         [room_created] name of a new room
-        [topic] topic of the room
-        [reaction] reaction to no. { $seq }
+        [topic] room topic
+        [reaction] reaction to entry { $seq }
        *[other] { $kind }
     }
 review-to = to { $who }
-review-files = With files: { $names }
+review-files = Attachments: { $names }
 review-rules = Rule: { $rules }.
-review-gone = Its text is gone: it was deleted or erased, or its time was over.
-review-note = Why, for the record
+review-gone = The text is unavailable because it was deleted or erased, or its retention period ended.
+review-note = Reason for your decision (logged)
 review-decide = { $decision ->
-        [REVIEW_DECISION_RELEASED] Let it through
-        [REVIEW_DECISION_REJECTED] Keep it back
-       *[other] Seen
+        [REVIEW_DECISION_RELEASED] Release
+        [REVIEW_DECISION_REJECTED] Reject
+       *[other] Reviewed
     }
 review-decided = { $decision ->
-        [REVIEW_DECISION_RELEASED] { $who } let it through, { $time }.
-        [REVIEW_DECISION_REJECTED] { $who } kept it back, { $time }.
-       *[other] { $who } has seen it, { $time }.
+        [REVIEW_DECISION_RELEASED] Released by { $who }, { $time }.
+        [REVIEW_DECISION_REJECTED] Rejected by { $who }, { $time }.
+       *[other] Reviewed by { $who }, { $time }.
     }
-show-talk = Show the talk
+show-talk = View conversation
 
 ## Quarantine
-quarantine-text = Files that nobody can open. One that could not be checked can be opened by you, to those who see its message.
-no-quarantine = No file is closed
+quarantine-text = Quarantined files can't be opened. If a file couldn't be scanned, you can release it to everyone who can see its message.
+no-quarantine = No quarantined files
 quarantine-state = { $state ->
-        [FILE_STATE_INFECTED] Virus
-       *[other] Could not be checked
+        [FILE_STATE_INFECTED] Virus detected
+       *[other] Couldn't be scanned
     }
-release-file = Open it…
-release-file-text = Everybody who sees the message can open the file then, though no scanner has looked into it. The record has that it was you, and why.
-release-why = Why
+release-file = Release file
+release-file-text = This file hasn't been scanned for viruses. Everyone who can see the message will be able to open it. Your name and reason are recorded in the audit log.
+release-why = Reason
 
 ## Isolation and failover
 audit-recovered = Recovered from the office's disks after a failover. Originally sent { $time }.

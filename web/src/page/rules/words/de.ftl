@@ -1,106 +1,106 @@
-rules-text = Das Regelwerk sagt, wer mit wem sprechen darf und was gesendet werden darf. Eine neue Fassung braucht eine zweite Zustimmung aus der Verwaltung.
-rules-version = Fassung
+rules-text = Die Richtlinie legt fest, wer wem schreiben und was gesendet werden darf. Eine neue Version muss ein zweiter Operator genehmigen.
+rules-version = Version
 rules-number = { $force ->
-        [yes] Fassung { $version }, in Kraft
-       *[no] Fassung { $version }
+        [yes] Version { $version } (aktiv)
+       *[no] Version { $version }
     }
-rules-since = In Kraft seit dem { $day }.
-rules-never = Vorgeschlagen, nicht in Kraft.
-rules-book = Das Regelwerk
-rules-as-text = Alles als Text
-rules-changes = Was sich gegenüber den geltenden Regeln ändert:
+rules-since = Aktiv seit dem { $day }.
+rules-never = Vorgeschlagen, nicht aktiv.
+rules-book = Text der Richtlinie
+rules-as-text = Vollständigen Text anzeigen
+rules-changes = Änderungen gegenüber der aktiven Richtlinie:
 rules-line = { $in ->
-        [old] entfällt:
-       *[new] neu:
+        [old] entfernt:
+       *[new] hinzugefügt:
     }
-rules-edit = Ändern
-rules-write = Regelwerk schreiben
-rules-propose = Vorschlagen
-rules-check = Wen würde es trennen?
+rules-edit = Bearbeiten
+rules-write = Richtlinie erstellen
+rules-propose = Zur Genehmigung einreichen
+rules-check = Auswirkungen prüfen
 rules-splits = { $rooms ->
-        [0] Kein Raum und kein Gespräch würde jemanden verlieren
-        [one] Ein Raum oder Gespräch würde Personen verlieren
+        [0] Keine Unterhaltung würde Mitglieder verlieren
+        [one] 1 Unterhaltung würde Mitglieder verlieren
        *[other] { $most ->
-                [yes] { $rooms } Räume und Gespräche würden Personen verlieren, und weitere
-               *[no] { $rooms } Räume und Gespräche würden Personen verlieren
+                [yes] Mindestens { $rooms } Unterhaltungen würden Mitglieder verlieren
+               *[no] { $rooms } Unterhaltungen würden Mitglieder verlieren
             }
     }
-rules-check-ended = Wessen Regeln sind entfallen?
+rules-check-ended = Nicht mehr erfasste Benutzer anzeigen
 rules-none-ended = In den letzten 30 Tagen hat niemand eine Gruppe oder Zone verlassen, für die eine Regel gilt.
 rules-ended = { $people ->
-        [one] Durch geänderte Gruppen oder Zonen gilt die Regel „{ $rule }“ für eine Person nicht mehr: { $names }
-       *[other] Durch geänderte Gruppen oder Zonen gilt die Regel „{ $rule }“ für { $people } Personen nicht mehr, etwa { $names }
+        [one] Nach einem Gruppen- oder Zonenwechsel gilt die Regel „{ $rule }“ für 1 Benutzer nicht mehr: { $names }
+       *[other] Nach Gruppen- oder Zonenwechseln gilt die Regel „{ $rule }“ für { $people } Benutzer nicht mehr, darunter { $names }
     }
 rules-end = { $people ->
-        [one] Die Regel „{ $rule }“ gälte für eine Person nicht mehr: { $names }
-       *[other] Die Regel „{ $rule }“ gälte für { $people } Personen nicht mehr, etwa { $names }
+        [one] Die Regel „{ $rule }“ würde für 1 Benutzer nicht mehr gelten: { $names }
+       *[other] Die Regel „{ $rule }“ würde für { $people } Benutzer nicht mehr gelten, darunter { $names }
     }
 rules-leave = { $more ->
-        [0] { $names } müssten gehen, von { $members }
-       *[other] { $names } und { $more } weitere müssten gehen, von { $members }
+        [0] Von { $members } Mitgliedern würden entfernt: { $names }
+       *[other] Von { $members } Mitgliedern würden entfernt: { $names } und { $more } weitere
     }
-rules-parted = { $names } könnten nicht mehr miteinander sprechen
+rules-parted = { $names } könnten einander nicht mehr schreiben
 
-## Was angehalten wurde
-stopped = Angehalten
+## Blockierte Aktivitäten
+stopped = Blockierte Aktivitäten
 stopped-what = { $what ->
-        [leavers] { $who } würde { $talks } Personen auf einmal aussperren. Das sieht nach einem Irrtum aus, deshalb wird niemand mehr ausgesperrt
-        [link] { $who } hat denselben Link in { $talks } Gespräche geschickt: { $host }
-       *[text] { $who } hat denselben Text oder dieselbe Datei in { $talks } Gespräche geschickt
+        [leavers] { $who } wollte { $talks } Benutzer auf einmal deaktivieren. Da dies ein Fehler sein könnte, sind weitere Deaktivierungen pausiert
+        [link] { $who } hat denselben Link an { $talks } Unterhaltungen gesendet: { $host }
+       *[text] { $who } hat denselben Text oder dieselbe Datei an { $talks } Unterhaltungen gesendet
     }
-stopped-when = Angehalten: { $since }. Endet von selbst: { $until }
-stopped-release = Weiterlassen
-cut-off = Abschneiden …
-cut-off-person = { $name } abschneiden
-cut-off-text = Binnen einer Sekunde enden alle Sitzungen und Tokens, und nichts Neues kommt herein, bis die Verwaltung wieder einlässt. Tun Sie das, wenn das Konto gestohlen wurde.
-cut-off-why = Warum
-cut-off-now = Überall abschneiden
+stopped-when = Blockiert seit { $since }. Endet automatisch: { $until }
+stopped-release = Freigeben
+cut-off = Sperren …
+cut-off-person = { $name } sperren
+cut-off-text = Sperren Sie das Konto, wenn es kompromittiert wurde. Alle Sitzungen und Tokens werden innerhalb einer Sekunde widerrufen. Eine Anmeldung ist erst wieder möglich, wenn ein Operator das Konto reaktiviert.
+cut-off-why = Grund
+cut-off-now = Konto sperren
 cut-off-sent = { $messages ->
-        [0] Abgeschnitten. Seit { $since } wurde nichts gesendet.
-       *[other] Abgeschnitten. Gesendet seit { $since }: { $messages ->
+        [0] Konto gesperrt. Seit { $since } wurden keine Nachrichten gesendet.
+       *[other] Konto gesperrt. Gesendet seit { $since }: { $messages ->
                 [one] eine Nachricht
                *[other] { $messages } Nachrichten
             } in { $talks ->
-                [one] einem Gespräch.
-               *[other] { $talks } Gesprächen.
+                [one] einer Unterhaltung.
+               *[other] { $talks } Unterhaltungen.
             }
     }
-cut-off-redact = Alles davon löschen
+cut-off-redact = Diese Nachrichten löschen
 cut-off-redacted = Gelöscht: { $done } von { $all }.
-leavers-release = Sie sind gegangen: aussperren
+leavers-release = Diese Benutzer deaktivieren
 
-## Wer mit wem sprechen darf
-sides = Wer mit wem sprechen darf
-sides-hint = Wählen Sie ein Feld, um zu sehen, welche Regel das sagt.
+## Übersicht
+sides = Wer wem schreiben darf
+sides-hint = Wählen Sie eine Zelle, um die zugehörige Regel zu sehen.
 sides-meeting = { $meeting ->
-        [free] Ja
+        [free] Erlaubt
         [ask] Mit Genehmigung
-        [never] Nie
-       *[depends] Kommt darauf an
+        [never] Blockiert
+       *[depends] Unterschiedlich
     }
 sides-pair = { $one } und { $other }:
 sides-why = { $meeting ->
-        [free] Sie dürfen miteinander sprechen
-        [ask] Sie dürfen miteinander sprechen, sobald das jemand genehmigt hat
-       *[never] Sie dürfen nicht miteinander sprechen
+        [free] Nachrichten sind erlaubt
+        [ask] Nachrichten erfordern eine Genehmigung
+       *[never] Nachrichten sind blockiert
     }
 sides-rule = (Regel „{ $rule }“)
 
-## Probe
-rehearsal = Was es verhindert hätte
-rehearsal-text = Das Regelwerk wird an dem erprobt, was zuletzt gesagt wurde, in den Räumen, wie sie jetzt sind. Weil das verrät, was gesagt wurde, zählt nur, was Sie für einen Fall lesen dürfen, und die Probe wird aufgezeichnet.
-rehearsal-no-case = Sie haben noch keinen solchen Fall: Eröffnen Sie einen und geben Sie sich darin Einsicht, der eine zweite Person zustimmt.
-rules-rehearse = Was hätte es verhindert?
+## Testlauf
+rehearsal = Testlauf der Richtlinie
+rehearsal-text = Ein Testlauf prüft die Richtlinie anhand der jüngsten Nachrichten und der aktuellen Mitgliedschaften. Da die Ergebnisse Rückschlüsse auf Inhalte erlauben, wird er protokolliert und umfasst nur Nachrichten, auf die Sie für einen Fall Zugriff haben.
+rehearsal-no-case = Sie benötigen zuerst einen Fall. Eröffnen Sie einen und beantragen Sie Zugriff, den eine zweite Person genehmigen muss.
+rules-rehearse = Testlauf
 rehearsal-case = Fall
-rehearsal-reason = Warum
-rehearsal-days = Tage zurück
-rehearse = Erproben
-rehearsal-sum = Erprobte Nachrichten: { $messages }. Von Personen, die ausgeschlossen gewesen wären: { $stopped }.
-rehearsal-partial = Aus sehr lebhaften Räumen wurden die neuesten erprobt.
+rehearsal-reason = Grund
+rehearsal-days = Zeitraum in Tagen
+rehearse = Testlauf starten
+rehearsal-sum = Geprüfte Nachrichten: { $messages }. Davon von Benutzern, die ausgeschlossen worden wären: { $stopped }.
+rehearsal-partial = In sehr aktiven Räumen wurden nur die neuesten Nachrichten geprüft.
 rehearsal-rule = { $answer ->
-        [refuse] Wären abgelehnt worden
-        [hold] Wären angehalten worden
+        [refuse] Wären blockiert worden
+        [hold] Wären zurückgehalten worden
         [ask] Hätten eine Rückfrage ausgelöst
-       *[log] Wären vermerkt worden
+       *[log] Wären protokolliert worden
     }: { $messages }.
-rehearsal-room = Ausgeschlossen: { $names }. Ihre Nachrichten: { $stopped }. Nicht gelesen hätten sie: { $unread }.
+rehearsal-room = Ausgeschlossene Benutzer: { $names }. Von ihnen gesendete Nachrichten: { $stopped }. Nachrichten, die sie nicht erhalten hätten: { $unread }.

@@ -1,109 +1,109 @@
-rules-text = The rule book says who may talk to whom, and what may be sent. A new version takes a second operator's yes.
+rules-text = The policy controls who can message whom and what can be sent. A new version requires approval by a second operator.
 rules-version = Version
 rules-number = { $force ->
-        [yes] Version { $version }, in force
+        [yes] Version { $version } (active)
        *[no] Version { $version }
     }
-rules-since = In force since { $day }.
-rules-never = Proposed, and not in force.
-rules-book = The rule book
-rules-as-text = All of it, as a text
-rules-changes = What it changes of the rules in force:
+rules-since = Active since { $day }.
+rules-never = Proposed, not active.
+rules-book = Policy text
+rules-as-text = View full text
+rules-changes = Changes from the active policy:
 rules-line = { $in ->
-        [old] taken out:
-       *[new] new:
+        [old] removed:
+       *[new] added:
     }
-rules-edit = Change
-rules-write = Write a rule book
-rules-propose = Propose
-rules-check = Whom would it part?
+rules-edit = Edit
+rules-write = Create policy
+rules-propose = Submit for approval
+rules-check = Preview impact
 rules-splits = { $rooms ->
-        [0] No room and no direct talk would lose anybody
-        [one] One room or direct talk would lose people
+        [0] No conversations would lose members
+        [one] 1 conversation would lose members
        *[other] { $most ->
-                [yes] { $rooms } rooms and direct talks would lose people, and more
-               *[no] { $rooms } rooms and direct talks would lose people
+                [yes] At least { $rooms } conversations would lose members
+               *[no] { $rooms } conversations would lose members
             }
     }
-rules-check-ended = Whose rules have ended?
-rules-none-ended = In the last 30 days nobody has left a group or zone for which a rule holds.
+rules-check-ended = Show users no longer covered
+rules-none-ended = In the last 30 days, no user has left a group or zone covered by a rule.
 rules-ended = { $people ->
-        [one] By a change of groups or zones the rule “{ $rule }” has ended for one person: { $names }
-       *[other] By a change of groups or zones the rule “{ $rule }” has ended for { $people } people, such as { $names }
+        [one] After a group or zone change, the rule “{ $rule }” no longer applies to 1 user: { $names }
+       *[other] After group or zone changes, the rule “{ $rule }” no longer applies to { $people } users, including { $names }
     }
 rules-end = { $people ->
-        [one] The rule “{ $rule }” would end for one person: { $names }
-       *[other] The rule “{ $rule }” would end for { $people } people, such as { $names }
+        [one] The rule “{ $rule }” would no longer apply to 1 user: { $names }
+       *[other] The rule “{ $rule }” would no longer apply to { $people } users, including { $names }
     }
 rules-leave = { $more ->
-        [0] { $names } would leave it, of { $members }
-       *[other] { $names } and { $more } more would leave it, of { $members }
+        [0] { $names } would be removed (out of { $members } members)
+       *[other] { $names } and { $more } more would be removed (out of { $members } members)
     }
-rules-parted = { $names } could not talk any more
+rules-parted = { $names } would no longer be able to message each other
 
-## What was stopped
-stopped = Stopped
+## Blocked activity
+stopped = Blocked activity
 stopped-what = { $what ->
-        [leavers] { $who } would lock out { $talks } people at once. That looks like a mistake, so nobody more is locked out
-        [link] { $who } sent the same link to { $talks } talks: { $host }
-       *[text] { $who } sent the same text or file to { $talks } talks
+        [leavers] { $who } tried to deactivate { $talks } users at once. This may be a mistake, so further deactivations are paused
+        [link] { $who } sent the same link to { $talks } conversations: { $host }
+       *[text] { $who } sent the same text or file to { $talks } conversations
     }
-stopped-when = Stopped at { $since }. It ends by itself: { $until }
-stopped-release = Let it go on
-cut-off = Cut off…
-cut-off-person = Cut { $name } off
-cut-off-text = Within a second all sessions and tokens end, and nothing new comes in until an operator lets them in again. Do this if the account was stolen.
-cut-off-why = Why
-cut-off-now = Cut off everywhere
+stopped-when = Blocked since { $since }. Expires: { $until }
+stopped-release = Unblock
+cut-off = Suspend…
+cut-off-person = Suspend { $name }
+cut-off-text = Suspend the account if it has been compromised. All its sessions and tokens are revoked within a second, and sign-in is blocked until an operator reactivates it.
+cut-off-why = Reason
+cut-off-now = Suspend account
 cut-off-sent = { $messages ->
-        [0] Cut off. Nothing was sent since { $since }.
-       *[other] Cut off. Sent since { $since }: { $messages ->
-                [one] one message
+        [0] Account suspended. No messages sent since { $since }.
+       *[other] Account suspended. Sent since { $since }: { $messages ->
+                [one] 1 message
                *[other] { $messages } messages
             } in { $talks ->
-                [one] one talk.
-               *[other] { $talks } talks.
+                [one] 1 conversation.
+               *[other] { $talks } conversations.
             }
     }
-cut-off-redact = Delete all of it
+cut-off-redact = Delete these messages
 cut-off-redacted = Deleted: { $done } of { $all }.
-leavers-release = They have left: lock them out
+leavers-release = Deactivate these users
 
-## Who may talk to whom
-sides = Who may talk to whom
-sides-hint = Choose a field to see which rule says so.
+## Policy overview
+sides = Who can message whom
+sides-hint = Select a cell to see which rule applies.
 sides-meeting = { $meeting ->
-        [free] Yes
-        [ask] If approved
-        [never] Never
-       *[depends] It depends
+        [free] Allowed
+        [ask] Needs approval
+        [never] Blocked
+       *[depends] Varies
     }
 sides-pair = { $one } and { $other }:
 sides-why = { $meeting ->
-        [free] they may talk
-        [ask] they may talk once somebody has approved it
-       *[never] they may not talk
+        [free] messaging is allowed
+        [ask] messaging requires approval
+       *[never] messaging is blocked
     }
 sides-rule = (rule “{ $rule }”)
 
-## Rehearsal
-rehearsal = What it would have stopped
-rehearsal-text = The book is tried on what was said lately, in the rooms as they are now. As that tells what was said, it counts what a case lets you read, and is put on the record.
-rehearsal-no-case = You have no such case yet: open one and give yourself a scope in it, to which a second person says yes.
-rules-rehearse = What would it have stopped?
+## Dry run
+rehearsal = Policy dry run
+rehearsal-text = A dry run tests the policy against recent messages, using current room memberships. The results reveal information about content, so the run is logged and covers only messages you can access for a case.
+rehearsal-no-case = You need a case first. Open one and request access for yourself, which requires a second approval.
+rules-rehearse = Dry run
 rehearsal-case = Case
-rehearsal-reason = Why
-rehearsal-days = Days back
-rehearse = Rehearse
-rehearsal-sum = Messages that were tried: { $messages }. Of people who would have been kept out: { $stopped }.
-rehearsal-partial = Of very busy rooms the newest were tried.
+rehearsal-reason = Reason
+rehearsal-days = Days to include
+rehearse = Start dry run
+rehearsal-sum = Messages checked: { $messages }. Messages from users who would have been excluded: { $stopped }.
+rehearsal-partial = In very busy rooms, only the latest messages were checked.
 rehearsal-rule = { $answer ->
-        [refuse] Would have refused
-        [hold] Would have held back
-        [ask] Would have asked about
-       *[log] Would have noted
+        [refuse] Would have blocked
+        [hold] Would have held
+        [ask] Would have warned about
+       *[log] Would have logged
     } { $messages ->
-        [one] one message.
+        [one] 1 message.
        *[other] { $messages } messages.
     }
-rehearsal-room = Kept out: { $names }. Their messages: { $stopped }. Those that they would not have read: { $unread }.
+rehearsal-room = Excluded users: { $names }. Messages they sent: { $stopped }. Messages they would not have received: { $unread }.

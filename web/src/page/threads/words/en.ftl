@@ -1,11 +1,11 @@
-followed-only-unread = Only unread
+followed-only-unread = Unread only
 followed-mark-read = Mark all as read
-followed-incomplete = Some rooms can't be reached now. Their threads are missing here.
+followed-incomplete = Some rooms are unavailable right now, so their threads aren't shown.
 followed-none = No threads yet
 followed-none-unread = No new replies
-followed-none-text = Threads that you begin, write in or follow are listed here.
-followed-no-root = The first message can't be shown.
+followed-none-text = Threads you start, reply to or follow appear here.
+followed-no-root = The original message is unavailable.
 followed-no-replies = No replies yet
 followed-new = { $unread } new
 followed-stop = Unfollow
-followed-stopped = You no longer follow this thread.
+followed-stopped = You unfollowed this thread.

@@ -1,10 +1,10 @@
 ## Listen und Zeiten
-list-incomplete = Diese Liste ist vielleicht nicht vollständig.
-show-further = Mehr zeigen
+list-incomplete = Diese Liste ist möglicherweise unvollständig.
+show-further = Mehr anzeigen
 room-left = Ein Raum, in dem Sie nicht mehr sind
-choose-time = Geben Sie an, wann.
-choose-later = Das ist vorbei. Wählen Sie eine Zeit in der Zukunft.
-choose-sooner = Wählen Sie eine Zeit innerhalb eines Jahres.
+choose-time = Geben Sie einen gültigen Zeitpunkt ein.
+choose-later = Wählen Sie einen Zeitpunkt in der Zukunft.
+choose-sooner = Wählen Sie einen Zeitpunkt innerhalb der nächsten zwölf Monate.
 
 ## Formatierung
 formatting = Formatierung
@@ -19,9 +19,9 @@ format-table = Tabelle
 format-column = Spalte
 format-code = Code
 format-block = Codeblock
-format-plain = Einfacher Text
-format-new-line = Umschalt Enter beginnt eine neue Zeile
-format-keys = Tastatur
+format-plain = Nur Text
+format-new-line = Umschalt + Enter für eine neue Zeile
+format-keys = Tastenkürzel
 format-address = Adresse
 format-words = Angezeigter Text
 format-insert = Einfügen
@@ -29,13 +29,13 @@ format-bad-address = Geben Sie eine Webadresse ein, etwa https://example.com.
 format-preview = Vorschau
 copy-code = Code kopieren
 code-copied = Code kopiert
-code-selected = Ihr Browser lässt diese Seite nichts kopieren. Der Code ist markiert: Kopieren Sie ihn selbst.
+code-selected = Ihr Browser blockiert den Zugriff auf die Zwischenablage. Kopieren Sie den markierten Code manuell.
 
-## An einer Nachricht
-preview-unavailable = Die verlinkte Nachricht gibt es nicht mehr, oder Sie haben keinen Zugang zu ihr.
+## Nachrichtenaktionen
+preview-unavailable = Die verlinkte Nachricht wurde gelöscht oder Sie haben keinen Zugriff.
 copy-text = Text kopieren
 text-copied = Text kopiert
-who-reacted = Wer reagiert hat
+who-reacted = Reaktionen anzeigen
 reactors-others = { $others ->
         [one] eine weitere Person
        *[other] { $others } weitere
@@ -52,36 +52,36 @@ quote-message = Zitieren
 forward = Weiterleiten
 forward-item = Weiterleiten …
 forwarded = Nachricht weitergeleitet
-forward-find = An welchen Raum oder wen?
+forward-find = Raum oder Person suchen
 forward-comment = Kommentar (optional)
-forward-private = Das stammt aus einem privaten Gespräch. Ihre Kopie können auch Personen lesen, die nicht dabei sind.
-forward-outside = Personen einer anderen Firma werden das lesen.
-forward-with-files = Kopien der Dateien anhängen
-forward-in-field = Nachricht und Dateien kommen dort ins Eingabefeld, und Sie senden sie ab.
+forward-private = Diese Nachricht stammt aus einer privaten Unterhaltung. Durch das Weiterleiten können auch Nichtmitglieder sie sehen.
+forward-outside = Externe Personen werden diese Nachricht sehen.
+forward-with-files = Anhänge mitsenden
+forward-in-field = Nachricht und Anhänge werden als Entwurf geöffnet, den Sie dann senden.
 peer-quiet = { $name } hat Benachrichtigungen pausiert.
 peer-notify = Trotzdem benachrichtigen
 peer-urgent = 🔔 Dringend: { $text }
-forward-files = Dateien werden genannt, nicht kopiert. Wer das Original lesen darf, öffnet sie dort.
+forward-files = Von Anhängen werden nur die Namen weitergeleitet. Wer Zugriff auf die Originalnachricht hat, kann sie dort öffnen.
 room-files-none = Noch keine Dateien
-room-files-none-text = Hier stehen die Dateien und Bilder, die in diesem Raum gesendet werden.
+room-files-none-text = Hier erscheinen Dateien und Bilder, die in diesem Raum geteilt werden.
 
 ## Später senden
 later = Später senden
-later-options = Planen oder um Bestätigung bitten
-later-their-morning = Wenn bei { $name } Morgen ist
-later-both-clocks = { $there } dort; bei Ihnen { $when }
+later-options = Planen oder Lesebestätigung anfordern
+later-their-morning = Morgens in der Zeitzone von { $name }
+later-both-clocks = { $there } Ortszeit, bei Ihnen { $when }
 later-their-clock = Bei { $name } ist es dann { $there }.
 later-tomorrow = Morgen früh
 later-monday = Montag früh
-later-other = Zu einer anderen Zeit …
+later-other = Anderer Zeitpunkt …
 later-time = Datum und Uhrzeit ({ $zone })
 later-text = Nachricht
 later-schedule = Planen
-later-on-record = Vorher sieht sie niemand im Raum. Im Protokoll der Firma steht sie ab jetzt, auch wenn Sie sie zurücknehmen.
-later-recorded = Im Protokoll der Firma steht sie ab jetzt.
+later-on-record = Andere Mitglieder sehen die Nachricht erst nach dem Senden. Sie wird sofort im Audit-Log Ihres Unternehmens gespeichert, auch wenn Sie das Senden später abbrechen.
+later-recorded = Geplante Nachrichten werden sofort protokolliert.
 later-no-text = Schreiben Sie zuerst Ihre Nachricht.
-later-no-files = Eine Nachricht mit Dateien lässt sich nicht planen. Entfernen Sie die Dateien, oder senden Sie jetzt.
-later-no-ack = Eine geplante Nachricht kann nicht um Bestätigung bitten. Tun Sie das nach dem Senden in ihrem Menü.
+later-no-files = Nachrichten mit Anhängen können nicht geplant werden. Entfernen Sie die Anhänge oder senden Sie sofort.
+later-no-ack = Für geplante Nachrichten ist keine Lesebestätigung möglich. Fordern Sie sie nach dem Senden im Menü der Nachricht an.
 later-here = { $messages ->
         [one] Ihre Nachricht ist für { $when } geplant.
        *[other] { $messages } Nachrichten sind geplant, die nächste für { $when }.
@@ -90,16 +90,16 @@ later-refused-here = { $messages ->
         [one] Eine geplante Nachricht wurde nicht gesendet.
        *[other] { $messages } geplante Nachrichten wurden nicht gesendet.
     }
-later-unsent = Ihre Nachricht wartet darauf, geplant zu werden.
-later-held = Jemand sieht sich Ihre geplante Nachricht an, bevor sie gesendet wird.
-later-meant-for = Vorgesehen für { $when }
+later-unsent = Ihre Nachricht wird noch geplant.
+later-held = Ihre geplante Nachricht wird vor dem Senden geprüft.
+later-meant-for = Geplant für { $when }
 later-show = Anzeigen
-later-change = Geplante Nachricht ändern
+later-change = Geplante Nachricht bearbeiten
 later-now = Jetzt senden
-later-cancel = Nicht senden
-later-to-drafts = Zu den Entwürfen
+later-cancel = Senden abbrechen
+later-to-drafts = In Entwürfe verschieben
 later-remove = Aus der Liste entfernen
-later-cancelled = Sie wird nicht gesendet. Ihr Text steht bei Ihren Entwürfen.
+later-cancelled = Senden abgebrochen. Die Nachricht wurde in Ihre Entwürfe verschoben.
 
 ## Entwürfe
 drafts-title = Entwürfe und Geplantes
@@ -108,64 +108,64 @@ drafts-scheduled = Geplant
 drafts-own = Entwürfe in diesem Browser
 drafts-kind = { $kind ->
         [forward] Kommentar zum Weiterleiten
-        [scheduled] Änderung einer geplanten Nachricht
-       *[edit] Änderung einer Nachricht
+        [scheduled] Ungespeicherte Änderung einer geplanten Nachricht
+       *[edit] Ungespeicherte Änderung
     }
-drafts-resume = Weiterschreiben
+drafts-resume = Entwurf bearbeiten
 drafts-discard = Diesen Entwurf verwerfen?
-drafts-none = Keine Entwürfe, nichts geplant
-drafts-none-text = Was Sie zu schreiben beginnen, bleibt hier. Mit dem Pfeil neben „Senden“ senden Sie eine Nachricht später.
+drafts-none = Keine Entwürfe oder geplanten Nachrichten
+drafts-none-text = Angefangene Nachrichten werden hier gespeichert. Mit dem Pfeil neben „Senden“ planen Sie eine Nachricht.
 
-## Gelesen und bestätigt
-ack-ask = Um Bestätigung bitten
-ack-ask-item = Um Bestätigung bitten …
-ack-ask-text = Alle hier sollen bestätigen, dass sie diese Nachricht gelesen haben. Sie sehen, wer noch fehlt, und wer fehlt, wird erinnert.
-ack-day = Bis einschließlich
-ack-final = Sobald die Nachricht darum bittet, lässt sie sich nicht mehr bearbeiten.
-ack-ask-now = Bitten
+## Lesebestätigungen
+ack-ask = Lesebestätigung anfordern
+ack-ask-item = Lesebestätigung anfordern …
+ack-ask-text = Alle Mitglieder werden um eine Lesebestätigung gebeten. Sie sehen, wer noch nicht bestätigt hat, und diese Personen werden erinnert.
+ack-day = Fällig am
+ack-final = Nach dem Anfordern können Sie die Nachricht nicht mehr bearbeiten.
+ack-ask-now = Anfordern
 ack-add = Hinzufügen
 ack-move = Frist ändern …
-ack-will-ask = Bittet um Bestätigung bis { $when }.
-ack-drop = Nicht darum bitten
-ack-not-asked = Ihre Nachricht wurde gesendet. Dies ist die Bitte um Bestätigung dazu:
-ack-please = Bitte bestätigen Sie, dass Sie das gelesen haben
-ack-due = Bis { $when }.
+ack-will-ask = Eine Lesebestätigung bis { $when } wird angefordert.
+ack-drop = Lesebestätigung entfernen
+ack-not-asked = Ihre Nachricht wurde gesendet, die Anforderung der Lesebestätigung noch nicht:
+ack-please = Bitte bestätigen Sie, dass Sie diese Nachricht gelesen haben
+ack-due = Fällig: { $when }.
 ack-was-due = Die Frist endete { $when }.
-ack-on-record = Ihr Name und die Zeit kommen dauerhaft ins Protokoll.
-ack-confirm = Ich habe es gelesen
-ack-done = Sie haben das gelesen und bestätigt
-ack-since = Im Protokoll seit { $when }.
+ack-on-record = Ihre Bestätigung wird dauerhaft protokolliert.
+ack-confirm = Als gelesen bestätigen
+ack-done = Sie haben diese Nachricht als gelesen bestätigt
+ack-since = Protokolliert: { $when }.
 ack-count = { $people ->
-        [0] Noch niemand hat bestätigt
-        [one] Eine Person hat bestätigt
+        [0] Noch keine Bestätigungen
+        [one] 1 Person hat bestätigt
        *[other] { $people } Personen haben bestätigt
     }
-ack-who = Wer bestätigt hat
+ack-who = Bestätigungen anzeigen
 ack-progress = Bestätigt: { $done } von { $all }.
-ack-remind = Jetzt erinnern
-ack-reminded = Die Übrigen werden jetzt erinnert.
-refused-reminded-lately = Es wurde vor weniger als einer Stunde erinnert. Versuchen Sie es später wieder.
-ack-save = Als CSV speichern
+ack-remind = Erinnerung senden
+ack-reminded = Alle, die noch nicht bestätigt haben, werden erinnert.
+refused-reminded-lately = Die letzte Erinnerung liegt weniger als eine Stunde zurück. Versuchen Sie es später erneut.
+ack-save = CSV herunterladen
 ack-time = Zeit ({ $zone })
-ack-find = Name, Büro oder Abteilung
-ack-filter = Wer gezeigt wird
+ack-find = Name, Standort oder Abteilung
+ack-filter = Nach Status filtern
 ack-all = Alle
-ack-missing = Noch nicht
+ack-missing = Ausstehend
 ack-confirmed = Bestätigt
 ack-waiting = Wartet auf Ihre Bestätigung
 
-## Whom a message reaches
+## Erwähnungen
 audience-title = Diese Nachricht senden?
-crowd = Das benachrichtigt bis zu { $people } Personen.
-crowd-in-zones = Das benachrichtigt bis zu { $people } Personen in { $zones } Zeitzonen.
+crowd = Bis zu { $people } Personen werden benachrichtigt.
+crowd-in-zones = Bis zu { $people } Personen in { $zones } Zeitzonen werden benachrichtigt.
 audience-missing = { $people ->
         [one] { $names } ist nicht in diesem Raum und wird nicht benachrichtigt.
        *[other] { $names } sind nicht in diesem Raum und werden nicht benachrichtigt.
     }
 audience-invite = { $names } vorher einladen
-meant-who = Wer ist @{ $name }?
-meant-nobody = Niemand: als Text stehen lassen
-meant-choose = Wählen Sie, wer gemeint ist.
+meant-who = Wen meinen Sie mit @{ $name }?
+meant-nobody = Niemanden (als Text belassen)
+meant-choose = Wählen Sie aus, wen Sie erwähnen möchten.
 meant-unknown = Für { $names } wird niemand benachrichtigt. Um jemanden zu erwähnen, tippen Sie @ und wählen aus der Liste.
 
 ## Threads
@@ -173,53 +173,53 @@ follow-start = Folgen
 follow-stop = Nicht mehr folgen
 follow-start-item = Thread folgen
 follow-stop-item = Thread nicht mehr folgen
-follow-on = Neue Antworten kommen in Ihren Eingang.
-follow-off = Nur Erwähnungen kommen in Ihren Eingang.
+follow-on = Neue Antworten erscheinen in Ihrem Posteingang.
+follow-off = Nur Erwähnungen erscheinen in Ihrem Posteingang.
 in-reply-to = Antwort auf
 also-to-room = Auch in den Raum senden
-also-to-talk = Auch in das Gespräch senden
+also-to-talk = Auch in die Unterhaltung senden
 
 ## Commands
 command-hint = { $name ->
         [remind] mich in 2 Stunden an den Bericht
-        [call] Anruf beginnen
-        [invite] @jemanden in diesen Raum holen
-        [topic] Thema des Raums setzen
-        [away] Abwesend sein, auf Wunsch mit Notiz
-        [back] Wieder erreichbar sein
+        [call] Anruf starten
+        [invite] @Person zu diesem Raum hinzufügen
+        [topic] Thema des Raums festlegen
+        [away] Status auf „Abwesend“ setzen, optional mit Statusmeldung
+        [back] Status auf „Verfügbar“ setzen
         [mute] Stummschaltung ein oder aus
         [leave] Diesen Raum verlassen
        *[shrug] ¯\_(ツ)_/¯ an die Nachricht hängen
     }
-command-unknown = Den Befehl /{ $name } gibt es hier nicht. Wenn Sie ihn als Text senden, lesen ihn alle im Raum.
-command-alone = /{ $name } geht weder mit Dateien noch später. Wenn Sie es als Text senden, lesen es alle im Raum.
-command-list = Befehle hier: { $names }
+command-unknown = /{ $name } ist hier kein gültiger Befehl. Wenn Sie ihn als Text senden, sehen ihn alle im Raum.
+command-alone = /{ $name } kann weder Anhänge enthalten noch geplant werden. Wenn Sie den Befehl als Text senden, sehen ihn alle im Raum.
+command-list = Verfügbare Befehle: { $names }
 command-as-text = Als Text senden
-command-offline = Befehle brauchen eine Verbindung. Versuchen Sie es wieder, sobald sie da ist.
-command-remind-usage = Sagen Sie, wann und woran: „/remind mich in 2 Stunden an den Bericht“ oder „/remind mich morgen um 9:30 an den Bericht“. Ein Datum oder Wiederholungen gehen nicht.
-command-remind-time = Wählen Sie eine Zeit innerhalb der nächsten zwölf Monate.
-command-reminder-set = Erinnerung für { $when } gesetzt. Sie steht unter „Gemerkt“.
-command-invite-usage = Es ist nicht klar, wen Sie einladen möchten. Tippen Sie @ nach /invite und wählen Sie aus der Liste.
-command-invited-from-now = Jetzt in diesem Raum: { $names }. Was vorher gesagt wurde, bleibt verborgen.
-command-invited = Jetzt in diesem Raum: { $names }
-command-topic-usage = Schreiben Sie das neue Thema hinter /topic.
-command-away = Sie sind abwesend. Mit /back sind Sie wieder erreichbar.
-command-back = Sie sind erreichbar.
-command-muted = Dieser Raum ist stumm. /mute nimmt das zurück.
-command-unmuted = Dieser Raum ist nicht mehr stumm.
-command-leave-usage = Um diesen Raum zu verlassen, senden Sie nur /leave.
-command-leave-private = Dieses Gespräch ist privat. Um zurückzukommen, brauchen Sie womöglich eine Einladung.
+command-offline = Befehle funktionieren offline nicht. Versuchen Sie es erneut, sobald Sie wieder online sind.
+command-remind-usage = Geben Sie Zeit und Anlass an, z. B. „/remind mich in 2 Stunden an den Bericht“ oder „/remind mich morgen um 9:30 an den Bericht“. Datumsangaben und Wiederholungen werden nicht unterstützt.
+command-remind-time = Wählen Sie einen Zeitpunkt innerhalb der nächsten zwölf Monate.
+command-reminder-set = Erinnerung für { $when } erstellt. Sie finden sie unter „Gespeichert“.
+command-invite-usage = Um jemanden einzuladen, tippen Sie @ nach /invite und wählen Sie die Person aus der Liste.
+command-invited-from-now = Hinzugefügt: { $names }. Neue Mitglieder sehen keine früheren Nachrichten.
+command-invited = Hinzugefügt: { $names }
+command-topic-usage = Geben Sie das neue Thema nach /topic ein.
+command-away = Ihr Status ist „Abwesend“. Mit /back sind Sie wieder verfügbar.
+command-back = Ihr Status ist „Verfügbar“.
+command-muted = Raum stummgeschaltet. Mit /mute heben Sie die Stummschaltung auf.
+command-unmuted = Stummschaltung aufgehoben.
+command-leave-usage = Um diesen Raum zu verlassen, senden Sie /leave ohne weiteren Text.
+command-leave-private = Diese Unterhaltung ist privat. Um wieder beizutreten, benötigen Sie möglicherweise eine Einladung.
 
-## Long texts, and many who come in
-text-unfold = Alles zeigen
-text-fold = Weniger zeigen
+## Lange Nachrichten und neue Mitglieder
+text-unfold = Alles anzeigen
+text-fold = Weniger anzeigen
 arrivals-joined = { $people ->
         [one] { $who } ist beigetreten
        *[other] { $who } sind beigetreten
     }
 arrivals-others = { $others } weitere
-arrivals-all = Alle zeigen
-arrivals-title = Wer dazukam
+arrivals-all = Alle anzeigen
+arrivals-title = Neue Mitglieder
 
 ## Isolation und Failover
 provisional-mark = An diesem Standort gespeichert

@@ -1,10 +1,10 @@
 ## Lists and times
-list-incomplete = This list may not be complete.
+list-incomplete = This list may be incomplete.
 show-further = Show more
-room-left = A room that you are no longer in
-choose-time = Enter when.
-choose-later = That has passed. Choose a time in the future.
-choose-sooner = Choose a time within a year from now.
+room-left = A room you're no longer in
+choose-time = Enter a valid date or time.
+choose-later = That time has passed. Choose a time in the future.
+choose-sooner = Choose a time within the next 12 months.
 
 ## Formatting
 formatting = Formatting
@@ -20,24 +20,24 @@ format-column = Column
 format-code = Code
 format-block = Code block
 format-plain = Plain text
-format-new-line = Shift Enter begins a new line
-format-keys = Keyboard
+format-new-line = Shift + Enter for a new line
+format-keys = Keyboard shortcuts
 format-address = Address
-format-words = Text to show
+format-words = Text to display
 format-insert = Insert
 format-bad-address = Enter a web address, such as https://example.com.
 format-preview = Preview
 copy-code = Copy code
 code-copied = Code copied
-code-selected = Your browser lets this page copy nothing. The code is selected: copy it yourself.
+code-selected = Your browser blocked clipboard access. The code is selected so you can copy it manually.
 
-## At a message
-preview-unavailable = The linked message is gone, or you have no access to it.
+## Message actions
+preview-unavailable = The linked message was deleted, or you don't have access to it.
 copy-text = Copy text
 text-copied = Text copied
-who-reacted = Who reacted
+who-reacted = View reactions
 reactors-others = { $others ->
-        [one] one other person
+        [one] 1 other
        *[other] { $others } others
     }
 mark-from-here = Mark as unread
@@ -52,36 +52,36 @@ quote-message = Quote
 forward = Forward
 forward-item = Forward…
 forwarded = Message forwarded
-forward-find = To which room or person?
+forward-find = Search for a room or person
 forward-comment = Comment (optional)
-forward-private = This is from a private conversation. People who are not in it may read your copy.
-forward-outside = People of another company will read this.
-forward-with-files = Attach copies of its files
-forward-in-field = Message and files go into the field there, for you to send.
+forward-private = This message is from a private conversation. Forwarding may share it with non-members.
+forward-outside = People outside your company will see this message.
+forward-with-files = Include attachments
+forward-in-field = The message and its attachments will open as a draft for you to send.
 peer-quiet = { $name } has paused notifications.
 peer-notify = Notify anyway
 peer-urgent = 🔔 Urgent: { $text }
-forward-files = Files are named, not copied. Whoever may read the original opens them there.
+forward-files = Attachments are not included, only their names. Anyone with access to the original message can open them there.
 room-files-none = No files yet
-room-files-none-text = Files and pictures that are sent in this room are listed here.
+room-files-none-text = Files and images shared in this room appear here.
 
 ## Sending later
 later = Send later
-later-options = Schedule, or ask for confirmation
-later-their-morning = In { $name }’s morning
-later-both-clocks = { $there } there; for you { $when }
-later-their-clock = For { $name } that is { $there }.
+later-options = Schedule or request confirmation
+later-their-morning = Morning in { $name }’s time zone
+later-both-clocks = { $there } their time, { $when } your time
+later-their-clock = That's { $there } for { $name }.
 later-tomorrow = Tomorrow morning
 later-monday = Monday morning
-later-other = Another time…
+later-other = Custom time…
 later-time = Date and time ({ $zone })
 later-text = Message
 later-schedule = Schedule
-later-on-record = Nobody in the room sees it before. It is in the company's record from now on, even if you cancel it.
-later-recorded = It is in the company's record from now on.
+later-on-record = Other members can't see the message until it is sent. It is stored in your company's audit log immediately, even if you cancel it later.
+later-recorded = Scheduled messages are logged immediately.
 later-no-text = Write your message first.
-later-no-files = A message with files can't be scheduled. Remove them, or send it now.
-later-no-ack = A scheduled message can't ask for confirmation. Ask from its menu once it is sent.
+later-no-files = Messages with attachments can't be scheduled. Remove the attachments, or send now.
+later-no-ack = You can't request read confirmation for a scheduled message. Request it from the message's menu after it is sent.
 later-here = { $messages ->
         [one] Your message will be sent { $when }.
        *[other] { $messages } messages are scheduled, the next for { $when }.
@@ -90,16 +90,16 @@ later-refused-here = { $messages ->
         [one] A scheduled message was not sent.
        *[other] { $messages } scheduled messages were not sent.
     }
-later-unsent = Your message waits to be scheduled.
-later-held = Somebody looks at your scheduled message before it is sent.
-later-meant-for = To be sent { $when }
-later-show = Show
-later-change = Change scheduled message
+later-unsent = Your message is waiting to be scheduled.
+later-held = Your scheduled message is pending review.
+later-meant-for = Scheduled for { $when }
+later-show = View
+later-change = Edit scheduled message
 later-now = Send now
 later-cancel = Cancel sending
 later-to-drafts = Move to drafts
 later-remove = Remove from this list
-later-cancelled = It will not be sent. Its text is among your drafts.
+later-cancelled = Sending cancelled. The message was moved to your drafts.
 
 ## Drafts
 drafts-title = Drafts and scheduled
@@ -107,73 +107,73 @@ drafts-unsent = Not sent yet
 drafts-scheduled = Scheduled
 drafts-own = Drafts in this browser
 drafts-kind = { $kind ->
-        [forward] Comment on a message to forward
-        [scheduled] Change of a scheduled message
-       *[edit] Change of a message
+        [forward] Forwarding comment
+        [scheduled] Unsaved edit to a scheduled message
+       *[edit] Unsaved edit
     }
-drafts-resume = Go on writing
+drafts-resume = Edit draft
 drafts-discard = Discard this draft?
-drafts-none = No drafts, nothing scheduled
-drafts-none-text = What you begin to write is kept here. To send a message later, use the arrow beside Send.
+drafts-none = No drafts or scheduled messages
+drafts-none-text = Unfinished messages are saved here. To schedule a message, use the arrow next to Send.
 
-## Read and confirmed
-ack-ask = Ask for confirmation
-ack-ask-item = Ask for confirmation…
-ack-ask-text = Everybody here is asked to confirm that they have read this message. You see who has not, and they are reminded.
-ack-day = By the end of
-ack-final = Once the message asks for this, it can't be edited any more.
-ack-ask-now = Ask
+## Read confirmations
+ack-ask = Request read confirmation
+ack-ask-item = Request read confirmation…
+ack-ask-text = All members will be asked to confirm that they have read this message. You can see who hasn't confirmed, and they will be reminded.
+ack-day = Due date
+ack-final = You can't edit the message after requesting confirmation.
+ack-ask-now = Request
 ack-add = Add to message
-ack-move = Change the day to confirm by…
+ack-move = Change due date…
 ack-will-ask = Readers will be asked to confirm by { $when }.
-ack-drop = Don't ask
-ack-not-asked = Your message was sent. This is its request for confirmation:
-ack-please = Please confirm that you have read this
-ack-due = By { $when }.
-ack-was-due = It was due { $when }.
-ack-on-record = Your name and the time go on the record, for good.
+ack-drop = Remove confirmation request
+ack-not-asked = Your message was sent, but the confirmation request hasn't been:
+ack-please = Please confirm that you have read this message
+ack-due = Due { $when }.
+ack-was-due = Was due { $when }.
+ack-on-record = Your confirmation is logged permanently.
 ack-confirm = I have read this
-ack-done = You have read and confirmed this
-ack-since = On the record since { $when }.
+ack-done = You confirmed reading this message
+ack-since = Logged { $when }.
 ack-count = { $people ->
-        [0] Nobody has confirmed yet
-        [one] One person has confirmed
+        [0] No confirmations yet
+        [one] 1 person has confirmed
        *[other] { $people } people have confirmed
     }
-ack-who = Who has confirmed
+ack-who = View confirmations
 ack-progress = Confirmed by { $done } of { $all }.
-ack-remind = Remind now
-ack-reminded = The others are being reminded.
-ack-save = Save as CSV
+ack-remind = Send reminder
+ack-reminded = Reminding everyone who hasn't confirmed.
+ack-save = Download CSV
 ack-time = Time ({ $zone })
 ack-find = Name, office or department
-ack-filter = Whom to show
+ack-filter = Filter by status
 ack-all = All
-ack-missing = Not yet
+ack-missing = Pending
 ack-confirmed = Confirmed
 ack-waiting = Waiting for your confirmation
 
-## Whom a message reaches
+## Mentions
 audience-title = Send this message?
-crowd = This notifies up to { $people } people.
-crowd-in-zones = This notifies up to { $people } people in { $zones } time zones.
+crowd = This will notify up to { $people } people.
+crowd-in-zones = This will notify up to { $people } people in { $zones } time zones.
 audience-missing = { $people ->
-        [one] { $names } is not in this room, and will not be notified.
-       *[other] { $names } are not in this room, and will not be notified.
+        [one] { $names } isn't in this room and won't be notified.
+       *[other] { $names } aren't in this room and won't be notified.
     }
 audience-invite = Invite { $names } first
-meant-who = Who is @{ $name }?
-meant-nobody = Nobody: leave it as text
-meant-choose = Choose who is meant.
-meant-unknown = Nobody will be notified for { $names }. To mention somebody, type @ and choose them from the list.
+meant-who = Who do you mean by @{ $name }?
+meant-nobody = No one (keep as plain text)
+meant-choose = Select who you want to mention.
+meant-unknown = No one will be notified for { $names }. To mention someone, type @ and select them from the list.
 
 ## Threads
 follow-start = Follow
 follow-stop = Unfollow
 follow-start-item = Follow thread
 follow-stop-item = Unfollow thread
-follow-on = New replies come to your inbox.
-follow-off = Only mentions come to your inbox.
+follow-on = New replies will appear in your inbox.
+follow-off = Only mentions will appear in your inbox.
 in-reply-to = In reply to
 also-to-room = Also send to the room
 also-to-talk = Also send to the conversation
@@ -182,40 +182,40 @@ also-to-talk = Also send to the conversation
 command-hint = { $name ->
         [remind] me in 2h to call Bob
         [call] Start a call
-        [invite] Add @somebody to this room
+        [invite] Add @someone to this room
         [topic] Set this room's topic
-        [away] Be away, with a note if you like
-        [back] Be available again
+        [away] Set your status to Away, with an optional message
+        [back] Set your status to Available
         [mute] Mute or unmute this room
         [leave] Leave this room
        *[shrug] Add ¯\_(ツ)_/¯ to your message
     }
-command-unknown = There is no command /{ $name } here. If you send it as text, everybody in the room reads it.
-command-alone = /{ $name } can't have files or be scheduled. If you send it as text, everybody in the room reads it.
-command-list = Commands here: { $names }
+command-unknown = /{ $name } isn't a valid command here. If you send it as text, everyone in the room will see it.
+command-alone = /{ $name } can't include attachments or be scheduled. If you send it as text, everyone in the room will see it.
+command-list = Available commands: { $names }
 command-as-text = Send as text
-command-offline = Commands need a connection. Try again once it is back.
-command-remind-usage = Say when and of what: “/remind me in 2h to call Bob” or “/remind me tomorrow at 9:30 to call Bob”. It knows no dates, and does not repeat.
-command-remind-time = Choose a time between now and a year from now.
-command-reminder-set = Reminder set for { $when }. You find it under “Saved”.
-command-invite-usage = It is not clear whom to invite. Type @ after /invite, and choose from the list.
-command-invited-from-now = In this room now: { $names }. They can't read what was said before.
-command-invited = In this room now: { $names }
-command-topic-usage = Write the new topic after /topic.
-command-away = You are away. /back makes you available again.
-command-back = You are available.
-command-muted = This room is muted. /mute takes that back.
-command-unmuted = This room is no longer muted.
-command-leave-usage = To leave this room, send /leave alone.
-command-leave-private = This is a private conversation. To come back you may need an invitation.
+command-offline = Commands don't work offline. Try again when you reconnect.
+command-remind-usage = Include a time and a task, such as “/remind me in 2h to call Bob” or “/remind me tomorrow at 9:30 to call Bob”. Calendar dates and recurring reminders aren't supported.
+command-remind-time = Choose a time within the next 12 months.
+command-reminder-set = Reminder set for { $when }. Open “Saved” to view it.
+command-invite-usage = To invite someone, type @ after /invite and select them from the list.
+command-invited-from-now = Added { $names } to this room. They can't see earlier messages.
+command-invited = Added { $names } to this room
+command-topic-usage = Type the new topic after /topic.
+command-away = Status set to Away. Use /back when you return.
+command-back = Status set to Available.
+command-muted = Room muted. Use /mute again to unmute it.
+command-unmuted = Room unmuted.
+command-leave-usage = To leave this room, send /leave with no other text.
+command-leave-private = This conversation is private. You may need an invitation to rejoin.
 
-## Long texts, and many who come in
+## Long messages and new members
 text-unfold = Show all
 text-fold = Show less
 arrivals-joined = { $who } joined
 arrivals-others = { $others } others
-arrivals-all = Show everybody
-arrivals-title = Who came in
+arrivals-all = Show everyone
+arrivals-title = New members
 
 ## Isolation and failover
 provisional-mark = Saved in this office

@@ -1,0 +1,35 @@
+var e=`tab-directory-people = People
+tab-directory-groups = Groups
+tab-directory-emoji = Emoji
+directory-more = Show more
+directory-remove = Remove
+directory-incomplete = This list is incomplete. Search by name to find other people.
+find-colleagues = Name, title, office or department
+write-colleague = Message { $name }
+choose-picture = Choose image
+no-picture = This file isn't a supported image. Choose a JPEG or PNG.
+picture-missing = Choose an image first.
+remove-face = Remove avatar
+remove-face-text = { $name }'s avatar will be removed for everyone. The audit log records who removed it.
+handle = Name
+handle-hint = Letters a–z, digits, - and _. Spaces become hyphens.
+handle-wrong = Names must include at least one letter, and can contain only a–z, digits, - and _.
+find-groups = Search groups
+new-custom-group = New group
+no-groups = No groups yet
+groups-text = Type @ and a group's name to notify all group members who are in the room.
+made-by = created by { $name }
+company-group = managed by your company
+group-joined = Member
+group-shadowed = Your company now uses this name. Rename the group so it can be mentioned again.
+group-ask = Any member can add you.
+add-to-group = Add people
+remove-from-group = Remove { $name }
+leave-custom-group = Leave
+rename-group = Rename
+end-group = Delete group
+end-group-text = No one will be able to mention @{ $name }. Existing messages won't change.
+no-emoji = No custom emoji yet
+emoji-text = Upload an image and name it, then use it as :name: in messages and reactions.
+remove-emoji-text = Messages and reactions will show the text :{ $name }: instead of the image.
+`;export{e as default};

@@ -1,1 +1,0 @@
-import{ri as e,si as t}from"./common-CxRJk2Ly.js";export{o as Files,t as Tray,n as add,r as addSent,c as copiesOf,i as go,a as restore}from"./common-HsmY1h-5.js";await e(Object.assign({"./words/de.ftl":()=>t(()=>import(`./files-de-C2RkW6E1.js`).then(e=>e.default),[]),"./words/en.ftl":()=>t(()=>import(`./files-en-CGTTsy-_.js`).then(e=>e.default),[])}));

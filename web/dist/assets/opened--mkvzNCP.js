@@ -1,1 +1,0 @@
-export{p as save}from"./common-HsmY1h-5.js";
