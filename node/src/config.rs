@@ -206,7 +206,9 @@ impl NodeConfig {
             ));
         }
         if self.snapshot_entries < 10 {
-            return refuse("snapshot-entries must be at least 10, because each snapshot flushes the state to disk".to_owned());
+            return refuse(
+                "snapshot-entries must be at least 10, because each snapshot flushes the state to disk".to_owned(),
+            );
         }
         if self.snapshot_bytes_per_second < LEAST_SNAPSHOT_RATE {
             return refuse(format!(

@@ -169,9 +169,7 @@ mod tests {
     #[test]
     fn who_reads_a_message_makes_it_no_larger() {
         let [nobody, before, now] = [(3, 0), (2, 3), (3, 3)].map(|(level, readers)| bytes_a_message(level, readers));
-        println!(
-            "an unread message takes {nobody} bytes; with three readers {now}, and {before} before level 3"
-        );
+        println!("an unread message takes {nobody} bytes; with three readers {now}, and {before} before level 3");
         assert!(before > nobody * 3 / 2 && now < nobody + 10, "{nobody}, {before}, {now}");
     }
 

@@ -55,7 +55,8 @@ pub(crate) async fn run(node: &ClusterMember) {
 /// certificate with varying errors, or silently.
 pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
     match node.peer_clients.has_expired(node.seams.clock.now_us() / 1_000_000) {
-        true => "this node's own certificate has expired, so other nodes refuse its connections: renew the certificate".to_owned(),
+        true => "this node's own certificate has expired, so other nodes refuse its connections: renew the certificate"
+            .to_owned(),
         false => why,
     }
 }

@@ -82,7 +82,9 @@ fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
         return wait(format!("{count} of {all} seeds are unreachable ({})", silent.join("; ")));
     }
     if situation.expect == 0 {
-        return wait("no seed belongs to a cluster, and this node does not bootstrap one (bootstrap-expect is 0)".to_owned());
+        return wait(
+            "no seed belongs to a cluster, and this node does not bootstrap one (bootstrap-expect is 0)".to_owned(),
+        );
     }
     if let Some(other) = answers.iter().find(|answer| answer.expect != situation.expect) {
         return wait(format!(
@@ -99,7 +101,11 @@ fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
     }
     let nodes: BTreeMap<u64, NodeInfo> = answers.iter().map(|answer| (answer.node.id, answer.node.clone())).collect();
     if nodes.len() != situation.expect as usize {
-        return wait(format!("the seeds resolve to {} nodes, but bootstrap-expect is {}", nodes.len(), situation.expect));
+        return wait(format!(
+            "the seeds resolve to {} nodes, but bootstrap-expect is {}",
+            nodes.len(),
+            situation.expect
+        ));
     }
     let founder = nodes.values().next().expect("at least one is expected");
     if founder.id == situation.id {

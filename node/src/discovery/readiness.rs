@@ -44,7 +44,9 @@ fn tell_purpose(node: &ClusterMember, view: &MetaView) {
             "for-load-tests has no effect: this cluster was not bootstrapped for load tests and cannot be converted. \
              Remove the setting; for load tests, bootstrap a new cluster on empty data directories"
         ),
-        (false, true) => tracing::warn!("this cluster was bootstrapped for load tests; removing for-load-tests does not change that"),
+        (false, true) => {
+            tracing::warn!("this cluster was bootstrapped for load tests; removing for-load-tests does not change that")
+        }
         _ => {}
     }
 }
@@ -60,7 +62,9 @@ fn remark(standing: Option<Standing>) -> String {
 /// the shards that are at home in it, and for no others.
 fn readiness(node: &ClusterMember, view: &MetaView, standing: Option<Standing>) -> Result<(), String> {
     let is_alone = match standing {
-        Some(Standing::Over { .. }) => return Err("meta is unreachable, and this office's lease has expired".to_owned()),
+        Some(Standing::Over { .. }) => {
+            return Err("meta is unreachable, and this office's lease has expired".to_owned());
+        }
         standing => matches!(standing, Some(Standing::Alone { .. })),
     };
     let is_home = |place: &ShardPlace| place.home.as_ref().is_some_and(|home| home.site == node.local.site);

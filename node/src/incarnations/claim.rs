@@ -55,7 +55,9 @@ impl Claim {
             Objection::OtherLife(life) if life.number <= last => {
                 format!("another process that started from the same data (start {})", life.number)
             }
-            Objection::OtherLife(life) => format!("a later start of this node (start {}; this data ends at start {last})", life.number),
+            Objection::OtherLife(life) => {
+                format!("a later start of this node (start {}; this data ends at start {last})", life.number)
+            }
             Objection::HadSynced(record) => {
                 format!("that this node's log was synced up to record {record}, but this copy ends at {}", self.synced)
             }

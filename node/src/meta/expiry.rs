@@ -29,7 +29,9 @@ pub(crate) async fn run(node: &ClusterMember) {
         for (act, _) in open.into_iter().filter(|(_, act)| act.alone_us != 0 && act.alone_us <= now_us) {
             let confirm = by_system(node, MetaAction::Account(AccountAction::ConfirmAct(act)));
             match meta.propose(confirm).await {
-                Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(act, %refusal, "approval request failed to take effect"),
+                Ok(MetaOutcome::Refused(refusal)) => {
+                    tracing::warn!(act, %refusal, "approval request failed to take effect")
+                }
                 Ok(_) => tracing::info!(act, "approval request took effect after its one-day delay"),
                 Err(error) => tracing::debug!(act, %error, "failed to apply a due approval request; retrying"),
             }
@@ -47,7 +49,9 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
         let changes = Attributes::default().with(Attribute::Inactive, [1]);
         let lock = MetaAction::Account(AccountAction::ChangeAccount { person, revision, changes });
         match meta.propose(by_system(node, lock)).await {
-            Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%person, %refusal, "account expiry was refused; retrying"),
+            Ok(MetaOutcome::Refused(refusal)) => {
+                tracing::debug!(%person, %refusal, "account expiry was refused; retrying")
+            }
             Ok(_) => tracing::info!(%person, "account expired and was deactivated"),
             Err(error) => tracing::debug!(%error, "failed to expire an account; retrying"),
         }

@@ -66,7 +66,11 @@ impl Collector for NodeState {
             ("node_state_flushes", "State engine flushes", store.flushes),
             ("node_snapshot_sent_bytes", "Snapshot bytes sent to other nodes", transfers.sent_bytes()),
             ("node_snapshot_taken_bytes", "Snapshot bytes received from other nodes", transfers.taken_bytes()),
-            ("node_history_sent_bytes", "Bytes of old log entries sent to nodes that are catching up", transfers.history_bytes()),
+            (
+                "node_history_sent_bytes",
+                "Bytes of old log entries sent to nodes that are catching up",
+                transfers.history_bytes(),
+            ),
         ] {
             let counter = ConstCounter::new(value);
             counter.encode(encoder.encode_descriptor(name, help, None, counter.metric_type())?)?;
@@ -74,14 +78,22 @@ impl Collector for NodeState {
         for (name, help, value) in [
             ("node_links", "Connected routers", node.routers.links.count() as i64),
             ("node_subscriptions", "Room subscriptions from routers", fanout.subscriptions.load(Ordering::Relaxed)),
-            ("node_subscriptions_lagging", "Lagging room subscriptions served from storage", fanout.lagging.load(Ordering::Relaxed)),
+            (
+                "node_subscriptions_lagging",
+                "Lagging room subscriptions served from storage",
+                fanout.lagging.load(Ordering::Relaxed),
+            ),
             ("node_leaders", "Shards that this node leads", shards::led(&node) as i64),
             ("node_log_bytes", "Log size on disk in bytes, across all shards", store.log_bytes as i64),
             ("node_log_queue_depth", "Operations queued for the log writer", store.queue_depth as i64),
             ("node_disk_free_bytes", "Free disk space in bytes", store.free_bytes as i64),
             ("node_disk_bytes", "Total disk size in bytes", disk_bytes(&node.member.config.data).unwrap_or(0) as i64),
             ("node_state_bytes", "State size on disk in bytes, excluding the log", state_bytes as i64),
-            ("node_accepting", "Whether there is enough disk space to accept messages", i64::from(node.member.store.accepting())),
+            (
+                "node_accepting",
+                "Whether there is enough disk space to accept messages",
+                i64::from(node.member.store.accepting()),
+            ),
             (
                 "node_known_leaders",
                 "Shards whose leader this node knows",

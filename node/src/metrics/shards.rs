@@ -31,7 +31,9 @@ type Reading = fn(&Node, &Replica) -> Option<i64>;
 const READINGS: [(&str, &str, Reading); 10] = [
     ("node_shard_term", "The shard's Raft term", |_, replica| Some(replica.leadership().borrow().term as i64)),
     ("node_shard_leads", "Whether this node leads the shard", |_, replica| Some(i64::from(replica.is_leader()))),
-    ("node_shard_applied_index", "Index of the last applied entry", |_, replica| Some(replica.status().applied_index as i64)),
+    ("node_shard_applied_index", "Index of the last applied entry", |_, replica| {
+        Some(replica.status().applied_index as i64)
+    }),
     ("node_shard_record_entries", "Entries in the shard's audit log", |_, replica| {
         Some(replica.status().record.size as i64)
     }),
@@ -85,7 +87,12 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     let help = "The revision of placement and revocations that this node has applied";
     let revision = encoder.encode_descriptor("node_directory_revision", help, None, kind)?;
     ConstGauge::new(view.revision as i64).encode(revision)?;
-    let mut names = encoder.encode_descriptor("node_shard_name", "Always 1; maps each shard on this node to its name", None, kind)?;
+    let mut names = encoder.encode_descriptor(
+        "node_shard_name",
+        "Always 1; maps each shard on this node to its name",
+        None,
+        kind,
+    )?;
     for shard in hosted.iter().map(Replica::id) {
         let labels = [("shard", shard.to_string()), ("name", name_of(&view, shard))];
         ConstGauge::new(1i64).encode(names.encode_family(&labels)?)?;

@@ -13,7 +13,8 @@ use crate::{raft::blocking::blocking, shard::Replica, state::Node};
 /// Reports how long each worker with pending work has been stalled. The leader of the shard that keeps a worker's
 /// cursor reports it.
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-    let (name, help) = ("node_worker_still_seconds", "How long a worker has had pending entries without making progress");
+    let (name, help) =
+        ("node_worker_still_seconds", "How long a worker has had pending entries without making progress");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
     let replicas = node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard));
     for replica in replicas.filter(|replica| replica.id() != ShardId::META && replica.is_leader()) {
@@ -46,7 +47,8 @@ fn still_us(now_us: i64, moved_us: i64, next_us: Option<i64>) -> i64 {
 
 /// Reports the indexing lag of each search worker that has connected to this node, including those that have left.
 pub(super) fn searches(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-    let (name, help) = ("node_search_behind_seconds", "Upper bound on how far a search index lags behind the audit log");
+    let (name, help) =
+        ("node_search_behind_seconds", "Upper bound on how far a search index lags behind the audit log");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
     for (worker, searched_us) in node.search_workers.searched_us() {
         let behind_us = node.member.seams.clock.now_us().saturating_sub(searched_us).max(0);

@@ -92,9 +92,7 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let level = greeting::founding_level(node, &nodes).await;
     let for_load_tests = node.config.for_load_tests;
     if for_load_tests && level < LOAD_TESTS {
-        return Err(format!(
-            "a load-test cluster requires all initial nodes to support feature level {LOAD_TESTS}"
-        ));
+        return Err(format!("a load-test cluster requires all initial nodes to support feature level {LOAD_TESTS}"));
     }
     // A command of the first level names no level: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };

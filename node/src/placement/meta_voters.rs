@@ -154,8 +154,7 @@ pub(super) async fn move_meta(
         let takes_over = |voter: &&NodeInfo| {
             voters.contains(&voter.id) && node.reachable(voter.id) && meta.may_hand_over(voter.id).is_ok()
         };
-        let heir =
-            status.voters.iter().find(takes_over).ok_or("no remaining voter is reachable and up to date")?;
+        let heir = status.voters.iter().find(takes_over).ok_or("no remaining voter is reachable and up to date")?;
         return meta.transfer_leader(heir.id).await.map(|()| false).map_err(|error| error.to_string());
     }
     let voters: BTreeSet<u64> = voters.iter().copied().collect();

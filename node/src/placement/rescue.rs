@@ -166,7 +166,8 @@ pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
         let Some(meta) = node.host.meta() else { continue };
         let view = meta.view().borrow().clone();
         if view.is_fenced(node.local.id) {
-            let error = RunError::Retired { node: node.local.id, witness: "the forced failover of its office".to_owned() };
+            let error =
+                RunError::Retired { node: node.local.id, witness: "the forced failover of its office".to_owned() };
             tracing::error!(%error, "fatal error; stopping this node");
             node.host.hold();
             node.lifecycle.fatal_error.send_replace(Some(error));
@@ -193,8 +194,9 @@ async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Resc
     for &shard in &rescue.shards {
         let Some(heir) = choose(view, shard, &ends) else {
             let shard = name_of(view, shard);
-            waits =
-                Err(format!("a replica of shard {shard}, which no off-site node has: restore the cluster from a backup"));
+            waits = Err(format!(
+                "a replica of shard {shard}, which no off-site node has: restore the cluster from a backup"
+            ));
             continue;
         };
         tracing::info!(office, %shard, heir = heir.node, index = heir.last.1, "failing over shard");

@@ -107,11 +107,16 @@ fn read(rest: &mut &[u8]) -> Result<Membership, PayloadError> {
     if joint.is_empty() && nodes.is_empty() {
         return Ok(Membership::default());
     }
-    Membership::new(joint, nodes).map_err(|_| PayloadError::Malformed("membership has no voters, or a voter without a node"))
+    Membership::new(joint, nodes)
+        .map_err(|_| PayloadError::Malformed("membership has no voters, or a voter without a node"))
 }
 
 fn ascends(last: Option<&u64>, id: u64) -> Result<(), PayloadError> {
-    if last.is_none_or(|last| *last < id) { Ok(()) } else { Err(PayloadError::Malformed("ids are not in ascending order")) }
+    if last.is_none_or(|last| *last < id) {
+        Ok(())
+    } else {
+        Err(PayloadError::Malformed("ids are not in ascending order"))
+    }
 }
 
 fn put_count(count: usize, out: &mut Vec<u8>) {

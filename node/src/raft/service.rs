@@ -197,7 +197,12 @@ async fn append_one(group: Group, id: u64, append: wire::Append) -> (wire::Conse
                 AppendEntriesResponse::HigherVote(vote) => Err(StreamAppendError::HigherVote(vote)),
                 AppendEntriesResponse::Conflict => match previous {
                     Some(at) => Err(StreamAppendError::Conflict(at)),
-                    None => return (unavailable(id, &WireError("conflict reported without a previous log id".to_owned())), false),
+                    None => {
+                        return (
+                            unavailable(id, &WireError("conflict reported without a previous log id".to_owned())),
+                            false,
+                        );
+                    }
                 },
             };
             let answer = Answer::Append(convert::from_appended(&result));

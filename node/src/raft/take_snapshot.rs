@@ -89,7 +89,8 @@ pub async fn install_snapshot<S: Stores>(
             }
             Some(Chunk::Same(print)) => {
                 let rows = same_chunk(&store, print)?;
-                let rows = rows.ok_or_else(|| Status::unavailable("local rows changed during the snapshot transfer"))?;
+                let rows =
+                    rows.ok_or_else(|| Status::unavailable("local rows changed during the snapshot transfer"))?;
                 transfers.taking.pass_same(rows.len()).await;
                 blocking(|| writer.write(&rows)).map_err(|error| Status::data_loss(error.to_string()))?;
             }

@@ -111,7 +111,10 @@ impl Rebuild {
         })?;
         let shards = self.store.shards();
         if let Some(place) = state.view().places().find(|place| !shards.contains(&place.shard)) {
-            return Err(RebuildError::Wrong(format!("no data was restored for shard {}: use another backup", place.shard)));
+            return Err(RebuildError::Wrong(format!(
+                "no data was restored for shard {}: use another backup",
+                place.shard
+            )));
         }
         let settling = Settling { rebuild: &self, told, entropy, before, drawn: entropy.next_u64() };
         for shard in shards {

@@ -104,8 +104,7 @@ impl Remains {
                 }
             }
         }
-        let missing =
-            || RebuildError::Wrong("none of these directories contains the meta shard".to_owned());
+        let missing = || RebuildError::Wrong("none of these directories contains the meta shard".to_owned());
         let meta = shards.get(&ShardId::META).ok_or_else(missing)?;
         let view = view(&stores[meta.at].shard(ShardId::META)?, meta.newest.1)?;
         for (shard, left) in &mut shards {

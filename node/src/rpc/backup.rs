@@ -109,10 +109,12 @@ impl BackupService for Backup {
     ) -> Result<Response<Self::ReadRowsStream>, Status> {
         self.admit(&request)?;
         let replica = self.replica(&request.into_inner().shard)?;
-        let full =
-            |_| Status::resource_exhausted(format!("this node is already serving {READERS} shard backups: try again later"));
+        let full = |_| {
+            Status::resource_exhausted(format!("this node is already serving {READERS} shard backups: try again later"))
+        };
         let reading = self.readers.clone().try_acquire_owned().map_err(full)?;
-        let unreadable = |error: &dyn std::fmt::Display| Status::unavailable(format!("cannot read from storage: {error}"));
+        let unreadable =
+            |error: &dyn std::fmt::Display| Status::unavailable(format!("cannot read from storage: {error}"));
         let mut reader = blocking(|| replica.store().snapshot()).map_err(|error| unreadable(&error))?;
         let (sender, chunks) = mpsc::channel(AHEAD);
         tokio::spawn(async move {

@@ -25,16 +25,16 @@ pub(super) async fn claim(
     let has_slots = node.member.view().is_some_and(|view| view.level() >= OFFICES);
     let action = match wanted.slot.filter(|_| has_slots) {
         Some(slot) => Action::ClaimSlot { slot: u16::try_from(slot).map_err(|_| invalid("invalid slot"))? },
-        None => {
-            Action::Claim { method: u16::try_from(wanted.method).map_err(|_| invalid("invalid method number"))? }
-        }
+        None => Action::Claim { method: u16::try_from(wanted.method).map_err(|_| invalid("invalid method number"))? },
     };
     let Principal { person: actor, operator, .. } = principal;
     let answer =
         shard.submit(ProposeRequest { request, actor, operator, action, content: wanted.content.clone() }).await;
     if !wanted.knows_slots && matches!(answer, Ok(Answer::Committed { seq: 1.., .. })) {
         // That router would derive a second room from the request.
-        return Err(status::unknown_outcome("this request was first sent to a router that supports offices: retry it there"));
+        return Err(status::unknown_outcome(
+            "this request was first sent to a router that supports offices: retry it there",
+        ));
     }
     proposed(node, answer, shard.uncopied().any())
 }

@@ -42,7 +42,9 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
     if let Some(wire::Counting { from_us, until_us }) = counting {
         let (case, now_us) = (case.clone(), node.member.seams.clock.now_us());
         if until_us > now_us {
-            return Err(Status::failed_precondition("statistics are only available for completed months: try again after the month ends"));
+            return Err(Status::failed_precondition(
+                "statistics are only available for completed months: try again after the month ends",
+            ));
         }
         match replica.read(move |rows: &ShardRows| audit::may_count(rows, &case, from_us..until_us, now_us)).await {
             Ok(true) => {}

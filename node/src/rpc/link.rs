@@ -66,11 +66,7 @@ pub(super) async fn serve(
 ) {
     let view = rooms_are_known(node).await;
     if view.as_ref().is_some_and(|view| view.is_site_fenced(&hello.site)) {
-        return tracing::debug!(
-            router = hello.router,
-            site = hello.site,
-            "refused a router from a failed-over office"
-        );
+        return tracing::debug!(router = hello.router, site = hello.site, "refused a router from a failed-over office");
     }
     let before = view.iter().flat_map(|view| &view.before);
     let welcome = wire::LinkWelcome {

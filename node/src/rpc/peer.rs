@@ -128,7 +128,9 @@ impl PeerService for Peer {
         let node = &self.0;
         if shard == ShardId::META && !node.member.is_founded() {
             let cluster = hansard_domain::ClusterId::from_slice(&request.cluster);
-            node.member.binding.offer(cluster.map_err(|_| Status::invalid_argument("the cluster id must be 16 bytes"))?)?;
+            node.member
+                .binding
+                .offer(cluster.map_err(|_| Status::invalid_argument("the cluster id must be 16 bytes"))?)?;
             node.member.start_meta().await.map_err(Status::unavailable)?;
             return Ok(Response::new(wire::HostShardResponse {}));
         }

@@ -108,7 +108,9 @@ pub(super) async fn subscribers(
     let now_us = node.member.seams.clock.now_us();
     let people: Option<Vec<PersonId>> = wanted.people.iter().map(|id| PersonId::from_slice(id).ok()).collect();
     let people = people.filter(|people| people.len() <= MAX_SUBSCRIBERS_AT_ONCE).ok_or_else(|| {
-        Status::invalid_argument(format!("`people` must contain at most {MAX_SUBSCRIBERS_AT_ONCE} ids of 16 bytes each"))
+        Status::invalid_argument(format!(
+            "`people` must contain at most {MAX_SUBSCRIBERS_AT_ONCE} ids of 16 bytes each"
+        ))
     })?;
     let look = move |rows: &ShardRows| {
         let mut subscribers = Vec::new();

@@ -51,15 +51,16 @@ pub(super) async fn release(
     let said = Verdict { file, state: FileState::Clean, signatures_s: 0, scanner: OFFICER.to_owned(), found };
     let said = said.to_string();
     if Verdict::read(&said).is_none() {
-        return Err(invalid("`file` must be the file's position in its message, starting at 1, and `reason` must be a single line"));
+        return Err(invalid(
+            "`file` must be the file's position in its message, starting at 1, and `reason` must be a single line",
+        ));
     }
     let (action, content) =
         (Action::ReleaseFile { room, target: wanted.seq }, Content { verdict: Some(said), ..Content::default() });
     let who = principal.person;
     if has_sent(node, shard, who, action).await? {
         refusals::note(node, who, Refusal::OwnAct).await;
-        let text =
-            "you or one of your bots sent this file: another records officer or operator must release it";
+        let text = "you or one of your bots sent this file: another records officer or operator must release it";
         return Err(status::new(Code::FailedPrecondition, Refusal::OwnAct.reason(), text));
     }
     let what = format!("releases file {file} of message {} in room {room}", wanted.seq);

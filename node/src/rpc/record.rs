@@ -324,7 +324,8 @@ impl RecordService for Record {
 async fn subtrees(replica: &Replica, wanted: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
     let hashes: u64 = wanted.iter().map(|run| u64::from(run.count)).sum();
     if wanted.len() > MOST_RUNS || hashes > MOST_HASHES || wanted.iter().any(|run| run.height >= u64::BITS) {
-        let why = format!("a request can name at most {MOST_RUNS} runs and {MOST_HASHES} hashes, with heights below 64");
+        let why =
+            format!("a request can name at most {MOST_RUNS} runs and {MOST_HASHES} hashes, with heights below 64");
         return Err(Status::invalid_argument(why));
     }
     let (shard, size) = (replica.id(), replica.progress().record_size());

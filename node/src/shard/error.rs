@@ -31,8 +31,10 @@ pub enum ProposeError {
     #[error("{0}; another node will take over the shard")]
     WrongClock(WrongClock),
     /// Nothing was done: the shard's office has not heard `meta` for as long as its lease runs. Come back when it does.
-    #[error("the room's home office is isolated and its lease has expired; the room accepts no changes until the office \
-         reconnects")]
+    #[error(
+        "the room's home office is isolated and its lease has expired; the room accepts no changes until the office \
+         reconnects"
+    )]
     LeaseOver,
     /// Nothing was done: the shard's office is isolated and in strict mode.
     #[error(
@@ -43,16 +45,20 @@ pub enum ProposeError {
         office: String,
     },
     /// Nothing was done: a hold may have been placed that this node has not heard of. Come back when it hears `meta`.
-    #[error("erasure is unavailable while the room's home office is isolated, because a legal hold may have been placed \
-         elsewhere")]
+    #[error(
+        "erasure is unavailable while the room's home office is isolated, because a legal hold may have been placed \
+         elsewhere"
+    )]
     MetaUnheard,
     /// Nothing was done: the shard was rescued, and the loss of one more node would lose what it takes. Come back when
     /// it has its voters.
     #[error("the room is being failed over from a lost office; it accepts no changes until it has enough replicas")]
     AwaitsVoters,
     /// Nothing was done, or ever will be: a rescue may have given up a room of this id. Ask with the next one.
-    #[error("this router cannot create rooms in a failed-over shard; use another router, and ask an operator to upgrade \
-         this one")]
+    #[error(
+        "this router cannot create rooms in a failed-over shard; use another router, and ask an operator to upgrade \
+         this one"
+    )]
     RoomIdRetired,
     /// A rule refused the command for good, and has a note for the requester.
     #[error("{refusal}: {note}")]
@@ -113,7 +119,9 @@ pub enum MembershipError {
     #[error("the shard's placement changed during the operation; check the current placement")]
     Outdated,
     /// The node of a new replica has been silent for too long.
-    #[error("cannot add a replica on node {node}, which has been unreachable for {after:?}; start it, or decommission it")]
+    #[error(
+        "cannot add a replica on node {node}, which has been unreachable for {after:?}; start it, or decommission it"
+    )]
     Silent {
         /// The new replica's node.
         node: u64,

@@ -143,7 +143,10 @@ impl Replica {
         let mut applied = self.inner.progress.applied();
         let late = |_| MembershipError::Late { what: "committing the voters", after: within };
         let applied = tokio::time::timeout(within, applied.wait_for(|(_, applied)| *applied >= appended)).await;
-        applied.map_err(late)?.map(drop).map_err(|_| MembershipError::Stopped("the state machine has stopped".to_owned()))
+        applied
+            .map_err(late)?
+            .map(drop)
+            .map_err(|_| MembershipError::Stopped("the state machine has stopped".to_owned()))
     }
 
     async fn add_learner(&self, node: NodeInfo) -> Result<(), MembershipError> {

@@ -116,7 +116,8 @@ impl ShardHost {
         let mut next = store.rows().applied().map_or(0, |mark| mark.index + 1);
         while next <= last {
             let entries = log.limited_get_log_entries(next, last + 1).await?;
-            let newest = entries.last().ok_or_else(|| io::Error::other(format!("entry {next} is missing from the log")))?;
+            let newest =
+                entries.last().ok_or_else(|| io::Error::other(format!("entry {next} is missing from the log")))?;
             next = newest.position().index + 1;
             machine.apply(futures_util::stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await?;
         }

@@ -295,7 +295,9 @@ async fn commit_stop(
         Ok(MetaOutcome::Refused(refusal)) => {
             tracing::warn!(%refusal, "spam throttle blocked a message, but operators could not be notified")
         }
-        Ok(_) => tracing::warn!(talks, "spam throttle blocked an account's bulk messages: see `hansard operator stopped`"),
+        Ok(_) => {
+            tracing::warn!(talks, "spam throttle blocked an account's bulk messages: see `hansard operator stopped`")
+        }
         Err(error) => {
             tracing::debug!(%error, "failed to record a spam throttle block; retrying with the next message");
             brake.counts.lock().untold(person, what);

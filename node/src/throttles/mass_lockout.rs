@@ -89,12 +89,16 @@ pub(crate) async fn is_suspect(
 async fn commit_stop(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
     let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
     match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
-        Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "mass deactivation blocked, but operators could not be notified"),
+        Ok(MetaOutcome::Refused(refusal)) => {
+            tracing::warn!(%refusal, "mass deactivation blocked, but operators could not be notified")
+        }
         Ok(_) => tracing::warn!(
             count,
             "blocked the company directory from deactivating too many users at once: see `hansard operator stopped`"
         ),
-        Err(error) => tracing::debug!(%error, "failed to record a blocked mass deactivation; retrying with the next attempt"),
+        Err(error) => {
+            tracing::debug!(%error, "failed to record a blocked mass deactivation; retrying with the next attempt")
+        }
     }
 }
 

@@ -199,7 +199,8 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
         assert_eq!(send.await.unwrap().unwrap(), u64::from(seq));
         assert!(it.is_alone().await);
     }
-    let alone = async || it.cluster.probe(0, "/readyz").await.starts_with("ok: this office has been isolated").then_some(());
+    let alone =
+        async || it.cluster.probe(0, "/readyz").await.starts_with("ok: this office has been isolated").then_some(());
     until("the node reports that it is isolated", alone).await;
     assert!(matches!(&it.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
     let session = it.sign_in().await.expect("people sign in for a quarter of the lease");

@@ -123,7 +123,8 @@ impl Draft {
     /// How much reviewers see of whom.
     pub(super) fn share(&self, Reviews { group, share }: &Reviews) -> Result<Share, TextError> {
         let percent = u8::try_from(*share.get_ref()).ok().filter(|percent| (1..=100).contains(percent));
-        let percent = percent.ok_or_else(|| self.wrong_at(share.span().start, "`share` must be a percentage from 1 to 100"))?;
+        let percent =
+            percent.ok_or_else(|| self.wrong_at(share.span().start, "`share` must be a percentage from 1 to 100"))?;
         Ok(Share { of: self.side(std::slice::from_ref(group))?, percent })
     }
 }

@@ -30,7 +30,9 @@ pub(super) struct Entry {
 pub(super) fn rules(draft: &Draft, entries: &[Entry]) -> Result<Vec<FileRule>, TextError> {
     let rule = |entry: &Entry| {
         if let Some(wrong) = entry.types.iter().find(|wanted| !is_type(&wanted.get_ref().to_lowercase())) {
-            return Err(draft.wrong(wrong, "invalid media type: expected a type such as image/png, or image/* for all images"));
+            return Err(
+                draft.wrong(wrong, "invalid media type: expected a type such as image/png, or image/* for all images")
+            );
         }
         Ok(FileRule {
             name: entry.name.get_ref().clone(),

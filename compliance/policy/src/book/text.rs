@@ -126,11 +126,8 @@ impl Draft {
         }
         let mut chapters = Chapters { contact_days: approval.days, ..Chapters::default() };
         for (name, members) in segments {
-            let groups = self.each(
-                &members.groups,
-                &group,
-                "no such group; PersonService.ListGroups lists the group names",
-            )?;
+            let groups =
+                self.each(&members.groups, &group, "no such group; PersonService.ListGroups lists the group names")?;
             let people = self.each(&members.people, &person, "no user has this user name, subject or id")?;
             chapters.segments.push(Segment { name: name.clone(), groups, people });
         }
@@ -159,8 +156,7 @@ impl Draft {
         chapters.shares = review.iter().map(|share| self.share(share)).collect::<Result<_, _>>()?;
         chapters.approvers = self.side(&approval.by)?;
         let room = |text: &str| text.parse::<RoomId>().ok();
-        chapters.common_rooms =
-            self.each(common_rooms, &room, "invalid room id; `hansard room list` shows the ids")?;
+        chapters.common_rooms = self.each(common_rooms, &room, "invalid room id; `hansard room list` shows the ids")?;
         Book::new(chapters).map_err(|error| at(&self.text, 0, &error.to_string()))
     }
 

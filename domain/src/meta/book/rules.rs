@@ -110,9 +110,7 @@ pub enum BookError {
     )]
     Name,
     /// A rule about files makes no sense.
-    #[error(
-        "a file rule has a missing or overlong name, lists too many types, or refers to an undefined segment"
-    )]
+    #[error("a file rule has a missing or overlong name, lists too many types, or refers to an undefined segment")]
     Files,
     /// A content rule looks for nothing, or for too much.
     #[error(

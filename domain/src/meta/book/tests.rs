@@ -252,6 +252,10 @@ fn a_book_names_approvers_by_their_zone_and_a_bot_is_where_its_owner_is() {
     assert_eq!(world.book(BEN, RuleId::ApproversDecide, allow), Err(Refusal::NotApprover));
     for own in [ANN, bot] {
         let allow = BookAction::AllowContact { pair: [own, CID], until_us: 0, ask: 0 };
-        assert_eq!(world.book(ANN, RuleId::ApproversDecide, allow), Err(Refusal::NotApprover), "another user must approve");
+        assert_eq!(
+            world.book(ANN, RuleId::ApproversDecide, allow),
+            Err(Refusal::NotApprover),
+            "another user must approve"
+        );
     }
 }
