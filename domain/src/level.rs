@@ -3,7 +3,7 @@
 //! `meta` stores the level in force. It rises when every node can serve the next one, by a command that each log takes
 //! as a barrier. Writers choose formats by the level in force; readers know all levels since the first. Each command
 //! carries the level at which it was made, so that replicas agree on it whatever their release: see
-//! `docs/compatibility.md`.
+//! `docs/integrate/extending.md`.
 
 /// What a level brought, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,7 +48,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 4 },
-        brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks",
+        brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; profile histories; erasure of profiles, room names and topics",
     },
     // The next level goes here. What it brings says `since 5` in its table, or asks for the level in force.
 ];
@@ -125,6 +125,9 @@ pub const STRICT_OFFICES: u64 = 4;
 
 /// The first level at which a failover reports the period of its loss and holds scheduled messages.
 pub const FAILOVER_REPORTS: u64 = 4;
+
+/// The first level with profile histories, and at which profiles, room names and topics can be erased.
+pub const GOVERNED_CONTENT: u64 = 4;
 
 /// The newest level that this program can serve.
 pub const NEWEST: u64 = LEVELS.len() as u64;

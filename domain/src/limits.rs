@@ -154,6 +154,9 @@ pub const MAX_EMOJI_A_PERSON: u64 = 100;
 pub const MAX_HANDLE_BYTES: usize = 32;
 /// Bytes in a stored avatar or emoji image. Every node stores all of them.
 pub const MAX_PICTURE_BYTES: usize = 16 * 1_024;
+/// Bytes of such a picture in hex. Only one line of text accompanies it, so it fits in [`MAX_CONTENT_BYTES`].
+pub(crate) const MAX_PICTURE_HEX_BYTES: usize = 2 * MAX_PICTURE_BYTES;
+const _: () = assert!(MAX_PICTURE_HEX_BYTES + 256 <= MAX_CONTENT_BYTES);
 /// Images per response, so that it stays smaller than a page.
 pub const MAX_PICTURES_AT_ONCE: usize = 50;
 /// Changes of avatars and names, and additions to custom groups, per user and day. Each is replicated to every node.
@@ -212,6 +215,9 @@ pub const SCOPE_LIFE_US: i64 = 400 * 24 * 3_600 * 1_000_000;
 pub const MAX_GONE: usize = 500;
 /// Bytes in the encoded list of erased seqs.
 pub const MAX_GONE_BYTES: usize = 10 * MAX_GONE;
+/// The erasure of a profile history continues in `meta`. Its answers name an entry there by its index plus this number,
+/// which is above every seq and exact in JavaScript.
+pub const PROFILE_ENTRY_BASE: u64 = 1_000_000_000_000_000;
 /// Slots in the table that maps rooms and users to shards. 12 bits give many more slots than any cluster has shards.
 pub const SLOTS: usize = 4_096;
 /// Shards of a cluster, besides meta.

@@ -131,7 +131,7 @@ pub(crate) fn check_offices(node: &ClusterMember) -> Result<(), String> {
     }
     let (here, sites) = (&node.local.site, Vec::from_iter(sites).join(", "));
     Err(format!(
-        "a consistent backup needs all shards, but {here} cannot reach the shards in {sites}: see docs/cut-off.md"
+        "a consistent backup needs all shards, but {here} cannot reach the shards in {sites}: see docs/operate/offices/partitions.md"
     ))
 }
 

@@ -94,7 +94,7 @@ pub struct NodeConfig {
     pub newest_level: u64,
 }
 
-/// Memory for what is stored, in bytes; the node's other memory is bounded by constants (see docs/performance.md).
+/// Memory for what is stored, in bytes; the node's other memory is bounded by constants (see docs/load-test/performance.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
     /// Blocks of the state, with their indexes and filters: what people read again is served from here.

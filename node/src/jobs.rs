@@ -18,7 +18,7 @@ use crate::{
     incarnations::exchange,
     links::directory,
     member::leader_contact,
-    meta::{expiry, lease, levels, time},
+    meta::{expiry, lease, levels, profile_expiry, time},
     office,
     placement::{balance, controller, hosting, replica_reports, rescue},
     raft::{Tuning, abandoned_snapshots, detector},
@@ -133,6 +133,12 @@ const TABLE: &[Row] = &[
         purpose: "applies due approval requests, and expires contacts and accounts, while this node leads meta",
         period: |_| Some(expiry::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { expiry::run(&node.member).await })),
+    },
+    Row {
+        name: "profile-expiry",
+        purpose: "erases expired profile changes, while this node leads meta",
+        period: |_| Some(profile_expiry::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { profile_expiry::run(&node.member).await })),
     },
     Row {
         name: "believed-time",

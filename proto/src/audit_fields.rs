@@ -19,10 +19,7 @@ pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
 /// The case and the reason of an auditor's look, neither of which may be missing.
 pub fn look(look: Option<v1::Look>) -> Checked<v1::Look> {
     let look = look.unwrap_or_default();
-    for (name, value, what) in [
-        ("look.case", &look.case, "a case number"),
-        ("look.reason", &look.reason, "a reason"),
-    ] {
+    for (name, value, what) in [("look.case", &look.case, "a case number"), ("look.reason", &look.reason, "a reason")] {
         if value.trim().is_empty() {
             let text = format!("`{name}` is missing: every audited access requires {what}");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
@@ -46,7 +43,11 @@ pub fn unknown_shard(name: &str) -> fields::InvalidField {
 /// The shards and sizes of the checkpoints that the caller has.
 pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId, u64)>> {
     if known.len() > MAX_SHARDS + 1 {
-        return Err(field(reason::INVALID_ARGUMENT, "known", "`known` has more checkpoints than a cluster can have shards"));
+        return Err(field(
+            reason::INVALID_ARGUMENT,
+            "known",
+            "`known` has more checkpoints than a cluster can have shards",
+        ));
     }
     known.iter().map(|known| Ok((shard("known", &known.shard)?, known.size))).collect()
 }

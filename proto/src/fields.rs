@@ -97,7 +97,13 @@ pub fn person_or(caller: PersonId, name: &str, text: &str) -> Checked<PersonId> 
 /// The number of an act or of a question for a contact.
 pub fn number(name: &str, text: &str) -> Checked<u64> {
     let number = text.parse().ok().filter(|number| *number > 0);
-    number.ok_or_else(|| field(reason::BAD_ID, name, format!("`{name}` is not a valid number; use the number from the corresponding list")))
+    number.ok_or_else(|| {
+        field(
+            reason::BAD_ID,
+            name,
+            format!("`{name}` is not a valid number; use the number from the corresponding list"),
+        )
+    })
 }
 
 /// The beginnings of words by which people or groups are found; may be empty.
@@ -108,7 +114,8 @@ pub fn query(text: &str) -> Checked<&str> {
 /// A request id; every mutating call needs one.
 pub fn request(text: &str) -> Checked<RequestId> {
     text.parse().map_err(|_| {
-        let wanted = "`request_id` must be 32 hexadecimal digits or a UUID; generate 128 random bits once per operation";
+        let wanted =
+            "`request_id` must be 32 hexadecimal digits or a UUID; generate 128 random bits once per operation";
         field(reason::BAD_REQUEST_ID, "request_id", wanted)
     })
 }
@@ -162,8 +169,7 @@ pub fn text(text: &str) -> Checked<&str> {
 /// A room's name.
 pub fn name(text: &str) -> Checked<&str> {
     if !is_visible(text) {
-        let wanted =
-            "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
+        let wanted = "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
              invisible character";
         return Err(field(reason::BAD_NAME, "name", wanted));
     }
@@ -183,8 +189,7 @@ pub fn why(text: &str) -> Checked<&str> {
 /// Validates a reaction.
 pub fn reaction(text: &str) -> Checked<&str> {
     if !is_visible(text) || text.len() > MAX_REACTION_BYTES {
-        let wanted =
-            "`reaction` must be an emoji or a word of 1 to 40 bytes without control characters, and must not start \
+        let wanted = "`reaction` must be an emoji or a word of 1 to 40 bytes without control characters, and must not start \
              or end with an invisible character";
         return Err(field(reason::BAD_REACTION, "reaction", wanted));
     }
@@ -194,8 +199,7 @@ pub fn reaction(text: &str) -> Checked<&str> {
 /// One line, such as a title; may be empty.
 pub fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     if !text.is_empty() && !is_visible(text) {
-        let wanted =
-            format!("`{name}` must be one line without control characters or leading or trailing blanks");
+        let wanted = format!("`{name}` must be one line without control characters or leading or trailing blanks");
         return Err(field(reason::BAD_NAME, name, wanted));
     }
     bounded(reason::TEXT_TOO_LONG, name, text, limit)

@@ -1,6 +1,6 @@
 //! The reasons in `ErrorInfo` that do not stem from a room's rules (those are `hansard_domain::Refusal::reason`).
 //!
-//! A reason is part of the client contract: it is never renamed, and `docs/protocol-reference.md` lists them all.
+//! A reason is part of the client contract: it is never renamed, and `docs/integrate/protocol-reference.md` lists them all.
 
 /// A frame or request is not what its type says, or a field breaks a bound.
 pub const INVALID_ARGUMENT: &str = "INVALID_ARGUMENT";

@@ -37,5 +37,7 @@ pub(super) async fn list(options: &ConnectArgs, args: CutsArgs) -> Result<()> {
         let entries = format!("{}-{}", cut.alone_index, cut.back_index);
         vec![cut.shard_name.clone(), time(cut.since.as_ref()), back, entries, cut.reason.clone()]
     };
-    Show::new(&client, options).list(cuts, &["shard", "isolated", "reconnected", "entries", "reason"], |_| Vec::new(), row).await
+    Show::new(&client, options)
+        .list(cuts, &["shard", "isolated", "reconnected", "entries", "reason"], |_| Vec::new(), row)
+        .await
 }

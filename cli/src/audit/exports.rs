@@ -115,7 +115,8 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let entries = messages(cluster, ExportMessagesRequest { look, messages: wanted, ..Default::default() }).await?;
     let mut ends = ends(cluster, &entries).await?;
     let all = entries.into_values().flat_map(BTreeMap::into_values);
-    let entry = all.into_iter().find(|entry| entry.header.seq == Some(seq)).context("the server did not return the message")?;
+    let entry =
+        all.into_iter().find(|entry| entry.header.seq == Some(seq)).context("the server did not return the message")?;
     let (shard, index) = (entry.header.shard, entry.header.index);
     let End { checkpoint, note } = ends.remove(&shard).context("the message's shard has no checkpoint")?;
     let ranges = inclusion(index, checkpoint.size);

@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::RequestId;
 use hansard_client::v1::{EraseMessagesResponse, ErasePersonRequest};
+use hansard_domain::RoomId;
 use serde_json::json;
 
 use super::show::seqs;
@@ -17,7 +18,7 @@ use crate::output::{Output, print};
 /// `audit forget PERSON`
 #[derive(Debug, Args)]
 pub(crate) struct ForgetArgs {
-    /// The user whose messages to erase: an id, a user name or a token subject.
+    /// The user whose content to erase: an id, a user name or a token subject.
     person: String,
     /// The legal ground for the erasure. The rooms' members can see it.
     #[arg(long)]
@@ -46,6 +47,8 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
             break step.face_held;
         }
     };
+    let profile = request.person.parse().ok().map(|person| RoomId::of_profile(person).to_string());
+    rooms.retain(|room, done| Some(room) != profile.as_ref() || *done != EraseMessagesResponse::default());
     for (room, done) in &rooms {
         if options.output == Output::Json {
             let act = done.act.as_ref().map(|act| &act.id);
@@ -66,6 +69,9 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
     if options.output != Output::Json {
         let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
         print::line(&format!("erased {} messages in {} rooms", erased().sum::<u64>(), erased().count()))?;
+        print::line(
+            "Unless listed above, the user's reactions, topics, room names and profile are erased too. The account remains.",
+        )?;
     }
     let stays = |done: &EraseMessagesResponse| {
         [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
@@ -84,10 +90,15 @@ fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
 
 /// What stays in a room, and why.
 fn tell(room: &str, done: &EraseMessagesResponse) -> Result<()> {
-    let act = done.act.as_ref().map_or_else(String::new, |act| format!("; repeat this command after another records officer or operator has run: hansard audit confirm {}", act.id));
+    let act = done.act.as_ref().map_or_else(String::new, |act| {
+        format!(
+            "; repeat this command after another records officer or operator has run: hansard audit confirm {}",
+            act.id
+        )
+    });
     for (kept, why, act) in [
         (&done.held_seqs, "not erased because of a legal hold:", ""),
-        (&done.locked_seqs, "not erased because of a strict minimum retention period:", ""),
+        (&done.locked_seqs, "not erased because of a strict minimum retention period, or a feature level below 4:", ""),
         (&done.early_seqs, "early erasure requires approval:", &act),
     ] {
         if !kept.is_empty() {

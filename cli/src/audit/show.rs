@@ -7,6 +7,7 @@ use hansard_client::v1::{
     RecordHit, Retention, ScopeState, ScopedRoom, TalkEntry, least_time::Of as LeastOf, retention::Of,
 };
 use hansard_client::{Client, Message, Name};
+use hansard_domain::limits::PROFILE_ENTRY_BASE;
 use prost_types::{Duration, Timestamp};
 
 use crate::connect::ConnectArgs;
@@ -42,7 +43,10 @@ pub(crate) fn keep_less(less: &KeepLess) -> String {
         (room, false) => format!("room {room}"),
         (group, true) => format!("group {group}"),
     };
-    format!("{of}, {}", less.keep.as_ref().map_or_else(|| "the next matching rule applies".to_owned(), |keep| span(Some(keep))))
+    format!(
+        "{of}, {}",
+        less.keep.as_ref().map_or_else(|| "the next matching rule applies".to_owned(), |keep| span(Some(keep)))
+    )
 }
 
 /// A least time that waits, in words.
@@ -57,7 +61,10 @@ pub(crate) fn at_least(least: &KeepAtLeast) -> String {
 }
 
 pub(super) fn seqs(seqs: &[u64]) -> String {
-    seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
+    let name = |seq: &u64| {
+        seq.checked_sub(PROFILE_ENTRY_BASE).map_or_else(|| seq.to_string(), |index| format!("profile entry {index}"))
+    };
+    seqs.iter().map(name).collect::<Vec<_>>().join(", ")
 }
 
 impl<'a> Show<'a> {
@@ -87,8 +94,11 @@ impl<'a> Show<'a> {
         match act {
             Some(act) if self.json => render::message(&act),
             Some(act) if act.ended.is_some() => print::line(&format!("request {} has taken effect", act.id)),
-            Some(act) => print::line(&format!("request {0} is awaiting approval. Another records officer or operator must run: hansard audit \
-                 confirm {0}", act.id)),
+            Some(act) => print::line(&format!(
+                "request {0} is awaiting approval. Another records officer or operator must run: hansard audit \
+                 confirm {0}",
+                act.id
+            )),
             None if self.json => print::line("{}"),
             None => print::line("done"),
         }
@@ -299,7 +309,10 @@ impl<'a> Show<'a> {
             print::line(&format!("not erased because of a legal hold: {}", seqs(&done.held_seqs)))?;
         }
         if !done.locked_seqs.is_empty() {
-            print::line(&format!("not erased because of a strict minimum retention period: {}", seqs(&done.locked_seqs)))?;
+            print::line(&format!(
+                "not erased because of a strict minimum retention period, or a feature level below 4: {}",
+                seqs(&done.locked_seqs)
+            ))?;
         }
         if !done.early_seqs.is_empty() {
             let act = done.act.as_ref().map_or_else(String::new, |act| format!(" (hansard audit confirm {})", act.id));

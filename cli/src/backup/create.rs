@@ -220,7 +220,8 @@ impl BackupJob<'_> {
         }
         let mut manifest = Manifest::new((&id, &id), None, cluster, &cut);
         for mut copying in copied {
-            let stand = cut.shards.get(&copying.shard).with_context(|| format!("shard {} no longer exists", copying.shard))?;
+            let stand =
+                cut.shards.get(&copying.shard).with_context(|| format!("shard {} no longer exists", copying.shard))?;
             self.follow(&mut copying, stand.index).await?;
             let (shard, copied) = self.end(copying, &cut, baseline).await?;
             manifest.shards.insert(shard, copied);
@@ -271,7 +272,8 @@ impl BackupJob<'_> {
             |what: &str| PackWriter::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
-        let mark = head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} arrived out of order"))?;
+        let mark =
+            head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} arrived out of order"))?;
         let mut copying = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
         let (ended, mut is_ended) = watch::channel(false);
         let rows = async {
@@ -327,7 +329,12 @@ impl BackupJob<'_> {
             for frame in entries {
                 let entry = LogEntry::decode(frame.clone()).context("received a corrupt log entry")?;
                 if entry.index != copying.index + 1 {
-                    bail!("received entry {} of shard {}, but expected entry {}", entry.index, copying.shard, copying.index + 1);
+                    bail!(
+                        "received entry {} of shard {}, but expected entry {}",
+                        entry.index,
+                        copying.shard,
+                        copying.index + 1
+                    );
                 }
                 copying.log.add(&frame, &self.pace).await?;
                 copying.index = entry.index;

@@ -37,7 +37,7 @@ pub(super) struct ErasedMessages {
     pub(super) ground: Option<String>,
 }
 
-/// Texts that were held for review and never released, and that one entry has erased.
+/// Texts that were held for review and never released, and that one entry has erased. In `meta`: profile entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(expecting = "struct Unsaid")] // What errors about a damaged file call it.
 pub(super) struct ErasedHeldTexts {
@@ -57,7 +57,7 @@ pub(super) async fn between(
     to: u64,
 ) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
     let (mut gone, mut unsaid) = (Vec::new(), Vec::new());
-    if shard == ShardId::META || from >= to {
+    if from >= to {
         return Ok((gone, unsaid));
     }
     let (mut follow, mut next) = (record.follow(shard, from), from);
@@ -66,6 +66,16 @@ pub(super) async fn between(
             next = entry.header.index + 1;
             if next > to {
                 break;
+            }
+            if entry.header.kind == Kind::ProfileErased
+                && let Some(MetaAction::Account(action)) = MetaCommand::of_entry(&entry).map(|command| command.action)
+                && let AccountAction::Social(SocialAction::EraseProfile { index, ground, .. }) = action
+                && !ground.is_empty()
+            {
+                unsaid.push(ErasedHeldTexts {
+                    items: leaves(record, shard, &index.to_string()).await?,
+                    ground: Some(ground),
+                });
             }
             if !matches!(entry.header.kind, Kind::Erased | Kind::Expired | Kind::UnsaidErased) {
                 continue;
@@ -154,10 +164,7 @@ pub(super) async fn since(
         }
         for (shard, told) in manifest.shards {
             let gone = gone_of(&shard, told).with_context(|| {
-                format!(
-                    "backup {id}, taken at {}, has an invalid list of erasures",
-                    format_time(manifest.until_us)
-                )
+                format!("backup {id}, taken at {}, has an invalid list of erasures", format_time(manifest.until_us))
             })?;
             found.extend(gone);
         }

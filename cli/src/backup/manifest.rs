@@ -99,7 +99,10 @@ impl Manifest {
         }
         let manifest: Self = serde_json::from_slice(bytes).with_context(damaged)?;
         if Self::path(&manifest.chain, &manifest.id) != name {
-            bail!("{name} is the manifest of backup {}, so it was moved or copied; move it back to its original location", manifest.id);
+            bail!(
+                "{name} is the manifest of backup {}, so it was moved or copied; move it back to its original location",
+                manifest.id
+            );
         }
         if format_time(manifest.until_us) != manifest.until {
             bail!(damaged());
@@ -109,7 +112,9 @@ impl Manifest {
 
     /// A shard of it.
     pub(super) fn shard(&self, shard: ShardId) -> Result<&Shard> {
-        self.shards.get(&shard.to_string()).with_context(|| format!("backup {} does not contain shard {shard}", self.id))
+        self.shards
+            .get(&shard.to_string())
+            .with_context(|| format!("backup {} does not contain shard {shard}", self.id))
     }
 
     /// Its objects.

@@ -34,8 +34,7 @@ pub(super) struct Part {
 
 /// The frames of an object, if it is the one that the manifest names.
 pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
-    let damaged =
-        |what: &str| format!("{} is {what}; use another backup, and check the disk or bucket", part.name);
+    let damaged = |what: &str| format!("{} is {what}; use another backup, and check the disk or bucket", part.name);
     if bytes.len() as u64 != part.bytes || crc32c::crc32c(bytes) != part.crc32c {
         bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "truncated" }));
     }

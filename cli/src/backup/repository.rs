@@ -192,7 +192,8 @@ impl Repository {
                 bail!("backup {} depends on itself, so its manifest is damaged; use another backup", line[0].id);
             }
             let before = self.read(&line[0].chain, after).await;
-            let before = before.with_context(|| format!("backup {} depends on {after}, which is missing", line[0].id))?;
+            let before =
+                before.with_context(|| format!("backup {} depends on {after}, which is missing", line[0].id))?;
             line.insert(0, before);
         }
         Ok(line)
@@ -230,13 +231,18 @@ impl Repository {
                 return Ok(found.clone());
             }
             let end = all.last().unwrap_or(&full);
-            let later =
-                next.map(|next| format!(", and the next one is from {}", format_time(next.until_us))).unwrap_or_default();
-            let what = format!("no backup covers that time: the preceding backup ends at {}{later}", format_time(end.until_us));
+            let later = next
+                .map(|next| format!(", and the next one is from {}", format_time(next.until_us)))
+                .unwrap_or_default();
+            let what = format!(
+                "no backup covers that time: the preceding backup ends at {}{later}",
+                format_time(end.until_us)
+            );
             return Err(Failure::not_found(format!("{what}; choose a time shown here, or an earlier one")).into());
         }
         let next = next.ok_or_else(none)?;
-        Err(Failure::not_found(format!("the oldest backup is from {}; choose that time or a later one", next.until)).into())
+        Err(Failure::not_found(format!("the oldest backup is from {}; choose that time or a later one", next.until))
+            .into())
     }
 
     /// Deletes chains whose newest backup is older than that, but never the newest chain, and what was given up. How many backups went.

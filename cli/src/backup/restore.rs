@@ -141,8 +141,10 @@ async fn restore_shard(
     let wanted = line[line.len() - 1].shard(shard)?;
     let same = (record.size, HEXLOWER.encode(&record.root)) == (wanted.size, wanted.root.clone());
     if !same && moment_us.is_none() {
-        let what =
-            format!("the audit log of shard {shard} does not match the state recorded in backup {}", line[line.len() - 1].id);
+        let what = format!(
+            "the audit log of shard {shard} does not match the state recorded in backup {}",
+            line[line.len() - 1].id
+        );
         return Err(
             Failure::refused(format!("{what}: nothing was restored; use another backup, and report this")).into()
         );

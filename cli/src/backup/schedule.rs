@@ -90,7 +90,9 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
     let introduce = async || {
         let begun = begin(&record, &worker).await;
-        begun.inspect_err(|error| tracing::warn!(%error, "cannot register the backup schedule with the cluster yet")).is_ok()
+        begun
+            .inspect_err(|error| tracing::warn!(%error, "cannot register the backup schedule with the cluster yet"))
+            .is_ok()
     };
     let mut is_introduced = introduce().await;
     let repository = Repository::open(&args.place.store)?;

@@ -87,6 +87,9 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::Resume { .. }
             | Action::Erase { .. }
             | Action::Expire { .. }
+            | Action::Restate { .. }
+            | Action::OpenProfile { .. }
+            | Action::LogProfile { .. }
             | Action::FollowHolds { .. }
             | Action::OfficeAlone { .. }
             | Action::OfficeBack { .. }

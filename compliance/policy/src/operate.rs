@@ -160,6 +160,8 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
         AccountAction::Audit(_) | AccountAction::Social(SocialAction::EraseFace { .. }) => {
             operate.or(Ok(RuleId::OfficersKeepRecords))
         }
+        // Only nodes propose this, after they have checked holds and retention.
+        AccountAction::Social(SocialAction::EraseProfile { .. }) => Err(Refusal::NotAllowed),
         AccountAction::Social(action) if action.person().is_some_and(own) => Ok(RuleId::PeopleKeepAccounts),
         AccountAction::Social(SocialAction::SetFace { .. }) => Err(Refusal::NotAllowed),
         AccountAction::Social(SocialAction::RemoveFace { .. }) => operate,

@@ -1,5 +1,5 @@
 //! The access matrix, as a text file that people review: `matrix.txt`. With HANSARD_BLESS=1 the file is written anew.
-//! What changes in it changes at a new feature level: see `docs/compatibility.md`.
+//! What changes in it changes at a new feature level: see `docs/integrate/compatibility.md`.
 
 // Promise roles-are-enforced.
 

@@ -1,5 +1,5 @@
 //! Who may do what with whom by a rule book, as a text file that people review: `matrix_people.txt`. With HANSARD_BLESS=1 the file is
-//! written anew. The books of `docs/policy.md` load.
+//! written anew. The books of `docs/administer/policy-file.md` load.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -158,7 +158,7 @@ fn who_may_do_what_with_whom_is_as_reviewed() {
 // Promise manual-works: The manual's rule books load, and errors name line and key.
 #[test]
 fn the_books_of_the_manual_load_and_each_has_rules() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/policy.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/administer/policy-file.md");
     let page = std::fs::read_to_string(path).expect("the page");
     let books: Vec<Book> =
         page.split("```toml\n").skip(1).map(|rest| load(rest.split("```").next().unwrap())).collect();

@@ -242,6 +242,11 @@ impl RoomId {
         Self(digest(b"hansard room", &[&cluster.0, &creator.0, &request.0]))
     }
 
+    /// The id of the room that holds a user's profile history. It is in the user's home shard.
+    pub fn of_profile(person: PersonId) -> Self {
+        Self(digest(b"hansard profile history", &[&person.0])).in_slot(person.slot())
+    }
+
     /// The id of the direct room of two people, whoever asks first.
     pub fn derive_direct(cluster: ClusterId, a: PersonId, b: PersonId) -> Self {
         let room = Self(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0]));

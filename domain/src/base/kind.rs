@@ -258,6 +258,15 @@ kinds! {
     EmojiAdded = 197, "emoji_added";
     /// A custom emoji is no more.
     EmojiRemoved = 198, "emoji_removed";
+    /// A user's profile history begins. Its entry is `room_created`.
+    ProfileOpened = 210, "profile_opened";
+    /// A change is added to a profile history. Its entry is `message`.
+    ProfileLogged = 211, "profile_logged";
+    /// The content of the target, an entry of `meta` that changed a profile, was erased or has expired.
+    ProfileErased = 212, "profile_erased";
+    /// A room's name or topic is repeated, so that the entry that first set it can expire. Its entry is `renamed` or
+    /// `topic`.
+    Restated = 213, "restated";
     /// The push worker has another key, or posts to other push services.
     PushSenderSet = 200, "push_sender_set";
     /// A browser gets pushes from now on.
@@ -323,19 +332,25 @@ impl Kind {
         matches!(self, Self::Scheduled | Self::ScheduleCancelled | Self::ScheduleFailed)
     }
 
-    /// Whether the content of an entry of this kind can be erased. A room keeps its name and its topic.
+    /// Whether an entry of this kind holds a room's name or topic.
+    pub const fn is_label(self) -> bool {
+        matches!(self, Self::RoomCreated | Self::Renamed | Self::Topic | Self::BranchLinked)
+    }
+
+    /// Whether the content of a room's entry of this kind can be erased.
     pub const fn is_erasable(self) -> bool {
-        matches!(
-            self,
-            Self::Message
-                | Self::Reply
-                | Self::Edit
-                | Self::Redaction
-                | Self::Reaction
-                | Self::ReactionEnded
-                | Self::Removed
-                | Self::Scheduled
-        )
+        self.is_label()
+            || matches!(
+                self,
+                Self::Message
+                    | Self::Reply
+                    | Self::Edit
+                    | Self::Redaction
+                    | Self::Reaction
+                    | Self::ReactionEnded
+                    | Self::Removed
+                    | Self::Scheduled
+            )
     }
 
     /// Whether an entry of this kind tells anew of the message that it is about: then it is for those who may see that.

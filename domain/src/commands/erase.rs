@@ -9,6 +9,7 @@ use crate::audit_log::event::ContentState;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
+use crate::level::GOVERNED_CONTENT;
 use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
 use crate::model::content::{Content, seqs};
 use crate::proposal::outcome::Outcome;
@@ -34,8 +35,9 @@ pub(super) fn apply(
     let Some(seqs) = seqs(content.gone.as_deref().unwrap_or_default()) else {
         return Ok(Done::Refused(Refusal::InvalidContent));
     };
+    let erases_labels = stage.warm.head.level >= GOVERNED_CONTENT;
     for seq in &seqs {
-        match stage.event(room, *seq)?.filter(|row| row.kind.is_erasable()) {
+        match stage.event(room, *seq)?.filter(|row| row.kind.is_erasable() && (erases_labels || !row.kind.is_label())) {
             None => return Ok(Done::Refused(Refusal::TargetUnknown)),
             Some(row) if row.changed_by > changed => return Ok(Done::Refused(Refusal::PolicyChanged)),
             Some(_) => {}
@@ -143,7 +145,7 @@ mod tests {
         let Ok(erasures) = crate::read::keeping::erasures(&world.rows);
         assert_eq!(erase(&mut world, 0, "3"), Ok(7), "again it changes nothing");
         assert_ne!(crate::read::keeping::erasures(&world.rows), Ok(erasures));
-        assert_eq!(erase(&mut world, 0, "1"), Err(Refusal::TargetUnknown), "a room keeps its name");
+        assert_eq!(erase(&mut world, 0, "1"), Err(Refusal::TargetUnknown), "names cannot be erased before level 4");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::{Body, Commitment, Sealed};
 use crate::dedup::Fingerprint;
-use crate::level::COMMITMENTS_ALONE;
+use crate::level::{COMMITMENTS_ALONE, GOVERNED_CONTENT};
 use crate::model::content::Content;
 use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
@@ -45,6 +45,7 @@ mod mark_read;
 mod mention;
 mod notify;
 mod pin;
+mod profile;
 mod react;
 mod redact;
 pub(crate) mod refused;
@@ -69,6 +70,11 @@ impl Allowed<'_> {
     /// The outcome of a command that makes no entry.
     fn committed(&self, seq: u64, repeated: bool) -> Outcome {
         Outcome::Committed { seq, time_us: self.command.stamp_us, repeated }
+    }
+
+    /// The entry of a new name or topic. It points to the entry that it replaces, which can then expire.
+    fn replacing(&self, seq: u64) -> Draft {
+        Draft { target: (self.command.level >= GOVERNED_CONTENT).then_some(seq), ..Draft::default() }
     }
 
     /// The time that the command's content names, but not before the command's own.
@@ -136,6 +142,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::SetRole { role, .. }, Some(subject)) => Ok(role::apply(stage, allowed, room, subject, role)),
         (Action::Close { .. }, _) => Ok(close::apply(stage, allowed, room)),
         (Action::NameOwner { .. }, Some(subject)) => Ok(role::name_owner(stage, allowed, room, subject)),
+        (Action::OpenProfile { .. }, _) => Ok(profile::open(stage, allowed, room, actor)),
+        (Action::LogProfile { .. }, _) => Ok(add_entry(stage, allowed, Kind::Message, room, Draft::default())),
+        (Action::Restate { person, .. }, _) => Ok(topic::restate(stage, allowed, room, person)),
         (Action::SetTopic { .. }, _) => Ok(topic::apply(stage, allowed, room)),
         (Action::Rename { .. }, _) => Ok(room_settings::rename(stage, allowed, room, actor)),
         (Action::Archive { .. }, _) => Ok(room_settings::archive(stage, allowed, room, true)),

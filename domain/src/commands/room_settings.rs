@@ -7,7 +7,7 @@ use crate::stage::{MemberAt, RoomAt, Stage};
 use crate::store::rows::Table;
 
 pub(super) fn rename(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, actor: MemberAt) -> Done {
-    let mut draft = Draft::default();
+    let mut draft = allowed.replacing(stage.room_mut(at).settings.name_seq.unwrap_or(1));
     if stage.room_mut(at).visibility == Visibility::Group {
         let before = std::mem::replace(&mut stage.member_mut(actor).role, Role::Owner);
         let room = stage.room_mut(at);

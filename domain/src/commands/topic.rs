@@ -1,14 +1,33 @@
 //! Changes a room's topic.
 
 use super::{Allowed, Done, Draft, add_entry};
+use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
+use crate::model::content::Content;
 use crate::stage::{RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) -> Done {
-    let done = add_entry(stage, allowed, Kind::Topic, at, Draft::default());
+    let draft = allowed.replacing(stage.room_mut(at).topic_seq);
+    let done = add_entry(stage, allowed, Kind::Topic, at, draft);
     let room = stage.room_mut(at);
     room.topic_seq = room.head;
     done
+}
+
+/// Repeats the name or topic of the room's first entry, unless it has been replaced meanwhile.
+pub(super) fn restate(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, author: PersonId) -> Done {
+    let is_name = Content::decode(&allowed.command.content.open()).is_ok_and(|content| content.name.is_some());
+    let room = stage.room_mut(at);
+    let kind = if is_name && room.settings.name_seq.is_none() {
+        room.settings.name_seq = Some(room.head + 1);
+        Kind::Renamed
+    } else if !is_name && room.topic_seq == 1 {
+        room.topic_seq = room.head + 1;
+        Kind::Topic
+    } else {
+        return Done::Already(allowed.committed(0, true));
+    };
+    add_entry(stage, allowed, kind, at, Draft { person: Some(author), ..allowed.replacing(1) })
 }
 
 #[cfg(test)]

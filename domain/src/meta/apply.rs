@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::accounts::Cx;
+use super::accounts::{AccountAction, social::SocialAction};
 use super::command::{MetaAction, MetaCommand};
 use super::outcome::MetaOutcome;
 use super::rescue::{self, RescueAction};
@@ -189,6 +190,9 @@ fn record(
         MetaAction::OrderPlacement { shard, .. } => header.subject_shard = Some(*shard),
         MetaAction::MoveRoom { room, epoch, .. } => (header.room, header.epoch) = (Some(*room), Some(*epoch)),
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),
+        MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, .. })) => {
+            (header.person, header.target) = (Some(*person), Some(*index));
+        }
         MetaAction::Account(action) => header.person = action.person(),
         MetaAction::Book(action) => header.person = action.person(),
         MetaAction::Brake(action) => header.person = Some(action.person()),

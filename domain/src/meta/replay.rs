@@ -1,6 +1,7 @@
 //! Rebuilds `meta` as it was at an earlier time, by replaying its record up to then.
 
 use super::accounts::AccountAction;
+use super::book::BookAction;
 use super::command::{MetaAction, MetaBatch, MetaCommand};
 use super::state::Meta;
 use crate::lookup::record::RecordEntry;
@@ -23,13 +24,17 @@ impl Default for Replay {
 impl Replay {
     /// Does what an entry tells. They come in the record's order.
     pub fn take(&mut self, entry: &RecordEntry) {
-        let Some(command) = MetaCommand::of_entry(entry) else { return };
-        // Most of a record, and nothing that anybody asks of the past.
-        if matches!(
-            command.action,
-            MetaAction::Account(AccountAction::UseCredential(_) | AccountAction::KeepNotes { .. })
-        ) {
-            return;
+        let Some(mut command) = MetaCommand::of_entry(entry) else { return };
+        match &mut command.action {
+            // No question about the past depends on these.
+            MetaAction::Account(
+                AccountAction::UseCredential(_) | AccountAction::KeepNotes { .. } | AccountAction::Social(_),
+            )
+            | MetaAction::Book(BookAction::AskContact { .. } | BookAction::RefuseContact(_)) => return,
+            // Erased entries are missing, so revisions and the numbers of requests differ from the original ones.
+            MetaAction::Account(AccountAction::ChangeAccount { revision, .. }) => *revision = 0,
+            MetaAction::Book(BookAction::AllowContact { ask, .. }) => *ask = 0,
+            _ => {}
         }
         let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);
         self.rows.commit(&applied.changes);

@@ -10,8 +10,8 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
 use crate::limits::{
     ID_TEXT_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_GONE, MAX_GONE_BYTES, MAX_MENTION_GROUPS_BYTES,
-    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_OFFICE_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES,
-    MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
+    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_OFFICE_BYTES, MAX_PICTURE_HEX_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES,
+    MAX_TEXT_BYTES, MAX_TIME_BYTES, MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
 };
 use crate::model::file::{self, Verdict as FileVerdict};
 
@@ -188,6 +188,8 @@ values! {
     lost_office: LostOffice = 29, MAX_OFFICE_BYTES bytes, Filled, since 4;
     /// Since when changes made in that office may be lost, microseconds UTC.
     lost_since: LostSince = 30, MAX_TIME_BYTES bytes, Time, since 4;
+    /// In a profile history: an avatar or a custom emoji, as PNG or JPEG in hex.
+    picture: Picture = 31, MAX_PICTURE_HEX_BYTES bytes, Filled, since 4;
 }
 
 /// The values that an action takes.
@@ -315,7 +317,7 @@ impl Content {
 
     /// Whether it has a value that only the cluster may set.
     pub fn is_privileged(&self) -> bool {
-        self.is_released() || self.recovered.is_some()
+        self.is_released() || self.recovered.is_some() || self.picture.is_some()
     }
 
     /// The people whom it mentions by name.

@@ -1,5 +1,6 @@
-//! The actions of a room shard. One table defines them all; `docs/compatibility.md` says how to add one.
+//! The actions of a room shard. One table defines them all; `docs/integrate/extending.md` says how to add one.
 
+mod codec;
 mod numbers;
 mod takes;
 
@@ -10,11 +11,11 @@ use self::numbers::{
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
     DUE, EDITED, ERASED, EXPIRED, LOSS, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
-    NEW_NAME, NOTHING, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
+    NAME_OR_TOPIC, NEW_NAME, NOTHING, PROFILE_CHANGE, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
 };
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::kind::Kind;
-use crate::base::wire::{CodecError, Reader, Write};
+use crate::base::wire::{CodecError, Reader};
 use crate::model::content::{Takes, Value};
 use crate::model::field::Field;
 use crate::model::room::{Notify, Role, Visibility};
@@ -453,43 +454,18 @@ actions! {
         /// The seq that it goes on with.
         seq: u64,
     } makes RoomRestored, takes LOSS, since 2;
-}
 
-impl Action {
-    /// The scope of its request id: the room that it is done in, else the person.
-    pub const fn scope(&self, actor: PersonId) -> [u8; 16] {
-        match self.place() {
-            Some(room) => *room.as_bytes(),
-            None => *actor.as_bytes(),
-        }
-    }
+    /// Creates the actor's profile history, unless it exists.
+    OpenProfile(room) {} makes ProfileOpened, takes NAME, since 4;
 
-    /// Number, room unless it is that of the command before, fields.
-    pub(crate) fn encode_to(&self, same_room: bool, out: &mut Vec<u8>) {
-        out.put_u16(self.number());
-        if let Some(room) = self.place().filter(|_| !same_room) {
-            out.put_array(room.as_bytes());
-        }
-        self.encode_fields(out);
-    }
+    /// Adds a change to the actor's profile history.
+    LogProfile(room) {} makes ProfileLogged, takes PROFILE_CHANGE, since 4;
 
-    /// Its bytes alone, as routers and nodes tell each other.
-    pub fn encode(&self) -> Vec<u8> {
-        let mut out = Vec::with_capacity(64);
-        self.encode_to(false, &mut out);
-        out
-    }
-
-    /// Reads what `encode` wrote.
-    ///
-    /// # Errors
-    /// It is no action, or one of a release that is newer.
-    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let mut r = Reader::new(bytes, "action");
-        let action = Self::decode_from(None, &mut r)?;
-        r.end()?;
-        Ok(action)
-    }
+    /// Repeats the name or the topic with which a room was created.
+    Restate(room) {
+        /// Its author.
+        person: PersonId,
+    } makes Restated, takes NAME_OR_TOPIC, since 4;
 }
 
 #[cfg(test)]

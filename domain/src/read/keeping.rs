@@ -6,14 +6,17 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::audit::{Views, is_held, versions, views};
+use super::labels;
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::kind::Kind;
 use crate::crypto::sealed::Body;
+use crate::level::GOVERNED_CONTENT;
 use crate::limits::MAX_GONE;
 use crate::lookup::events;
 use crate::lookup::listing::{Listing, ids_after};
 use crate::meta::accounts::audit::{self, Reach};
+use crate::model::content::Content;
 use crate::store::rows::{Rows, Table};
 
 /// Entries that one look for what is due visits, at most.
@@ -80,8 +83,22 @@ pub enum Least {
     Locked,
 }
 
+/// Whether an entry has, or had before its erasure, content that a user wrote. Edits are erased with their message.
+fn is_user_content(room: RoomId, row: &EventRow) -> bool {
+    match row.kind {
+        Kind::Edit => false,
+        Kind::RoomCreated if room == RoomId::of_profile(row.actor) => false,
+        kind if kind.is_written() || matches!(row.body, Body::Erased(_)) => true,
+        kind => kind.is_erasable() && labels::content(row).typed().any(|text| !text.is_empty()),
+    }
+}
+
+fn erases_labels<R: Rows>(rows: &R) -> Result<bool, R::Error> {
+    Ok(super::level(rows)? >= Some(GOVERNED_CONTENT))
+}
+
 impl Erasable {
-    /// Adds a message with its edits, unless one of them must be kept.
+    /// Adds an entry with its edits, unless one of them must be kept.
     fn add<R: Rows>(
         &mut self,
         rows: &R,
@@ -90,7 +107,11 @@ impl Erasable {
         least: &mut impl FnMut(PersonId, i64) -> Least,
         seq: u64,
     ) -> Result<(), R::Error> {
-        let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_written()) else { return Ok(()) };
+        let Some(row) = events::event(rows, room, seq)?.filter(|row| is_user_content(room, row)) else { return Ok(()) };
+        if row.kind.is_label() && !erases_labels(rows)? {
+            self.locked.push(seq);
+            return Ok(());
+        }
         let mut versions = versions(rows, room, seq, &row)?;
         let scheduled =
             super::scheduled::first_version(rows, room, &row)?.filter(|(_, row)| matches!(row.body, Body::Kept { .. }));
@@ -102,7 +123,7 @@ impl Erasable {
             }
         }
         let kept = versions.iter().filter(|(_, version)| matches!(version.body, Body::Kept { .. }));
-        match kept.map(|(_, version)| least(version.actor, version.time_us)).max() {
+        match kept.map(|(_, version)| least(labels::author(version), version.time_us)).max() {
             Some(Least::ByTwo) => {
                 self.early.push(seq);
                 return Ok(());
@@ -151,14 +172,14 @@ pub fn erasable_of<R: Rows>(
     let (mut spent, mut by_request) = (0, BTreeMap::new());
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
         left -= 1;
-        let theirs = row.actor == person && row.kind.is_written();
+        let theirs = labels::author(&row) == person && is_user_content(room, &row);
         let erased_by = matches!(row.body, Body::Erased(_)).then_some(row.changed_by);
-        said.extend(theirs.then_some((seq, span(seq, &row), erased_by)));
+        said.extend(theirs.then_some((seq, span(seq, &row), erased_by, row.kind.is_written())));
         let go_on = left > 0 && said.len() < MAX_GONE / 4;
         found.next = (!go_on).then_some(seq);
         go_on
     })?;
-    for (seq, span, erased_by) in said {
+    for (seq, span, erased_by, is_message) in said {
         if let Some(by) = erased_by {
             let known = by_request.get(&by).copied();
             let is_ours = match known {
@@ -166,10 +187,13 @@ pub fn erasable_of<R: Rows>(
                 None => events::event(rows, room, by)?.is_some_and(|row| row.request == request),
             };
             by_request.insert(by, is_ours);
-            found.gone += u64::from(is_ours);
+            found.gone += u64::from(is_ours && is_message);
             continue;
         }
+        let before = found.gone;
         found.add(rows, room, &holds, &mut least, seq)?;
+        // Only messages record which request erased them, so a retry could not count anything else again.
+        found.gone = if is_message { found.gone } else { before };
         spent += span;
         if spent > VISITED as u64 {
             found.next = Some(seq);
@@ -209,6 +233,8 @@ pub struct Due {
     pub next_us: i64,
     /// When the first of `seqs` was, microseconds UTC.
     pub oldest_us: i64,
+    /// A name or topic that is still in use, with its author. It must be repeated before its entry can expire.
+    pub restate: Option<(PersonId, Content)>,
 }
 
 /// What of a room, above `after`, is older than its time by now. What an earlier look has found to be done with is left
@@ -227,6 +253,7 @@ pub fn due<R: Rows>(
     let after = after.max(audit::expired(rows, room)?);
     let mut due = Due { done: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
     let mut kept = false;
+    let state = if erases_labels(rows)? { super::room(rows, room)? } else { None };
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
         if row.time_us.saturating_add(shortest_us) > now_us {
             due.next_us = due.next_us.min(row.time_us.saturating_add(shortest_us));
@@ -234,8 +261,14 @@ pub fn due<R: Rows>(
         }
         left -= 1;
         // An edit goes with its message: alone it would leave there what was taken back.
-        if row.kind.is_erasable() && row.kind != Kind::Edit && matches!(row.body, Body::Kept { .. }) {
-            let ends_us = row.time_us.saturating_add(keep_us(row.actor, row.time_us));
+        let expires = match row.kind {
+            Kind::Edit | Kind::RoomCreated => false,
+            // Even an erased label leads to the one that it replaced.
+            kind if kind.is_label() => state.is_some(),
+            kind => kind.is_erasable() && matches!(row.body, Body::Kept { .. }),
+        };
+        if expires {
+            let ends_us = row.time_us.saturating_add(keep_us(labels::author(&row), row.time_us));
             match ends_us <= now_us {
                 true => old.push((seq, row)),
                 false => {
@@ -252,24 +285,36 @@ pub fn due<R: Rows>(
     let mut spent = 0;
     for (number, (seq, row)) in old.into_iter().enumerate() {
         spent += span(seq, &row);
-        if number > 0 && spent > VISITED as u64 {
+        let entries = match &state {
+            Some(state) if row.kind.is_label() => labels::replaced(rows, (room, state), seq, row)?,
+            _ => vec![(seq, row)],
+        };
+        if number > 0 && (spent > VISITED as u64 || due.seqs.len() + entries.len() > MAX_GONE) {
             (due.done, due.next) = (due.done.min(seq - 1), Some(seq - 1));
             break;
         }
-        // A message goes with its edits: when they are old enough, too, and none of them is held.
-        let (mut held, mut ends_us) = (false, i64::MIN);
-        for (at, version) in versions(rows, room, seq, &row)? {
-            held |= is_held(rows, room, &holds, at, &version)?;
-            ends_us = ends_us.max(version.time_us.saturating_add(keep_us(version.actor, version.time_us)));
-        }
-        if held || ends_us > now_us {
-            due.done = due.done.min(seq - 1);
-            due.next_us = if held { due.next_us } else { due.next_us.min(ends_us) };
-        } else {
-            due.oldest_us = due.oldest_us.min(ends_us);
-            due.changed = due.changed.max(row.changed_by);
-            due.seqs.push(seq);
+        for (entry, row) in entries {
+            // A message expires with its edits, when they are all old enough and none of them is held.
+            let (mut held, mut ends_us) = (false, i64::MIN);
+            for (at, version) in versions(rows, room, entry, &row)? {
+                held |= is_held(rows, room, &holds, at, &version)?;
+                ends_us =
+                    ends_us.max(version.time_us.saturating_add(keep_us(labels::author(&version), version.time_us)));
+            }
+            let in_use = state.as_ref().filter(|_| entry == 1).map(|state| labels::in_use(state, entry, &row));
+            if held || ends_us > now_us {
+                due.done = due.done.min(seq - 1);
+                due.next_us = if held { due.next_us } else { due.next_us.min(ends_us) };
+            } else if let Some(in_use) = in_use.filter(|content| *content != Content::default()) {
+                (due.done, due.restate) = (due.done.min(seq - 1), Some((row.actor, in_use)));
+            } else {
+                due.oldest_us = due.oldest_us.min(ends_us);
+                due.changed = due.changed.max(row.changed_by);
+                due.seqs.push(entry);
+            }
         }
     }
+    due.seqs.sort_unstable();
+    due.seqs.dedup();
     Ok(due)
 }

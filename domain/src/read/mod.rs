@@ -13,6 +13,7 @@ pub mod file;
 mod followed;
 pub mod history;
 pub mod keeping;
+pub mod labels;
 pub mod members;
 pub mod mentions;
 mod newest_first;

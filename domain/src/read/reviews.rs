@@ -82,7 +82,7 @@ pub fn is_about<R: Rows>(rows: &R, reaches: &[Reach], item: &ReviewItem) -> Resu
     let said = || Content::decode(&item.held).unwrap_or_default();
     Ok(reaches.iter().any(|reach| {
         let writer = reach.people.as_ref().is_none_or(|people| people.contains(&item.writer));
-        let words = reach.words.is_empty() || said().typed().any(|text| reach.has_word(text));
+        let words = reach.words.is_empty() || reach.has_word_in(&said());
         writer && (reach.has_room(room) || reach.has_room(origin)) && reach.has_time(item.written_us) && words
     }))
 }

@@ -1,5 +1,6 @@
 //! Rooms as a person may see them.
 
+use super::labels;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Body;
@@ -134,10 +135,9 @@ pub(super) fn view<R: Rows>(
         }
         _ => (room.head, room.members),
     };
-    let created = said(rows, id, 1)?;
+
     let topic = match room.topic_seq {
-        1 => created.topic.clone(),
-        seq if seq <= head => said(rows, id, seq)?.topic,
+        seq if seq <= head.max(1) => said(rows, id, seq)?.topic,
         _ => None,
     };
     let mut group = group_of(rows, id, room, members > 0)?;
@@ -146,11 +146,7 @@ pub(super) fn view<R: Rows>(
     }
     Ok(RoomView {
         room: id,
-        name: if room.settings.name_seq.is_some() {
-            name_at(rows, id, room, head)?
-        } else {
-            created.name.unwrap_or_default()
-        },
+        name: name_at(rows, id, room, head)?,
         group,
         archived: room.settings.archived && head == room.head,
         history_shared: room.settings.shared_from.is_some() && head == room.head,
@@ -174,7 +170,10 @@ pub(super) fn view<R: Rows>(
 /// A room's name for somebody who knows of it up to `head`: its first, if the newest was given later.
 pub(super) fn name_at<R: Rows>(rows: &R, id: RoomId, room: &Room, head: u64) -> Result<String, R::Error> {
     let seq = room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1);
-    Ok(said(rows, id, seq)?.name.unwrap_or_default())
+    Ok(match super::event(rows, id, seq)? {
+        Some(row) if matches!(row.body, Body::Erased(_)) => labels::placeholder(id),
+        row => row.and_then(|row| labels::content(&row).name).unwrap_or_default(),
+    })
 }
 
 /// The people of a group talk, if they may be `shown`. None for any other room.
@@ -193,9 +192,5 @@ pub(super) fn group_of<R: Rows>(
 
 /// The content of an entry; nothing if it is erased, sealed, or not what a proposer should have let through.
 pub(super) fn said<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Content, R::Error> {
-    let row = super::event(rows, room, seq)?;
-    Ok(match row.map(|row| row.body) {
-        Some(Body::Kept { content, .. }) => Content::decode(&content.open()).unwrap_or_default(),
-        _ => Content::default(),
-    })
+    Ok(super::event(rows, room, seq)?.as_ref().map(labels::content).unwrap_or_default())
 }

@@ -25,6 +25,8 @@ pub struct Waiting {
 /// A room where something waits.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WaitingRoom {
+    /// Its id.
+    pub room: RoomId,
     /// Its name; empty for a direct one.
     pub name: String,
     /// Of a group talk: who else is in it.
@@ -81,7 +83,7 @@ impl Waiting {
         if self.oldest_us == 0 || (since_us != 0 && since_us < self.oldest_us) {
             self.oldest_us = since_us;
         }
-        self.rooms.push(WaitingRoom { name: view.name, group: view.group, peer: view.peer, messages, mentions });
+        self.rooms.push(WaitingRoom { room, name: view.name, group: view.group, peer: view.peer, messages, mentions });
         Ok(())
     }
 }
@@ -104,7 +106,8 @@ mod tests {
         world.say(ANN, "two").unwrap();
         world.say(ANN, "three").unwrap();
         let Ok(some) = waiting(&world.rows, BOB);
-        let room = WaitingRoom { name: "room".to_owned(), group: None, peer: None, messages: 2, mentions: 0 };
+        let room =
+            WaitingRoom { room: ROOM, name: "room".to_owned(), group: None, peer: None, messages: 2, mentions: 0 };
         assert_eq!((some.read_us, some.rooms), (none.read_us, vec![room]));
         assert_eq!(some.oldest_us, world.entry(BOB, 4).time_us);
         let mute = Action::SetNotify { room: ROOM, notify: Some(Notify::Nothing) };

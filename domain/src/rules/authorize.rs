@@ -1,7 +1,7 @@
 //! The rules of rooms: who may do what. They are checked twice: by policy before a proposal, and again by apply, whose
 //! result is final.
 
-use crate::base::ids::PersonId;
+use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::{FIRST, OWN_WISH, SECOND_PEOPLE};
@@ -99,7 +99,14 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             (actor == PersonId::SYSTEM).then_some(RuleId::ClusterKeepsItself).ok_or(Refusal::NotAllowed)
         }
         Action::Erase { .. } => facts.room.map(|_| RuleId::OfficersErase).ok_or(Refusal::RoomUnknown),
-        Action::Expire { .. } => facts.room.map(|_| RuleId::RetentionEnds).ok_or(Refusal::RoomUnknown),
+        Action::OpenProfile { room } | Action::LogProfile { room } if room != RoomId::of_profile(actor) => {
+            Err(Refusal::NotAllowed)
+        }
+        Action::OpenProfile { .. } => Ok(RuleId::PeopleKeepAccounts),
+        Action::LogProfile { .. } => facts.room.map(|_| RuleId::PeopleKeepAccounts).ok_or(Refusal::RoomUnknown),
+        Action::Expire { .. } | Action::Restate { .. } => {
+            facts.room.map(|_| RuleId::RetentionEnds).ok_or(Refusal::RoomUnknown)
+        }
         Action::EraseUnsaid { .. } if actor == PersonId::SYSTEM => Ok(RuleId::RetentionEnds),
         Action::EraseUnsaid { .. } => Ok(RuleId::OfficersErase),
         Action::MoveCursor { .. } | Action::EndCursor { .. } => Ok(RuleId::WorkersMark),

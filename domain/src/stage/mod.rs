@@ -5,6 +5,7 @@
 
 mod leaves;
 pub(crate) mod news;
+mod record_erasure;
 mod room_blocks;
 
 use std::collections::HashSet;
@@ -369,7 +370,14 @@ impl<'a> Stage<'a> {
         assert_eq!(head.frontier.size(), head.size, "each entry is a leaf");
         if !record.is_empty() {
             let last = head.size - 1;
-            self.changes.put_new(Table::Record, &last.to_be_bytes(), |out| record.take(out));
+            if self.shard == ShardId::META {
+                // A later batch of this commit may erase one of its entries.
+                let mut row = Vec::new();
+                record.take(&mut row);
+                self.changes.put(Table::Record, &last.to_be_bytes(), Some(row));
+            } else {
+                self.changes.put_new(Table::Record, &last.to_be_bytes(), |out| record.take(out));
+            }
         }
     }
 

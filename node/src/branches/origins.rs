@@ -3,25 +3,26 @@
 use std::time::Duration;
 
 use hansard_domain::{
-    NodeId, Outcome, PersonId, Refusal, Role, RoomId,
+    Outcome, PersonId, Refusal, Role, RoomId,
     limits::MAX_PAGE,
     meta::MetaView,
     read::branches::{OriginView, Seat, origin_view},
 };
 use hansard_proto::{
-    cluster::v1::{self as wire, peer_service_client::PeerServiceClient},
+    cluster::v1::{self as wire},
     convert::bytes,
 };
-use tonic::{Code, Status, transport::Channel};
+use tonic::{Code, Status};
 
-use crate::member::{ClusterMember, leader_contact};
+use crate::member::{
+    ClusterMember, leader_contact,
+    shard_calls::{ask, elsewhere, nearest_first},
+};
 
 /// How long a replica waits for its leader, and then for its own rows.
 const CATCH_UP: Duration = Duration::from_secs(2);
 /// How long it waits for a leader that it has lost: two trips over an ocean.
 const LAST_TRY: Duration = Duration::from_millis(750);
-/// How long another node is waited for.
-const ANSWER: Duration = Duration::from_secs(4);
 
 /// An origin as a replica has told it.
 pub(crate) struct OriginAnswer {
@@ -135,26 +136,6 @@ pub(crate) async fn link_here(
     }
 }
 
-/// Those of these nodes that were heard from lately: this one, those of its site, then by their round trips.
-fn nearest_first(member: &ClusterMember, nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
-    let mut nodes: Vec<NodeId> = nodes.filter(|node| member.reachable(*node)).collect();
-    nodes.sort_by_cached_key(|node| {
-        let is_far = member.lookup(*node).is_none_or(|info| info.site != member.config.site);
-        (*node != member.local.id, is_far, member.registry.round_trip(*node))
-    });
-    nodes
-}
-
-async fn ask<T, F: Future<Output = Result<tonic::Response<T>, Status>>>(
-    member: &ClusterMember,
-    node: NodeId,
-    call: impl FnOnce(PeerServiceClient<Channel>) -> F,
-) -> Result<T, Status> {
-    let peer = member.lookup(node).and_then(|info| member.peer_clients.client(&info.address).ok());
-    let answer = tokio::time::timeout(ANSWER, call(peer.ok_or_else(elsewhere)?)).await;
-    answer.map_err(|_| elsewhere())?.map(tonic::Response::into_inner)
-}
-
 /// `None` if it can't be read: a member who is left out would be removed from the branch.
 fn told(answer: wire::ReadOriginResponse) -> Option<OriginAnswer> {
     let seat = |seat: &wire::OriginSeat| {
@@ -168,10 +149,6 @@ fn told(answer: wire::ReadOriginResponse) -> Option<OriginAnswer> {
     let seats = answer.seats.iter().map(seat).collect::<Option<_>>()?;
     let origin = OriginView { name: answer.name, head: answer.head_seq, bars, seats };
     Some(OriginAnswer { origin, is_out_of_reach: answer.out_of_reach })
-}
-
-fn elsewhere() -> Status {
-    Status::unavailable("this node cannot currently serve the room's shard")
 }
 
 fn invalid(why: impl ToString) -> Status {

@@ -7,6 +7,7 @@ pub(crate) mod leader_contact;
 mod peer_clients;
 mod registry;
 mod reports;
+pub(crate) mod shard_calls;
 
 pub(crate) use binding::Binding;
 pub(crate) use disk_pressure::DiskPressure;

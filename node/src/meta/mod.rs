@@ -5,6 +5,7 @@ mod commands;
 pub(crate) mod expiry;
 pub(crate) mod lease;
 pub(crate) mod levels;
+pub(crate) mod profile_expiry;
 mod proposing;
 mod reading;
 pub(crate) mod time;

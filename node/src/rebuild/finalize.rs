@@ -274,6 +274,20 @@ impl Settling<'_> {
         Ok(found)
     }
 
+    /// Like `erasures`, for the profile entries of meta. A restored cluster reuses indexes, so the hash must match too.
+    fn profile_erasures(&self, rows: &ShardRows) -> Result<Vec<MetaAction>, StoreError> {
+        let (holds, mut found) = (read::keeping::heeded_holds(rows)?, BTreeMap::new());
+        for Erasure { contents, ground } in &self.told.gone {
+            let Contents::Unsaid(ShardId::META, entries) = contents else { continue };
+            for (index, hash) in entries {
+                let leaf = read::leaf(rows, ShardId::META, *index)?.filter(|leaf| leaf.hash() == *hash);
+                let entry = leaf.and_then(|leaf| social::ProfileEntry::of(&leaf.header, &leaf.body));
+                found.extend(entry.map(|entry| (*index, entry.erasure(holds, ground))));
+            }
+        }
+        Ok(found.into_values().collect())
+    }
+
     fn cluster(&self, store: &ShardStore, cluster: ClusterId) -> Result<(), RebuildError> {
         let mut machine = load(store, self.rebuild.cache_bytes)?;
         let (_, statement) = self.statement(&machine);
@@ -283,6 +297,7 @@ impl Settling<'_> {
             let people = ids(&store.rows(), Table::Person)?.into_iter().map(PersonId::from_bytes);
             actions.extend(people.map(|person| MetaAction::RevokePerson { person, not_before_s }));
         }
+        actions.append(&mut self.profile_erasures(&store.rows())?);
         for Erasure { contents, ground } in &self.told.gone {
             if let Contents::Face(person) = *contents
                 && (social::face(&store.rows(), person)?.is_some() || !push::stored(&store.rows(), person)?.is_empty())

@@ -378,7 +378,7 @@ mod tests {
     }
 
     // Promise backups-restore.
-    /// The bugs `recovery-needs-flush` and `recovery-by-old-voters` make it fail; see docs/testing.md.
+    /// The bugs `recovery-needs-flush` and `recovery-by-old-voters` make it fail; see docs/contribute/testing.md.
     #[test]
     fn the_log_of_a_killed_node_has_all_and_says_whose_disks_it_takes() {
         let folder = tempfile::tempdir().unwrap();

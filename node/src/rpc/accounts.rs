@@ -26,7 +26,7 @@ use super::{
     calls::{Principal, limit, nobody},
     deferrals,
     people::{read_inside, read_meta, replica, view},
-    refusals, reply, social,
+    profile, refusals, reply, social,
     visibility::Visibility,
 };
 use crate::{error::invalid, meta, office, placement::rescue, state::Node};
@@ -76,9 +76,15 @@ pub(super) async fn change(
     if let (Some(who), MetaAction::Account(AccountAction::Social(action))) = (principal, &command.action) {
         social::check(node, who, action).await?;
     }
+    let is_in_history = profile::record(node, &command).await?;
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
-        MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
+        MetaOutcome::Refused(refusal) => {
+            if is_in_history && refusal.is_final() {
+                profile::note_refused(node, who.person, request, refusal).await;
+            }
+            return Err(status::from_refusal(refusal));
+        }
         MetaOutcome::Enrolled { .. } => return Err(status::unknown_outcome("unexpected response type from meta")),
     };
     let about = move |rows: &ShardRows| {

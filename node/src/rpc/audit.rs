@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use hansard_domain::{
-    CollectionId, Kind, PersonId, Refusal, RequestId,
-    level::SECOND_PEOPLE,
+    CollectionId, Kind, Refusal, RequestId,
     meta::{
         MetaAction, MetaCommand, MetaOutcome,
         accounts::{
@@ -15,12 +14,7 @@ use hansard_domain::{
     read,
 };
 use hansard_policy::{MetaPermit, decide_meta};
-use hansard_proto::{
-    cluster::v1 as wire,
-    convert::{id_of_bytes, optional_id_of_bytes},
-    rpc::Status,
-    status,
-};
+use hansard_proto::{cluster::v1 as wire, convert::optional_id_of_bytes, rpc::Status, status};
 use hansard_storage::ShardRows;
 use tokio::time::Instant;
 
@@ -33,7 +27,7 @@ use super::{
 use crate::{
     error::invalid,
     meta,
-    shard::{ErasureTarget, MetaShard, ReadError, ShardHandle},
+    shard::{MetaShard, ReadError, ShardHandle},
     state::Node,
 };
 
@@ -226,42 +220,4 @@ pub(super) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Res
         return Err(status::from_refusal(Refusal::NotOfficer));
     }
     Ok(())
-}
-
-/// Erases contents on a legal ground, for a records officer.
-pub(super) async fn erase(
-    node: &Arc<Node>,
-    shard: &ShardHandle,
-    principal: Principal,
-    wanted: &wire::EraseContents,
-) -> Result<wire::ErasedContents, Status> {
-    let who = principal.person;
-    check_officer(node, principal).await?;
-    let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
-    let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
-    let now_us = node.member.seams.clock.now_us();
-    // The room's leader need not lead meta. Catch up first, so that the two-person approval, the record of who searched
-    // for whom and all rules of that time are visible here.
-    catch_up(&replica(node)?, wanted.time_us).await?;
-    let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
-    let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());
-    let look = move |rows: &ShardRows| read::audit::is_own_case(rows, room, who, &found, (&seqs, of));
-    let takes_another = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
-    if takes_another && shard.read(look).await.map_err(reply::reading)? {
-        refusals::note(node, who, Refusal::AboutYou).await;
-        return Err(status::from_refusal(Refusal::AboutYou));
-    }
-    let what = match of {
-        Some(person) => ErasureTarget::Of(person, wanted.after_seq),
-        None => ErasureTarget::Messages(wanted.seqs.clone()),
-    };
-    let done = shard.erase(who, request, room, what, wanted.ground.clone()).await.map_err(reply::proposing)?;
-    let found = done.map_err(status::from_refusal)?;
-    Ok(wire::ErasedContents {
-        erased: found.gone,
-        held_seqs: found.held,
-        next_seq: found.next.unwrap_or(0),
-        early_seqs: found.early,
-        locked_seqs: found.locked,
-    })
 }

@@ -310,7 +310,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::Quarantine(wire::Quarantine { release: Some(wanted), .. }) => {
             quarantine::release(node, shard, principal, wanted).await.map(Outcome::Quarantine)
         }
-        Call::EraseContents(wanted) => audit::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
+        Call::EraseContents(wanted) => erasure::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
         Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
         Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
         _ => Err(crate::error::invalid("a room shard cannot serve this call")),

@@ -115,12 +115,14 @@ pub(super) async fn waiting(
     let elsewhere =
         |leader: Option<u64>| wire::ReadWaitingResponse { leader: leader.unwrap_or(0), ..Default::default() };
     let Some(replica) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
-    let people = replica.people().clone();
+    let shard = replica.clone();
     let look = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
         let waiting = |person| {
             let mut found = read::waiting(rows, person)?;
             for room in &mut found.rooms {
-                room.name = people.title(std::mem::take(&mut room.name), room.group.as_deref())?;
+                let labels = [std::mem::take(&mut room.name), String::new()];
+                let [name, _] = shard.labels_for(rows, person, (room.room, u64::MAX), labels)?;
+                room.name = shard.people().title(name, room.group.as_deref())?;
             }
             Ok(of(person, found))
         };

@@ -1,17 +1,33 @@
-//! Finds the rooms in which a person has acted, for a records officer who erases all that the person has said.
+//! Erases content on a legal ground, for records officers: in rooms, and in profiles.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hansard_domain::read;
+use futures_util::future::join_all;
+use hansard_domain::meta::accounts::{audit, social::has_acted};
+use hansard_domain::meta::{MetaCommand, MetaOutcome};
+use hansard_domain::read::{self, keeping::Erasable};
+use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::SECOND_PEOPLE, limits::PROFILE_ENTRY_BASE};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},
     rpc::Status,
+    status,
 };
+use hansard_storage::ShardRows;
 
-use super::{audit, calls::Principal, reply};
-use crate::{shard::ShardHandle, state::Node};
+use super::{
+    audit::{catch_up, check_officer},
+    calls::Principal,
+    people::{read_meta, replica},
+    refusals, reply,
+};
+use crate::{
+    error::invalid,
+    meta,
+    shard::{ErasureTarget, ShardHandle},
+    state::Node,
+};
 
 /// The next such room of a shard.
 pub(super) async fn next_room(
@@ -20,8 +36,95 @@ pub(super) async fn next_room(
     principal: Principal,
     wanted: &wire::FindNextRoom,
 ) -> Result<wire::NextRoom, Status> {
-    audit::check_officer(node, principal).await?;
+    check_officer(node, principal).await?;
     let (person, after) = (id_of_bytes("person", &wanted.person)?, optional_id_of_bytes("after", &wanted.after)?);
     let room = shard.read(move |rows| read::sent::next_room(rows, person, after)).await.map_err(reply::reading)?;
+    // A profile that was last changed before feature level 4 has no history, but has entries in meta.
+    let profile = RoomId::of_profile(person);
+    let is_here =
+        node.member.view().is_some_and(|view| view.shard_of(profile).is_some_and(|at| at.shard == shard.id()));
+    let is_next = is_here && after < Some(profile) && room.is_none_or(|room| profile < room);
+    let room =
+        if is_next && read_meta(node, move |rows| has_acted(rows, person)).await? { Some(profile) } else { room };
     Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes) })
+}
+
+/// Erases contents on a legal ground, for a records officer.
+pub(super) async fn erase(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    principal: Principal,
+    wanted: &wire::EraseContents,
+) -> Result<wire::ErasedContents, Status> {
+    let who = principal.person;
+    check_officer(node, principal).await?;
+    let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
+    let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
+    let now_us = node.member.seams.clock.now_us();
+    // The room's leader need not lead meta. Catch up first, so that the two-person approval, the record of who searched
+    // for whom and all rules of that time are visible here.
+    catch_up(&replica(node)?, wanted.time_us).await?;
+    let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
+    let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());
+    let look = move |rows: &ShardRows| read::audit::is_own_case(rows, room, who, &found, (&seqs, of));
+    let takes_another = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
+    if takes_another && shard.read(look).await.map_err(reply::reading)? {
+        refusals::note(node, who, Refusal::AboutYou).await;
+        return Err(status::from_refusal(Refusal::AboutYou));
+    }
+    let (owner, ground) = (of.filter(|person| room == RoomId::of_profile(*person)), wanted.ground.clone());
+    let found = if let Some(profile) = owner.zip(wanted.after_seq.checked_sub(PROFILE_ENTRY_BASE)) {
+        erase_profile(node, shard, who, profile, ground).await?
+    } else {
+        let what = match of {
+            Some(person) => ErasureTarget::Of(person, wanted.after_seq),
+            None => refuse_profile_history(shard, room).await.map(|()| ErasureTarget::Messages(wanted.seqs.clone()))?,
+        };
+        let done = shard.erase(who, request, room, what, ground).await.map_err(reply::proposing)?;
+        let found = done.map_err(status::from_refusal)?;
+        Erasable { next: found.next.or(owner.map(|_| PROFILE_ENTRY_BASE)), ..found }
+    };
+    Ok(wire::ErasedContents {
+        erased: found.gone,
+        held_seqs: found.held,
+        next_seq: found.next.unwrap_or(0),
+        early_seqs: found.early,
+        locked_seqs: found.locked,
+    })
+}
+
+/// Erases a user's profile entries in meta from the index `from` on, and the values that they published.
+async fn erase_profile(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    officer: PersonId,
+    (person, from): (PersonId, u64),
+    ground: String,
+) -> Result<Erasable, Status> {
+    let (erasures, kept) =
+        shard.erasable_profile(&replica(node)?, person, from, ground).await.map_err(reply::proposing)?;
+    let propose = |erasure| {
+        let command = meta::command(&node.member, officer, RequestId::from_bytes(node.member.random_bytes()), erasure);
+        meta::propose(&node.member, MetaCommand { rule: RuleId::OfficersErase.number(), ..command })
+    };
+    for outcome in join_all(erasures.into_iter().map(propose)).await {
+        match outcome.map_err(|error| status::unknown_outcome(error.to_string()))? {
+            // An unknown target has been erased by an earlier attempt.
+            MetaOutcome::Refused(refusal) if refusal != Refusal::TargetUnknown => {
+                return Err(status::from_refusal(refusal));
+            }
+            _ => {}
+        }
+    }
+    Ok(kept)
+}
+
+/// Refuses to erase single messages of a profile history, because meta would keep their values.
+async fn refuse_profile_history(shard: &ShardHandle, room: RoomId) -> Result<(), Status> {
+    match shard.read(move |rows| read::labels::profile_owner(rows, room)).await.map_err(reply::reading)? {
+        Some(owner) => Err(invalid(format!(
+            "a profile history is erased together with the profile: run `hansard audit erase {room} --person {owner}`"
+        ))),
+        None => Ok(()),
+    }
 }

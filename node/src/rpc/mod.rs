@@ -28,6 +28,7 @@ mod ownerless_bots;
 mod peer;
 mod people;
 mod policy;
+mod profile;
 mod push;
 mod quarantine;
 mod reads;

@@ -224,6 +224,15 @@ impl PeerService for Peer {
         origins::read_here(&self.0.member, request.get_ref()).await.map(Response::new)
     }
 
+    async fn log_profile(
+        &self,
+        request: Request<wire::LogProfileRequest>,
+    ) -> Result<Response<wire::LogProfileResponse>, Status> {
+        self.admit(&request)?;
+        self.0.member.binding.admit(&request.get_ref().cluster)?;
+        super::profile::log_here(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
     async fn link_branch(
         &self,
         request: Request<wire::LinkBranchRequest>,

@@ -1,12 +1,12 @@
-//! Applies the rule book to custom groups and emoji before a change is proposed: walls, zones and content rules.
+//! Applies information barriers and zones to custom groups and emoji before a change is proposed.
 
 use std::sync::Arc;
 
 use hansard_domain::{
-    Content, PersonId, Refusal,
+    PersonId, Refusal,
     meta::{
         accounts::social::{self, SocialAction},
-        book::{ContentAction, Segments, Zone},
+        book::Zone,
     },
 };
 use hansard_proto::{rpc::Status, status};
@@ -21,14 +21,11 @@ pub(super) async fn check(node: &Arc<Node>, who: Principal, action: &SocialActio
     let now_us = node.member.seams.clock.now_us();
     let judge = move |rows: &ShardRows, sight: &Visibility| {
         let guard = Guard { rows, sight, rules: &rules, actor: who.person, now_us };
-        Ok(match guard.refusal(&action)? {
-            Some(refusal) => Some((refusal, String::new())),
-            None => guard.content_note(&action)?.map(|note| (Refusal::ContentRefused, note)),
-        })
+        guard.refusal(&action)
     };
-    let Some((refusal, note)) = read_as(node, who, judge).await? else { return Ok(()) };
+    let Some(refusal) = read_as(node, who, judge).await? else { return Ok(()) };
     refusals::note(node, who.person, refusal).await;
-    Err(status::from_refusal_with(refusal, &note))
+    Err(status::from_refusal(refusal))
 }
 
 struct Guard<'a> {
@@ -42,7 +39,10 @@ struct Guard<'a> {
 impl Guard<'_> {
     fn refusal(&self, action: &SocialAction) -> Result<Option<Refusal>, StoreError> {
         Ok(match action {
-            SocialAction::SetFace { .. } | SocialAction::RemoveFace { .. } | SocialAction::EraseFace { .. } => None,
+            SocialAction::SetFace { .. }
+            | SocialAction::RemoveFace { .. }
+            | SocialAction::EraseFace { .. }
+            | SocialAction::EraseProfile { .. } => None,
             // Anybody may leave, wherever the rule book has put them since.
             SocialAction::ChangeMembers { add, remove, .. } if add.is_empty() && *remove == [self.actor] => None,
             _ if self.sight.is_from_outside()? => Some(Refusal::InsideOnly),
@@ -82,14 +82,5 @@ impl Guard<'_> {
             }
         }
         Ok(None)
-    }
-
-    /// The note of a content rule that stops a new name. A name waits for no reviewer, so it passes or does not.
-    fn content_note(&self, action: &SocialAction) -> Result<Option<String>, StoreError> {
-        let (Some(name), Some(screen)) = (action.new_name(), self.rules.screen()) else { return Ok(None) };
-        // Rules have blanks between words where names can't.
-        let found = screen.find(&Content::text(format!("{name}\n{}", name.replace(['-', '_'], " "))));
-        let found = screen.judge(&found, self.rules.standings(&[self.actor])?[0], Segments::ANYBODY);
-        Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| found.note))
     }
 }

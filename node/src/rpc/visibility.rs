@@ -3,11 +3,14 @@
 use std::sync::Arc;
 
 use hansard_domain::{
-    PersonId,
+    Meeting, PersonId,
     meta::{
         PersonView,
-        accounts::{Account, Attribute, Attributes},
-        book::Zone,
+        accounts::{
+            Account, Attribute, Attributes,
+            social::{Picture, ProfileField},
+        },
+        book::{Book, FileRule, Segments, Zone},
     },
 };
 use hansard_storage::StoreError;
@@ -17,8 +20,7 @@ use crate::{shard::Rules, state::Node};
 
 /// The attributes still shown of a person whom the caller knows but may no longer contact, so that history stays
 /// readable.
-const KNOWN: &[Attribute] =
-    &[Attribute::Name, Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
+const KNOWN: &[Attribute] = &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
 /// Filters people for one caller.
 pub(super) struct Visibility {
@@ -63,11 +65,30 @@ impl Visibility {
     /// Filters a person whom the caller knows by id, and so has met. If they may no longer meet, only the `KNOWN`
     /// attributes remain.
     pub(super) fn known(&self, person: PersonView) -> Result<PersonView, StoreError> {
-        if self.sees(person.person)? {
+        let Some((rules, who)) = &self.by else { return Ok(person) };
+        let meeting = rules.may_meet([*who, person.person], self.now_us)?;
+        if !meeting.bars() {
             return Ok(person);
         }
-        let attributes: Attributes = person.account.attributes.only(KNOWN);
+        // A name that a user chose, for themselves or for a bot, could carry a message.
+        let all = &person.account.attributes;
+        let name = if meeting == Meeting::Never && all.has(Attribute::Owner) { "" } else { all.assigned_name() };
+        let attributes = all.only(KNOWN).changed(&Attributes::default().with(Attribute::Name, name));
         Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
+    }
+
+    /// Whether the file rules let the caller see a user's avatar or emoji.
+    pub(super) fn sees_picture(
+        &self,
+        author: PersonId,
+        field: ProfileField,
+        picture: &Picture,
+    ) -> Result<bool, StoreError> {
+        let Some((rules, who)) = self.by.as_ref().filter(|(_, who)| *who != author) else { return Ok(true) };
+        let sides = rules.standings(&[author, *who])?;
+        Ok(rules
+            .book()
+            .is_none_or(|book| !picture_rules(&book, sides[0], field, picture).any(|rule| rule.to.meets(sides[1]))))
     }
 
     /// Whether the caller is external, and so must not see the company's groups.
@@ -77,4 +98,16 @@ impl Visibility {
             None => Ok(false),
         }
     }
+}
+
+/// The file rules that apply to an avatar or emoji. The types `profile/avatar` and `profile/emoji` select only these.
+pub(super) fn picture_rules<'a>(
+    book: &'a Book,
+    author: Segments,
+    field: ProfileField,
+    picture: &'a Picture,
+) -> impl Iterator<Item = &'a FileRule> {
+    let types = [picture.media_type(), if field == ProfileField::Avatar { "profile/avatar" } else { "profile/emoji" }];
+    let rules = book.chapters().files.iter().filter(move |rule| rule.from.meets(author));
+    rules.filter(move |rule| types.iter().any(|media_type| rule.covers(media_type, picture.data.len() as u64)))
 }

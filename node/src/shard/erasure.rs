@@ -227,7 +227,11 @@ impl ShardHandle {
             let due = keeping::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
             keep.failed.map_or(Ok(due), Err)
         };
-        let Due { seqs, changed, done, next, next_us, oldest_us } = self.read_applied(look).await.ok()?;
+        let Due { seqs, changed, done, next, next_us, oldest_us, restate } = self.read_applied(look).await.ok()?;
+        if let Some((person, label)) = restate {
+            let outcome = self.put_own(self.own(Action::Restate { room, person }, &label, RuleId::RetentionEnds)).await;
+            return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
+        }
         // Whatever is written from now on is due later.
         let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
         if before.at.is_some() {

@@ -83,7 +83,9 @@ impl ShardHandle {
         request: RequestId,
         action: &Action,
     ) -> Result<Option<String>, StoreError> {
-        if !screen.draws() || !matches!(action, Action::SendMessage { .. } | Action::Reply { .. }) {
+        if !screen.draws()
+            || !matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::LogProfile { .. })
+        {
             return Ok(None);
         }
         let mut dice = DefaultHasher::new();

@@ -69,7 +69,10 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
         format!("reactivated {person}")
     } else if changes.speaks_of(Attribute::Ends) {
         let ends = changes.number(Attribute::Ends).map(clamped_timestamp);
-        format!("set the account of {person} to {}", ends.map_or("never expire".to_owned(), |ends| format!("expire at {ends}")))
+        format!(
+            "set the account of {person} to {}",
+            ends.map_or("never expire".to_owned(), |ends| format!("expire at {ends}"))
+        )
     } else {
         let zone = changes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default();
         format!("moved {person} to zone {}", zone.name())

@@ -57,8 +57,7 @@ impl TryFrom<&wire::Entry> for Entry {
         Ok(Self {
             seq: entry.seq,
             time_us: entry.time_us,
-            kind: kind
-                .ok_or_else(|| ConvertError::new("kind", format!("unknown entry kind {}", entry.kind)))?,
+            kind: kind.ok_or_else(|| ConvertError::new("kind", format!("unknown entry kind {}", entry.kind)))?,
             actor: optional_id_of_bytes("actor", &entry.actor)?.unwrap_or(PersonId::SYSTEM),
             person: optional_id_of_bytes("person", &entry.person)?,
             target: (entry.target_seq != 0).then_some(entry.target_seq),

@@ -31,7 +31,8 @@ pub fn plan_of(office: &v1::Office, strict: Option<bool>) -> Result<OfficePlan, 
     let unfit = || format!("must be a site name of 1 to {MAX_OFFICE_BYTES} bytes, other than `*`");
     let site = SiteName::new(&office.site).ok_or_else(|| ConvertError::new("office.site", unfit()))?;
     let shards = u16::try_from(office.shards).ok().filter(|shards| usize::from(*shards) < MAX_SHARDS);
-    let shards = shards.ok_or_else(|| ConvertError::new("office.shards", "must be less than the number of shards in the cluster"))?;
+    let shards = shards
+        .ok_or_else(|| ConvertError::new("office.shards", "must be less than the number of shards in the cluster"))?;
     let form = match v1::HomeForm::try_from(office.form) {
         Ok(v1::HomeForm::Unspecified | v1::HomeForm::Near) => Form::Near,
         Ok(v1::HomeForm::Inside) => Form::Inside,

@@ -76,7 +76,9 @@ pub fn action_of(propose: &Propose) -> Result<Action, ConvertError> {
         let alone = room.is_empty() && person.is_empty() && [*number, *role, *visibility] == [0; 3] && *target_seq == 0;
         return match action.place() {
             Some(_) if alone => Ok(action),
-            Some(_) => Err(ConvertError::new("encoded_action", "the action is set both encoded and as separate fields")),
+            Some(_) => {
+                Err(ConvertError::new("encoded_action", "the action is set both encoded and as separate fields"))
+            }
             None => Err(ConvertError::new("encoded_action", "not a room action")),
         };
     }

@@ -1160,6 +1160,55 @@ impl ::prost::Name for LinkBranchResponse {
         "/hansard.cluster.v1.LinkBranchResponse".into()
     }
 }
+/// See LogProfile.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogProfileRequest {
+    /// The caller's cluster, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// The author, 16 bytes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub person: ::prost::bytes::Bytes,
+    /// The message's request id, 16 bytes.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub request_id: ::prost::bytes::Bytes,
+    /// The message, in the domain's content format.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub content: ::prost::bytes::Bytes,
+    /// The part of the message that the user typed, for the content rules.
+    #[prost(string, tag = "5")]
+    pub screened: ::prost::alloc::string::String,
+}
+impl ::prost::Name for LogProfileRequest {
+    const NAME: &'static str = "LogProfileRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LogProfileRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LogProfileRequest".into()
+    }
+}
+/// See LogProfile.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogProfileResponse {
+    /// The number of the refusal, or 0 if the message is committed.
+    #[prost(uint32, tag = "1")]
+    pub refusal: u32,
+    /// The note of the content rule that refused it.
+    #[prost(string, tag = "2")]
+    pub note: ::prost::alloc::string::String,
+}
+impl ::prost::Name for LogProfileResponse {
+    const NAME: &'static str = "LogProfileResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LogProfileResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LogProfileResponse".into()
+    }
+}
 /// See Replicas.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicasRequest {
@@ -2005,6 +2054,31 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "LinkBranch"));
             self.inner.unary(req, path, codec).await
         }
+        /// Adds a message to a user's profile history. Only the leader of the user's home shard answers.
+        pub async fn log_profile(
+            &mut self,
+            request: impl tonic::IntoRequest<super::LogProfileRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::LogProfileResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.PeerService/LogProfile",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "LogProfile"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Records a refused request in the audit log. The refusing node calls the leader of the user's home shard.
         pub async fn note_refusal(
             &mut self,
@@ -2322,6 +2396,14 @@ pub mod peer_service_server {
             request: tonic::Request<super::LinkBranchRequest>,
         ) -> std::result::Result<
             tonic::Response<super::LinkBranchResponse>,
+            tonic::Status,
+        >;
+        /// Adds a message to a user's profile history. Only the leader of the user's home shard answers.
+        async fn log_profile(
+            &self,
+            request: tonic::Request<super::LogProfileRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::LogProfileResponse>,
             tonic::Status,
         >;
         /// Records a refused request in the audit log. The refusing node calls the leader of the user's home shard.
@@ -2952,6 +3034,51 @@ pub mod peer_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = LinkBranchSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.PeerService/LogProfile" => {
+                    #[allow(non_camel_case_types)]
+                    struct LogProfileSvc<T: PeerService>(pub Arc<T>);
+                    impl<
+                        T: PeerService,
+                    > tonic::server::UnaryService<super::LogProfileRequest>
+                    for LogProfileSvc<T> {
+                        type Response = super::LogProfileResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::LogProfileRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PeerService>::log_profile(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = LogProfileSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -601,7 +601,7 @@ impl ::prost::Name for RouterAddress {
         "/hansard.v1.RouterAddress".into()
     }
 }
-/// Reports that the router's office is isolated by a network partition and is running on its lease. See docs/cut-off.md.
+/// Reports that the router's office is isolated by a network partition and is running on its lease. See docs/operate/offices/partitions.md.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct OfficeAlone {
     /// When the isolation began.
@@ -18103,7 +18103,7 @@ impl ::prost::Name for ExportMessagesRequest {
 /// See ExportMessages.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ExportMessagesResponse {
-    /// The entries of the messages and of their edits and deletions, in the audit log feed encoding of docs/data-model.md.
+    /// The entries of the messages and of their edits and deletions, in the audit log feed encoding of docs/contribute/data-model.md.
     /// `hansard audit export` converts them to JSON lines.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub entries: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
@@ -22608,7 +22608,7 @@ pub mod policy_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Manages the policy and the contact approvals that it requires. docs/policy.md describes the policy file.
+    /// Manages the policy and the contact approvals that it requires. docs/administer/policy-file.md describes the policy file.
     #[derive(Debug, Clone)]
     pub struct PolicyServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -23030,7 +23030,7 @@ pub mod policy_service_server {
             tonic::Status,
         >;
     }
-    /// Manages the policy and the contact approvals that it requires. docs/policy.md describes the policy file.
+    /// Manages the policy and the contact approvals that it requires. docs/administer/policy-file.md describes the policy file.
     #[derive(Debug)]
     pub struct PolicyServiceServer<T> {
         inner: Arc<T>,

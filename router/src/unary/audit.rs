@@ -56,8 +56,9 @@ pub(super) async fn one<T>(cx: &Cx<'_>, listed: Listed, id: &[u8], show: ShowRow
 }
 
 fn extent(asked: Option<v1::Extent>) -> Result<Extent, Fault> {
-    let asked =
-        asked.ok_or_else(|| field(reason::INVALID_ARGUMENT, "extent", "`extent` is missing: specify which messages are covered"))?;
+    let asked = asked.ok_or_else(|| {
+        field(reason::INVALID_ARGUMENT, "extent", "`extent` is missing: specify which messages are covered")
+    })?;
     let groups = fields::people("extent.groups", &asked.groups)?;
     Ok(Extent {
         people: fields::people("extent.people", &asked.people)?,
@@ -173,7 +174,11 @@ pub(super) async fn erase_messages(
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let ground = fields::why(&asked.ground)?.to_owned();
     if ground.trim().is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "ground", "`ground` is missing: an erasure requires a legal basis"));
+        return Err(field(
+            reason::INVALID_ARGUMENT,
+            "ground",
+            "`ground` is missing: an erasure requires a legal basis",
+        ));
     }
     let person = match asked.person.is_empty() {
         true => None,
@@ -204,7 +209,11 @@ pub(super) async fn erase_messages(
     if !done.held_seqs.is_empty() {
         // Record the held seqs too. Otherwise the audit trail would suggest that they were erased.
         let held = done.held_seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
-        cx.change(second(request), &note(format!("{KEPT}{held}"))).await?;
+        let step = match asked.after_seq {
+            0 => second(request),
+            after => RequestId::derive_answer(&[b"held in a step", request.as_bytes(), &after.to_be_bytes()]),
+        };
+        cx.change(step, &note(format!("{KEPT}{held}"))).await?;
     }
     let act = match done.early_seqs.is_empty() {
         true => None,

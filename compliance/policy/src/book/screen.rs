@@ -78,6 +78,7 @@ impl Screen {
                 | Action::SetTopic { .. }
                 | Action::Rename { .. }
                 | Action::Schedule { .. }
+                | Action::LogProfile { .. }
                 | Action::React { .. }
                 | Action::RedactMessage { .. }
                 | Action::Remove { .. }
@@ -87,12 +88,18 @@ impl Screen {
     /// Whether whoever wrote it can answer a question about it, and a reviewer say it later. All else passes or does not.
     pub fn can_wait(action: &Action) -> bool {
         Self::looks_at(action)
-            && !matches!(action, Action::React { .. } | Action::RedactMessage { .. } | Action::Remove { .. })
+            && !matches!(
+                action,
+                Action::React { .. } | Action::LogProfile { .. } | Action::RedactMessage { .. } | Action::Remove { .. }
+            )
     }
 
     /// Whether readers may be others than those who are in the room now: names and topics are shown to whoever comes later.
     pub fn is_for_anybody(action: &Action) -> bool {
-        matches!(action, Action::CreateRoom { .. } | Action::SetTopic { .. } | Action::Rename { .. })
+        matches!(
+            action,
+            Action::CreateRoom { .. } | Action::SetTopic { .. } | Action::Rename { .. } | Action::LogProfile { .. }
+        )
     }
 
     /// The rules that find something, by their places; mostly none.

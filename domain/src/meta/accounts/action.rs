@@ -14,8 +14,8 @@ use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{
-    ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, PUSH, REVIEWS_ALONE, SECOND_PEOPLE, SOCIAL,
-    STRICT_OFFICES,
+    ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, GOVERNED_CONTENT, LEAST_TIMES, OFFICES, PUSH, REVIEWS_ALONE, SECOND_PEOPLE,
+    SOCIAL, STRICT_OFFICES,
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
@@ -226,6 +226,7 @@ impl AccountAction {
             Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,
             Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Figures, .. }) => REVIEWS_ALONE,
+            Self::Social(SocialAction::EraseProfile { .. }) => GOVERNED_CONTENT,
             Self::Social(_) => SOCIAL,
             Self::Push(_) => PUSH,
             _ => ACCOUNTS,

@@ -139,6 +139,10 @@ attributes! {
     SignInsOpenUntil = 73, Form::Number;
     /// The SHA-256 of the person's picture.
     Face = 80, Form::Bytes(32);
+    /// The user chose the current name.
+    NameChosen = 81, Form::Flag;
+    /// The name that the account had before the user chose one. It is shown across information barriers.
+    AssignedName = 82, Form::Text(256);
 }
 
 impl Attribute {
@@ -178,6 +182,11 @@ impl Attributes {
     /// A text; empty if there is none.
     pub fn text(&self, attribute: Attribute) -> &str {
         std::str::from_utf8(self.get(attribute)).unwrap_or_default()
+    }
+
+    /// The name that the company, not the user, gave the account.
+    pub fn assigned_name(&self) -> &str {
+        self.text(if self.has(Attribute::NameChosen) { Attribute::AssignedName } else { Attribute::Name })
     }
 
     /// Whether there is a value.

@@ -6,7 +6,7 @@ use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owne
 use super::{Checked, Cx, NotesKind, acts, directory, expiry, social, two_person};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
+use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
 use crate::limits::MAX_NOTES_BYTES;
 use crate::meta::book::Zone;
 use crate::meta::people;
@@ -175,6 +175,10 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
         return Ok(Err(refusal));
     }
     let mut after = before.attributes.changed(changes);
+    if cx.level >= GOVERNED_CONTENT && changes.speaks_of(Attribute::Name) {
+        let is_chosen = social::is_own_change(cx.actor, person, changes);
+        after = after.changed(&social::name_origin(&before.attributes, is_chosen));
+    }
     let (is_cut, cuts) = (before.attributes.has(Attribute::Cut), changes.has(Attribute::Cut));
     if cuts || is_cut && cx.rule == RuleId::DirectoryKeepsPeople.number() {
         // Whatever the company's directory says.

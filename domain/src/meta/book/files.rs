@@ -28,11 +28,16 @@ pub struct FileRule {
 impl FileRule {
     /// Whether it speaks of this file.
     pub fn is_about(&self, file: &File) -> bool {
+        self.covers(&file.media_type, file.bytes)
+    }
+
+    /// Whether it applies to a file of this type and size.
+    pub fn covers(&self, media_type: &str, bytes: u64) -> bool {
         let fits = |wanted: &String| match wanted.strip_suffix('*') {
-            Some(start) => file.media_type.starts_with(start),
-            None => file.media_type == *wanted,
+            Some(start) => media_type.starts_with(start),
+            None => media_type == wanted,
         };
-        (file.bytes > self.over_bytes || self.over_bytes == 0) && (self.types.is_empty() || self.types.iter().any(fits))
+        (bytes > self.over_bytes || self.over_bytes == 0) && (self.types.is_empty() || self.types.iter().any(fits))
     }
 
     /// Whether it makes sense, where there are so many segments.

@@ -43,3 +43,5 @@ pub(super) const DUE: Takes = Takes::only(&[Value::Due], &[]);
 pub(super) const SCHEDULED: Takes =
     Takes::only(&[Value::Text, Value::Due], &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed]);
 pub(super) const LOSS: Takes = Takes::only(&[], &[Value::LostOffice, Value::LostSince]);
+pub(super) const PROFILE_CHANGE: Takes = Takes::only(&[Value::Text], &[Value::Picture, Value::Automatic]);
+pub(super) const NAME_OR_TOPIC: Takes = Takes::only(&[], &[Value::Name, Value::Topic]);

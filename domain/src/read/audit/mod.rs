@@ -455,9 +455,9 @@ pub fn is_held<R: Rows>(rows: &R, room: RoomId, views: &Views, seq: u64, row: &E
             Some(target) => (target, events::event(rows, room, target)?),
             None => (seq, None),
         };
-        let said = |row: &EventRow| Content::decode(&kept(row)).ok().and_then(|content| content.text);
+        let has_word = |row: &EventRow| Content::decode(&kept(row)).is_ok_and(|content| reach.has_word_in(&content));
         let versions = versions(rows, room, root, message.as_ref().unwrap_or(row))?;
-        if versions.iter().any(|(_, row)| said(row).is_some_and(|text| reach.has_word(&text))) {
+        if versions.iter().any(|(_, row)| has_word(row)) {
             return Ok(true);
         }
     }

@@ -1,7 +1,7 @@
 //! The reads of `RoomService`.
 
 use hansard_domain::{
-    Refusal, RoomId,
+    PersonId, Refusal, RoomId,
     limits::MAX_PAGE,
     read::{self, RoomFilter, RoomView},
 };
@@ -12,11 +12,18 @@ use super::{Read, ReadContext, next_token};
 use crate::shard::ShardHandle;
 
 /// A room as the caller sees it. A bot without an owner needs its name to post there, but reads no topic.
-fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: bool) -> Result<v1::Room, StoreError> {
+fn room(
+    shard: &ShardHandle,
+    rows: &ShardRows,
+    reader: PersonId,
+    view: RoomView,
+    is_ownerless: bool,
+) -> Result<v1::Room, StoreError> {
+    let [name, topic] = shard.labels_for(rows, reader, (view.room, view.head), [view.name, view.topic])?;
     Ok(v1::Room {
         id: view.room.to_string(),
-        name: shard.people().title(view.name, view.group.as_deref())?,
-        topic: if is_ownerless { String::new() } else { view.topic },
+        name: shard.people().title(name, view.group.as_deref())?,
+        topic: if is_ownerless { String::new() } else { topic },
         visibility: view.visibility.number().into(),
         head_seq: view.head,
         created: Some(timestamp(view.created_us)),
@@ -53,7 +60,7 @@ impl Read for v1::GetRoomRequest {
         let look = move |rows: &ShardRows| match read::room_view(rows, person, id)? {
             // How the room stands now is hidden from former members, too.
             _ if !shard.shows(rows, person, id, true)? => Ok(Err(Refusal::RoomUnknown)),
-            Ok(view) => room(&shard, rows, view, is_ownerless).map(Ok),
+            Ok(view) => room(&shard, rows, person, view, is_ownerless).map(Ok),
             Err(refusal) => Ok(Err(refusal)),
         };
         Ok(v1::GetRoomResponse { room: Some(with_home(cx, cx.room(id, look).await?)) })
@@ -79,7 +86,7 @@ impl Read for v1::ListRoomsRequest {
                 let mut rooms = Vec::new();
                 for view in listing.items {
                     if filter == RoomFilter::Joined || shard.shows(rows, person, view.room, true)? {
-                        rooms.push(room(&shard, rows, view, is_ownerless)?);
+                        rooms.push(room(&shard, rows, person, view, is_ownerless)?);
                     }
                 }
                 Ok((rooms, last))

@@ -2,7 +2,7 @@
 
 use hansard_domain::{
     limits::MAX_PICTURES_AT_ONCE,
-    meta::accounts::social::{self, CustomEmoji, CustomGroup, Picture},
+    meta::accounts::social::{self, CustomEmoji, CustomGroup, Picture, ProfileField},
 };
 use hansard_proto::{fields, reason, rpc::Status, v1};
 use hansard_storage::ShardRows;
@@ -24,16 +24,21 @@ impl Read for v1::GetPicturesRequest {
         let look = move |rows: &ShardRows, sight: &Visibility| {
             let mut pictures = Vec::new();
             for person in people {
-                if sight.sees(person)? {
-                    pictures.extend(social::face(rows, person)?.map(|found| picture(person.to_string(), found)));
+                if sight.sees(person)?
+                    && let Some(found) = social::face(rows, person)?
+                    && sight.sees_picture(person, ProfileField::Avatar, &found)?
+                {
+                    pictures.push(picture(person.to_string(), found));
                 }
             }
             for name in self.emoji {
                 if let Some(emoji) = social::emoji(rows, &name)?
                     && !sight.is_from_outside()?
                     && sight.sees(emoji.creator)?
+                    && let Some(found) = social::emoji_picture(rows, &name)?
+                    && sight.sees_picture(emoji.creator, ProfileField::Emoji, &found)?
                 {
-                    pictures.extend(social::emoji_picture(rows, &name)?.map(|found| picture(name, found)));
+                    pictures.push(picture(name, found));
                 }
             }
             Ok(v1::GetPicturesResponse { pictures })
@@ -42,9 +47,13 @@ impl Read for v1::GetPicturesRequest {
     }
 }
 
-fn picture(of: String, Picture { digest, data }: Picture) -> v1::Picture {
-    let media_type = if data.starts_with(b"\x89PNG") { "image/png" } else { "image/jpeg" };
-    v1::Picture { of, digest: digest.to_string(), media_type: media_type.to_owned(), data: data.into() }
+fn picture(of: String, picture: Picture) -> v1::Picture {
+    v1::Picture {
+        of,
+        digest: picture.digest.to_string(),
+        media_type: picture.media_type().to_owned(),
+        data: picture.data.into(),
+    }
 }
 
 impl Read for v1::ListCustomGroupsRequest {

@@ -429,6 +429,13 @@ impl PeerService for Serves {
         Err(Status::unavailable("tests branch no rooms"))
     }
 
+    async fn log_profile(
+        &self,
+        _: Request<wire::LogProfileRequest>,
+    ) -> Result<Response<wire::LogProfileResponse>, Status> {
+        Err(Status::unavailable("tests change no profiles"))
+    }
+
     async fn link_branch(
         &self,
         _: Request<wire::LinkBranchRequest>,

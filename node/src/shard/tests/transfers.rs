@@ -115,7 +115,7 @@ fn long() -> Tuning {
 
 // Promise heals-itself: A snapshot goes on however long it takes and from whichever leader; where the log is gone, only
 // what has changed is sent again.
-/// The bug `log-leaves-copy` makes it fail; see docs/testing.md.
+/// The bug `log-leaves-copy` makes it fail; see docs/contribute/testing.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_waits_for_a_snapshot_that_gets_on_however_long_it_takes() {
     let (cluster, mut joining, begun) = growing(long()).await;

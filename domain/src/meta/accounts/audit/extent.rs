@@ -4,6 +4,7 @@ use crate::audit_log::event::EventRow;
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader};
 use crate::limits::{MAX_EXTENT_GROUPS, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
+use crate::model::content::Content;
 use crate::model::field::{Field, coded};
 use crate::model::sight::Sight;
 
@@ -74,6 +75,17 @@ impl Reach {
     /// Whether it speaks of a time.
     pub fn has_time(&self, time_us: i64) -> bool {
         (self.from_us..self.until_us).contains(&time_us)
+    }
+
+    /// Whether any text or file name of the content has one of its words.
+    pub fn has_word_in(&self, content: &Content) -> bool {
+        content.typed().any(|text| self.has_word(text))
+            || content.attached().iter().any(|file| self.has_word(&file.name))
+    }
+
+    /// Whether it covers a user's profile history, at any time and with any words.
+    pub fn has_profile(&self, person: PersonId) -> bool {
+        self.has_room(RoomId::of_profile(person)) && self.people.as_ref().is_none_or(|people| people.contains(&person))
     }
 
     /// Whether a text has one of its words, if it has any.

@@ -83,15 +83,28 @@ wanted! {
         /// Its name.
         name: String,
     } makes EmojiRemoved;
+
+    /// Erases the content of an entry of `meta` that changed a profile, and whatever the profile still shows of it.
+    EraseProfile {
+        /// The entry's author.
+        person: PersonId,
+        /// The entry's index.
+        index: u64,
+        /// The revision of the legal holds that the proposer checked.
+        holds: u64,
+        /// The legal ground; empty if the entry has expired.
+        ground: String,
+    } makes ProfileErased;
 }
 
 impl SocialAction {
     /// Whom it is about.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
-            Self::SetFace { person, .. } | Self::RemoveFace { person } | Self::EraseFace { person, .. } => {
-                Some(*person)
-            }
+            Self::SetFace { person, .. }
+            | Self::RemoveFace { person }
+            | Self::EraseFace { person, .. }
+            | Self::EraseProfile { person, .. } => Some(*person),
             _ => None,
         }
     }

@@ -7,6 +7,7 @@ use crate::base::refusal::Refusal;
 use crate::limits::{MAX_EMOJI, MAX_EMOJI_A_PERSON};
 use crate::meta::accounts::audit::{encode, get};
 use crate::meta::accounts::{Checked, Cx};
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
 pub(super) fn add(cx: &mut Cx<'_, '_>, name: &str, picture: &Picture) -> Checked {
@@ -29,7 +30,12 @@ pub(super) fn remove(cx: &mut Cx<'_, '_>, name: &str) -> Checked {
     if !manages(cx, emoji.creator) {
         return Ok(Err(Refusal::NotCreator));
     }
+    delete(cx, &emoji).map(Ok)
+}
+
+pub(super) fn delete(cx: &mut Cx<'_, '_>, emoji: &CustomEmoji) -> Result<(), ReadFailed> {
+    let key = name_key(&emoji.name);
     cx.stage.put(Table::Emoji, &key, None);
     cx.stage.put(Table::EmojiPicture, &key, None);
-    count(cx, emoji.creator, |usage| usage.emoji -= 1).map(Ok)
+    count(cx, emoji.creator, |usage| usage.emoji -= 1)
 }

@@ -55,9 +55,13 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: GroupId) -> Checked {
     if !manages(cx, group.creator) {
         return Ok(Err(Refusal::NotCreator));
     }
+    delete(cx, id, &group).map(Ok)
+}
+
+pub(super) fn delete(cx: &mut Cx<'_, '_>, id: GroupId, group: &CustomGroup) -> Result<(), ReadFailed> {
     cx.stage.put(Table::CustomGroup, id.as_bytes(), None);
     cx.stage.put(Table::CustomGroupName, &name_key(&group.name), None);
-    count(cx, group.creator, |usage| usage.groups -= 1).map(Ok)
+    count(cx, group.creator, |usage| usage.groups -= 1)
 }
 
 /// Writes a group with further members.

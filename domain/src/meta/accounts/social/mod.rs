@@ -8,16 +8,21 @@ mod action;
 mod emoji;
 mod faces;
 mod groups;
+mod profile;
+mod profile_erasure;
 mod read;
 mod rows;
 #[cfg(test)]
 mod tests;
 
 pub use action::{SocialAction, is_handle};
+pub use profile::{ProfileField, ProfileItem, profile_items, replaced_picture};
+pub use profile_erasure::{ProfileEntry, has_acted, is_answered, is_profile_kind};
 pub use read::{emoji, emoji_picture, face, group, is_reserved, list_emoji, list_groups, may_be_named};
 pub use rows::{CustomEmoji, CustomGroup, Digest, Picture, Usage};
 
 pub(super) use faces::remove as remove_face;
+pub(super) use profile::{is_own_change, name_origin};
 pub(super) use rows::row;
 
 use super::audit::{encode, get};
@@ -55,6 +60,7 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &SocialAction) -> Checked {
         SocialAction::EndGroup { group } => groups::end(cx, *group),
         SocialAction::AddEmoji { name, picture } => emoji::add(cx, name, picture),
         SocialAction::RemoveEmoji { name } => emoji::remove(cx, name),
+        SocialAction::EraseProfile { index, holds, ground, .. } => profile_erasure::erase(cx, *index, *holds, ground),
     }?;
     if done.is_ok() && action.adds() {
         let after = Usage { day, changes: changes + 1, ..usage(cx, cx.actor)? };

@@ -54,6 +54,11 @@ coded! {
 }
 
 impl Picture {
+    /// Its media type.
+    pub fn media_type(&self) -> &'static str {
+        if self.data.starts_with(b"\x89PNG") { "image/png" } else { "image/jpeg" }
+    }
+
     /// The picture with these bytes.
     pub fn new(data: Vec<u8>) -> Self {
         Self { digest: Digest(sha256(&data)), data }

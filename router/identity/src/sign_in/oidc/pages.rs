@@ -165,6 +165,10 @@ async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) 
     if changes.is_empty() || known.has(Attribute::Managed) || sign_in.identity.directory.alone().is_some() {
         return Ok(());
     }
+    // The address marks the change as the provider's, not the user's own.
+    if !changes.speaks_of(Attribute::Email) {
+        changes.set(Attribute::Email, known.get(Attribute::Email));
+    }
     let action = AccountAction::ChangeAccount { person: holder.person, revision: 0, changes };
     let request = RequestId::from_bytes(sign_in.identity.entropy.id());
     sign_in.identity.accounts().change(Some(&holder.principal()), request, &action).await.map(drop)

@@ -1,0 +1,145 @@
+//! Declares the content that users write outside rooms and that other users read.
+//!
+//! Each such value becomes a message in its author's profile history before `meta` publishes it. Content rules, review,
+//! holds, retention, erasure, search and exports then treat it like any other message (ADR 39).
+
+use super::read::{emoji, emoji_picture, face};
+use super::{Picture, SocialAction};
+use crate::base::ids::PersonId;
+use crate::meta::MetaAction;
+use crate::meta::accounts::{AccountAction, Attribute, Attributes};
+use crate::meta::book::BookAction;
+use crate::model::content::Content;
+use crate::store::rows::Rows;
+
+/// The attributes that users write, with their labels. Labels are stored in the audit log.
+pub(super) const ATTRIBUTES: [(Attribute, &str); 6] = [
+    (Attribute::Name, "Display name"),
+    (Attribute::Title, "Title"),
+    (Attribute::Office, "Office"),
+    (Attribute::TimeZone, "Time zone"),
+    (Attribute::AbsenceNote, "Out-of-office note"),
+    (Attribute::AbsenceAnswer, "Automatic reply"),
+];
+
+/// A field that a user writes outside rooms.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ProfileField {
+    /// An attribute of the user's account, by its label.
+    Account(&'static str),
+    /// The user's avatar.
+    Avatar,
+    /// The name and picture of a custom emoji.
+    Emoji,
+    /// The name of a custom group.
+    Group,
+    /// The name of a bot.
+    Bot,
+    /// The name and the reason in a contact request.
+    ContactRequest,
+}
+
+/// A new value of a field.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ProfileItem {
+    /// The field.
+    pub field: ProfileField,
+    /// What the user typed.
+    pub text: String,
+    /// What the user uploaded.
+    pub picture: Option<Picture>,
+}
+
+impl ProfileItem {
+    fn new(field: ProfileField, text: &str, picture: Option<&Picture>) -> Self {
+        Self { field, text: text.to_owned(), picture: picture.cloned() }
+    }
+
+    /// The text that content rules check. Rules have spaces between words, which names of groups and emoji cannot have.
+    pub fn screened(&self) -> String {
+        match self.field {
+            ProfileField::Emoji | ProfileField::Group => {
+                format!("{}\n{}", self.text, self.text.replace(['-', '_'], " "))
+            }
+            _ => self.text.clone(),
+        }
+    }
+
+    /// The message that records it.
+    pub fn message(&self) -> Content {
+        let label = match self.field {
+            ProfileField::Account(label) => label,
+            ProfileField::Avatar => "Avatar",
+            ProfileField::Emoji => "Custom emoji",
+            ProfileField::Group => "Custom group",
+            ProfileField::Bot => "Bot name",
+            ProfileField::ContactRequest => "Contact request",
+        };
+        let text = if self.text.is_empty() { label.to_owned() } else { format!("{label}: {}", self.text) };
+        let Some(Picture { digest, data }) = &self.picture else { return Content::text(text) };
+        let digits = data.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+        let hex = digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect();
+        Content { picture: Some(hex), ..Content::text(format!("{text} (picture with SHA-256 {digest})")) }
+    }
+}
+
+/// Whether users change their own profile. Users cannot set an e-mail address, so a change that has one comes from the
+/// identity provider; and only the company directory's account declares itself a bot.
+pub(in crate::meta::accounts) fn is_own_change(actor: PersonId, person: PersonId, changes: &Attributes) -> bool {
+    actor == person && !changes.speaks_of(Attribute::Email) && !changes.speaks_of(Attribute::Bot)
+}
+
+/// The attributes that record where an account's new name comes from.
+pub(in crate::meta::accounts) fn name_origin(before: &Attributes, is_chosen: bool) -> Attributes {
+    let assigned = if is_chosen { before.assigned_name() } else { "" };
+    let mut origin = Attributes::default().with(Attribute::AssignedName, assigned);
+    origin.set_flag(Attribute::NameChosen, is_chosen);
+    origin
+}
+
+/// The values that `actor` publishes with an action.
+pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
+    let one = |field, text: &str, picture| vec![ProfileItem::new(field, text, picture)];
+    match action {
+        MetaAction::Account(AccountAction::ChangeAccount { person, changes, .. })
+            if is_own_change(actor, *person, changes) =>
+        {
+            let written = ATTRIBUTES.into_iter().filter(|(attribute, _)| changes.has(*attribute));
+            written.map(|(it, label)| ProfileItem::new(ProfileField::Account(label), changes.text(it), None)).collect()
+        }
+        MetaAction::Account(AccountAction::MakeAccount { attributes, .. })
+            if attributes.id(Attribute::Owner) == Some(actor) =>
+        {
+            one(ProfileField::Bot, attributes.text(Attribute::Name), None)
+        }
+        MetaAction::Account(AccountAction::Social(action)) => match action {
+            SocialAction::SetFace { picture, .. } => one(ProfileField::Avatar, "", Some(picture)),
+            SocialAction::AddEmoji { name, picture } => one(ProfileField::Emoji, name, Some(picture)),
+            SocialAction::CreateGroup { name, .. } | SocialAction::RenameGroup { name, .. } => {
+                one(ProfileField::Group, name, None)
+            }
+            _ => Vec::new(),
+        },
+        MetaAction::Book(BookAction::AskContact { name, reason, .. }) => {
+            one(ProfileField::ContactRequest, &format!("{name}\n{reason}"), None)
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The picture that an action replaces or removes, with its author.
+pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option<(PersonId, ProfileItem)>, R::Error> {
+    let MetaAction::Account(AccountAction::Social(action)) = action else { return Ok(None) };
+    let avatar = |person, old: Picture| (person, ProfileItem::new(ProfileField::Avatar, "", Some(&old)));
+    Ok(match action {
+        SocialAction::SetFace { person, picture } => {
+            face(rows, *person)?.filter(|old| old != picture).map(|old| avatar(*person, old))
+        }
+        SocialAction::RemoveFace { person } => face(rows, *person)?.map(|old| avatar(*person, old)),
+        SocialAction::RemoveEmoji { name } => {
+            let found = emoji(rows, name)?.zip(emoji_picture(rows, name)?);
+            found.map(|(emoji, old)| (emoji.creator, ProfileItem::new(ProfileField::Emoji, name, Some(&old))))
+        }
+        _ => None,
+    })
+}

@@ -1,0 +1,261 @@
+//! Erases the entries of `meta` that hold user-written content, at whichever feature level they were written. The header
+//! and the commitment remain, so the Merkle tree does not change.
+
+use bytes::Bytes;
+
+use super::profile::{ATTRIBUTES, name_origin, profile_items};
+use super::rows::name_key;
+use super::{CustomEmoji, CustomGroup, SocialAction, emoji, faces, groups};
+use crate::audit_log::record::Header;
+use crate::base::ids::{GroupId, PersonId, RequestId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
+use crate::level::GOVERNED_CONTENT;
+use crate::meta::MetaAction;
+use crate::meta::accounts::audit::{self, Reach, decode};
+use crate::meta::accounts::names::{word_key, words};
+use crate::meta::accounts::{Account, AccountAction, Attribute, Attributes, Checked, Cx, people};
+use crate::meta::book::{Ask, AskState, BookAction};
+use crate::model::book_head::{BookHead, HEAD};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+/// Reads a row, either committed or as apply has left it.
+type Get<'a, E> = &'a dyn Fn(Table, &[u8]) -> Result<Option<Bytes>, E>;
+
+/// Whether entries of `meta` of this kind can hold user-written content.
+pub const fn is_profile_kind(kind: Kind) -> bool {
+    matches!(
+        kind,
+        Kind::AccountCreated
+            | Kind::AccountChanged
+            | Kind::FaceSet
+            | Kind::EmojiAdded
+            | Kind::EmojiRemoved
+            | Kind::CustomGroupCreated
+            | Kind::CustomGroupRenamed
+            | Kind::ContactAsked
+    )
+}
+
+/// Whether a user has ever sent a command to `meta`.
+pub fn has_acted<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
+    let mut found = false;
+    rows.scan(Table::Dedup, person.as_bytes(), &keys::end_of(person.as_bytes()), false, &mut |_, _| {
+        found = true;
+        false
+    })?;
+    Ok(found)
+}
+
+/// Whether `meta` has the outcome of a user's request.
+pub fn is_answered<R: Rows>(rows: &R, person: PersonId, request: RequestId) -> Result<bool, R::Error> {
+    Ok(rows.get(Table::Dedup, &keys::dedup(&keys::pair(person.as_bytes(), person.as_bytes()), request))?.is_some())
+}
+
+/// An entry of `meta` that holds user-written content. The change may have been refused.
+#[derive(Clone, Debug)]
+pub struct ProfileEntry {
+    /// Its header. The actor is the author.
+    pub header: Header,
+    action: MetaAction,
+    texts: Vec<String>,
+}
+
+/// A row that still has an entry's content.
+enum Published {
+    /// An account, and the changes that remove the content from it.
+    Account(PersonId, Account, Attributes),
+    Avatar(PersonId),
+    Emoji(CustomEmoji),
+    Group(GroupId, CustomGroup),
+    ContactRequest(u64, Ask),
+}
+
+impl ProfileEntry {
+    /// Returns `None` for other entries, and for those that are erased already.
+    pub fn of(header: &Header, body: &Body) -> Option<Self> {
+        let kind = header.refused.map_or(Some(header.kind), |refused| Kind::from_number(refused.action));
+        let Body::Kept { content, .. } = body else { return None };
+        let action = MetaAction::of_entry(kind.filter(|kind| is_profile_kind(*kind))?, &content.open()).ok()?;
+        let texts = match &action {
+            MetaAction::Account(AccountAction::Social(SocialAction::RemoveEmoji { name })) => vec![name.clone()],
+            action => profile_items(header.actor, action).into_iter().map(|item| item.text).collect(),
+        };
+        (!texts.is_empty()).then_some(Self { header: *header, action, texts })
+    }
+
+    /// Whether one of these legal holds covers it.
+    pub fn is_held(&self, holds: &[Reach]) -> bool {
+        let Header { actor, time_us, .. } = self.header;
+        holds.iter().any(|hold| {
+            hold.has_profile(actor) && hold.has_time(time_us) && self.texts.iter().any(|text| hold.has_word(text))
+        })
+    }
+
+    /// Whether other users can still read its content. Such an entry does not expire.
+    pub fn is_in_use<R: Rows>(&self, rows: &R, now_us: i64) -> Result<bool, R::Error> {
+        Ok(self.published(&|table, key| rows.get(table, key))?.is_some_and(|row| row.is_in_use(now_us)))
+    }
+
+    /// The action that erases it. `ground` is empty if it has expired.
+    pub fn erasure(&self, holds: u64, ground: &str) -> MetaAction {
+        let (person, index, ground) = (self.header.actor, self.header.index, ground.to_owned());
+        MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, holds, ground }))
+    }
+
+    fn published<E>(&self, get: Get<'_, E>) -> Result<Option<Published>, E> {
+        let action = match &self.action {
+            _ if self.header.refused.is_some() => return Ok(None),
+            MetaAction::Book(BookAction::AskContact { .. }) => return contact_request(get, self.header.time_us),
+            MetaAction::Account(action) => action,
+            _ => return Ok(None),
+        };
+        let account = |person: PersonId| {
+            let row = get(Table::Account, person.as_bytes())?;
+            Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
+        };
+        Ok(match action {
+            AccountAction::ChangeAccount { person, changes: written, .. }
+            | AccountAction::MakeAccount { person, attributes: written, .. } => {
+                let person = people::joined(&account, *person)?;
+                let account = account(person)?;
+                let changes = removal(&account.attributes, written);
+                (!changes.is_empty()).then_some(Published::Account(person, account, changes))
+            }
+            AccountAction::Social(SocialAction::SetFace { person, picture }) => {
+                (account(*person)?.attributes.get(Attribute::Face) == picture.digest.0)
+                    .then_some(Published::Avatar(*person))
+            }
+            AccountAction::Social(SocialAction::AddEmoji { name, .. }) => {
+                let row = get(Table::Emoji, &name_key(name))?.map(|row| expect_intact(decode(&row), Table::Emoji));
+                row.filter(|emoji: &CustomEmoji| emoji.creator == self.header.actor).map(Published::Emoji)
+            }
+            AccountAction::Social(
+                SocialAction::CreateGroup { group, name, .. } | SocialAction::RenameGroup { group, name },
+            ) => {
+                let row = get(Table::CustomGroup, group.as_bytes())?
+                    .map(|row| expect_intact(decode(&row), Table::CustomGroup));
+                row.filter(|row: &CustomGroup| row.name == *name).map(|row| Published::Group(*group, row))
+            }
+            _ => None,
+        })
+    }
+
+    /// Has the rows that ever held its content scrubbed from the disks.
+    fn scrub(&self, cx: &mut Cx<'_, '_>) {
+        let MetaAction::Account(action) = &self.action else { return };
+        match action {
+            AccountAction::ChangeAccount { person, changes: written, .. }
+            | AccountAction::MakeAccount { person, attributes: written, .. } => {
+                cx.stage.erased(Table::Account, person.as_bytes());
+                for word in words(written.text(Attribute::Name)) {
+                    cx.stage.erased(Table::PersonWord, &keys::pair(&word_key(&word), person.as_bytes()));
+                }
+            }
+            AccountAction::Social(SocialAction::SetFace { person, .. }) => {
+                cx.stage.erased(Table::Face, person.as_bytes())
+            }
+            AccountAction::Social(SocialAction::AddEmoji { name, .. }) => {
+                cx.stage.erased(Table::Emoji, &name_key(name));
+                cx.stage.erased(Table::EmojiPicture, &name_key(name));
+            }
+            AccountAction::Social(
+                SocialAction::CreateGroup { group, .. } | SocialAction::RenameGroup { group, .. },
+            ) => {
+                cx.stage.erased(Table::CustomGroup, group.as_bytes());
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Published {
+    fn is_in_use(&self, now_us: i64) -> bool {
+        match self {
+            Self::Account(_, account, changes) if changes.fits(&[Attribute::AbsenceNote, Attribute::AbsenceAnswer]) => {
+                account.attributes.number(Attribute::AbsentUntil).is_none_or(|until_us| until_us > now_us)
+            }
+            Self::ContactRequest(_, ask) => ask.state == AskState::Open,
+            _ => true,
+        }
+    }
+
+    fn remove(self, cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
+        match self {
+            Self::Account(person, before, changes) => {
+                cx.stage.erased(Table::Account, person.as_bytes());
+                people::put(cx, person, &before, &before.attributes.changed(&changes))
+            }
+            Self::Avatar(person) => faces::remove(cx, person),
+            Self::Emoji(emoji) => emoji::delete(cx, &emoji),
+            Self::Group(id, group) => groups::delete(cx, id, &group),
+            Self::ContactRequest(number, ask) => {
+                let blank = Ask { name: String::new(), reason: String::new(), ..ask };
+                cx.stage.put(Table::ContactAsk, &number.to_be_bytes(), Some(blank.encode()));
+                cx.stage.erased(Table::ContactAsk, &number.to_be_bytes());
+                Ok(())
+            }
+        }
+    }
+}
+
+/// The changes that remove `written` from an account. A chosen name gives way to the assigned one.
+fn removal(account: &Attributes, written: &Attributes) -> Attributes {
+    let name = written.text(Attribute::Name);
+    let has_name = |attribute| !name.is_empty() && account.text(attribute) == name;
+    let mut changes = Attributes::default();
+    if has_name(Attribute::Name) {
+        let assigned = if has_name(Attribute::AssignedName) { "" } else { account.text(Attribute::AssignedName) };
+        changes = name_origin(account, false).with(Attribute::Name, assigned);
+    } else if has_name(Attribute::AssignedName) {
+        // The user chose this name before feature level 4.
+        changes.set(Attribute::AssignedName, "");
+    }
+    for (attribute, _) in ATTRIBUTES {
+        if attribute != Attribute::Name && written.has(attribute) && account.get(attribute) == written.get(attribute) {
+            changes.set(attribute, "");
+        }
+    }
+    changes
+}
+
+/// Finds the contact request that was made at a time. Requests are numbered in the order of their times.
+fn contact_request<E>(get: Get<'_, E>, time_us: i64) -> Result<Option<Published>, E> {
+    let head = get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
+    let (mut low, mut high) = (1, head.map_or(0, |head| head.last_ask));
+    while low <= high {
+        let middle = u64::midpoint(low, high);
+        match get(Table::ContactAsk, &middle.to_be_bytes())?
+            .map(|row| expect_intact(Ask::decode(&row), Table::ContactAsk))
+        {
+            Some(ask) if ask.asked_us == time_us => return Ok(Some(Published::ContactRequest(middle, ask))),
+            Some(ask) if ask.asked_us > time_us => high = middle - 1,
+            _ => low = middle + 1,
+        }
+    }
+    Ok(None)
+}
+
+/// Applies [`SocialAction::EraseProfile`]. It is refused if the proposer's checks are out of date.
+pub(super) fn erase(cx: &mut Cx<'_, '_>, index: u64, holds: u64, ground: &str) -> Checked {
+    if cx.level < GOVERNED_CONTENT {
+        return Ok(Err(Refusal::LevelTooLow));
+    }
+    let Some(entry) = cx.stage.whole_entry(index)?.and_then(|(header, body)| ProfileEntry::of(&header, &body)) else {
+        return Ok(Err(Refusal::TargetUnknown));
+    };
+    let published = entry.published(&|table, key| cx.stage.get(table, key))?;
+    let is_needed = ground.is_empty() && published.as_ref().is_some_and(|row| row.is_in_use(cx.time_us));
+    if is_needed || audit::holds_row(cx.stage)?.0 != holds {
+        return Ok(Err(Refusal::PolicyChanged));
+    }
+    if let Some(row) = published {
+        row.remove(cx)?;
+    }
+    entry.scrub(cx);
+    cx.stage.withhold(index)?;
+    audit::count_erasure(cx.stage).map(Ok)
+}

@@ -1,0 +1,78 @@
+//! Room names and topics ("labels"): who wrote them, and which ones have been replaced.
+
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::crypto::sealed::Body;
+use crate::lookup::events::event;
+use crate::model::content::Content;
+use crate::model::room::Room;
+use crate::store::rows::Rows;
+
+/// The name that is shown in place of one that is erased or hidden.
+pub fn placeholder(room: RoomId) -> String {
+    format!("room-{}", &room.to_string()[..8])
+}
+
+/// The user whose profile history a room is.
+pub fn profile_owner<R: Rows>(rows: &R, room: RoomId) -> Result<Option<PersonId>, R::Error> {
+    Ok(event(rows, room, 1)?.map(|row| row.actor).filter(|creator| room == RoomId::of_profile(*creator)))
+}
+
+/// The user who wrote an entry's content. A label that the cluster has repeated keeps its author.
+pub(super) fn author(row: &EventRow) -> PersonId {
+    row.person.filter(|_| row.kind.is_label() && row.actor == PersonId::SYSTEM).unwrap_or(row.actor)
+}
+
+/// An entry's content, which is empty if it was erased.
+pub(super) fn content(row: &EventRow) -> Content {
+    match &row.body {
+        Body::Kept { content, .. } => Content::decode(&content.open()).unwrap_or_default(),
+        Body::Erased(_) => Content::default(),
+    }
+}
+
+/// The authors of the name and the topic that a room has at `head`, where `reader` was not a member to see them set.
+pub fn unseen_authors<R: Rows>(
+    rows: &R,
+    id: RoomId,
+    head: u64,
+    reader: PersonId,
+) -> Result<[Option<PersonId>; 2], R::Error> {
+    let Some(room) = super::room(rows, id)? else { return Ok([None; 2]) };
+    let member = super::member(rows, id, reader)?;
+    let unseen = |seq: u64| {
+        let is_seen = member.as_ref().is_some_and(|member| member.sees(seq));
+        Ok(event(rows, id, seq)?.filter(|row| !is_seen || row.actor == PersonId::SYSTEM).as_ref().map(author))
+    };
+    Ok([unseen(room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1))?, unseen(room.topic_seq)?])
+}
+
+/// The part of a label's entry that the room still shows.
+pub(super) fn in_use(room: &Room, seq: u64, row: &EventRow) -> Content {
+    let Content { name, topic, .. } = content(row);
+    Content {
+        name: name.filter(|_| room.settings.name_seq.unwrap_or(1) == seq),
+        topic: topic.filter(|topic| room.topic_seq == seq && !topic.is_empty()),
+        ..Content::default()
+    }
+}
+
+/// A label's entry and the one that it replaced, as far as they hold text that the room no longer shows.
+pub(super) fn replaced<R: Rows>(
+    rows: &R,
+    (id, room): (RoomId, &Room),
+    seq: u64,
+    row: EventRow,
+) -> Result<Vec<(u64, EventRow)>, R::Error> {
+    let mut found = Vec::new();
+    if matches!(row.kind, Kind::Renamed | Kind::Topic) {
+        // Entries before feature level 4 have no target.
+        let before = row.target.unwrap_or(1);
+        found.extend(event(rows, id, before)?.map(|row| (before, row)));
+    }
+    found.push((seq, row));
+    let texts = |content: Content| content.typed().filter(|text| !text.is_empty()).count();
+    found.retain(|(seq, row)| texts(content(row)) > texts(in_use(room, *seq, row)));
+    Ok(found)
+}

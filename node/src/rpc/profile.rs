@@ -1,0 +1,166 @@
+//! Records user-written content in its author's profile history before `meta` publishes it (ADR 39).
+
+use std::sync::Arc;
+
+use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::meta::accounts::social::{ProfileItem, is_answered, profile_items, replaced_picture};
+use hansard_domain::meta::accounts::{AccountAction, Attribute, audit};
+use hansard_domain::meta::book::{ContentAction, Segments, Zone};
+use hansard_domain::meta::{MetaAction, MetaCommand};
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId};
+use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{people::read_meta, refusals, visibility::picture_rules};
+use crate::member::shard_calls::{ask, elsewhere, nearest_first};
+use crate::shard::{ProposeError, Rules};
+use crate::state::Node;
+
+/// Checks and records what a command publishes. Returns whether it added to the actor's history.
+pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bool, Status> {
+    let items = profile_items(command.actor, &command.action);
+    let is_concerned = matches!(
+        command.action,
+        MetaAction::Account(AccountAction::Social(_) | AccountAction::AcceptInvitation { .. })
+    );
+    if items.is_empty() && !is_concerned {
+        return Ok(false);
+    }
+    let (rules, checked) = (node.member.host.rules().clone(), command.clone());
+    let check = move |rows: &ShardRows| match is_answered(rows, checked.actor, checked.request)? {
+        true => Ok(None),
+        false => Ok(Some((objection(&rules, &checked)?, held_picture(rows, &checked)?))),
+    };
+    // A retry gets its first outcome, whatever the policy says now.
+    let Some((objection, held)) = read_meta(node, check).await? else { return Ok(false) };
+    if let Some((refusal, note)) = objection {
+        refusals::note(node, command.actor, refusal).await;
+        return Err(status::from_refusal_with(refusal, &note));
+    }
+    if command.level < GOVERNED_CONTENT {
+        // There is no history yet in which a held picture could be kept.
+        return if held.is_some() { Err(status::from_refusal(Refusal::Held)) } else { Ok(false) };
+    }
+    if let Some((author, item)) = held {
+        // The picture may be older than the history, or its message may have expired.
+        let Content { text, picture, .. } = item.message();
+        let note = automatic(format!("Shown until now. {}", text.unwrap_or_default()));
+        log(node, author, command.request, &Content { picture, ..note }, "").await?;
+    }
+    if items.is_empty() {
+        return Ok(false);
+    }
+    // One message holds the whole change, so that a content rule accepts or refuses all of it.
+    let messages: Vec<Content> = items.iter().map(ProfileItem::message).collect();
+    let text = messages.iter().filter_map(|message| message.text.as_deref()).collect::<Vec<_>>().join("\n");
+    let picture = messages.into_iter().find_map(|message| message.picture);
+    log(node, command.actor, command.request, &Content { picture, ..Content::text(text) }, &screened(&items)).await?;
+    Ok(true)
+}
+
+/// Notes in a history that `meta` refused the change that it recorded. `meta` has an entry for the refusal in any case.
+pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: RequestId, refusal: Refusal) {
+    let note = automatic(format!("The previous change was refused: {}", refusal.reason()));
+    if let Err(error) = log(node, author, request, &note, "").await {
+        tracing::debug!(error = error.message, "cannot note a refusal in a profile history");
+    }
+}
+
+fn automatic(text: String) -> Content {
+    Content { automatic: Some(String::new()), ..Content::text(text) }
+}
+
+fn screened(items: &[ProfileItem]) -> String {
+    items.iter().map(ProfileItem::screened).collect::<Vec<_>>().join("\n")
+}
+
+/// Applies file rules, and content rules where no history does: before its feature level, and before the account exists.
+fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, String)>, StoreError> {
+    let Some(book) = rules.book() else { return Ok(None) };
+    let (text, writer) = if let MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) =
+        &command.action
+    {
+        ([Attribute::Name, Attribute::UserName].map(|name| attributes.text(name)).join("\n"), Segments::ANYBODY)
+    } else {
+        let (items, writer) = (profile_items(command.actor, &command.action), rules.standings(&[command.actor])?[0]);
+        // A rule for only some readers hides the picture from them instead.
+        let pictures = items.iter().filter_map(|item| Some((item.field, item.picture.as_ref()?)));
+        let mut barring = pictures.flat_map(|(field, picture)| picture_rules(&book, writer, field, picture));
+        if let Some(rule) = barring.find(|rule| rule.to.has(Zone::Inside)) {
+            return Ok(Some((Refusal::FileBarred, rule.note.clone())));
+        }
+        if items.is_empty() || command.level >= GOVERNED_CONTENT {
+            return Ok(None);
+        }
+        (screened(&items), writer)
+    };
+    let found =
+        rules.screen().and_then(|screen| screen.judge(&screen.find(&Content::text(text)), writer, Segments::ANYBODY));
+    Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
+}
+
+/// The picture that a command replaces or removes, if a legal hold covers its author.
+fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(PersonId, ProfileItem)>, StoreError> {
+    let Some((author, item)) = replaced_picture(rows, &command.action)? else { return Ok(None) };
+    let may_remove = author == command.actor || command.rule == RuleId::OperatorsOperate.number();
+    Ok((may_remove && audit::holds(rows)?.1.iter().any(|hold| hold.has_profile(author))).then_some((author, item)))
+}
+
+/// Has the leader of the author's home shard add a message. A retry of `request` adds it only once.
+async fn log(
+    node: &Node,
+    author: PersonId,
+    request: RequestId,
+    content: &Content,
+    screened: &str,
+) -> Result<(), Status> {
+    let member = &node.member;
+    // The id is public, so it must not depend on the user's text.
+    let note = content.automatic.as_ref().map_or([0; 2], |_| [1, u8::from(content.picture.is_some())]);
+    let request = &wire::LogProfileRequest {
+        cluster: member.binding.to_wire(),
+        person: bytes(author),
+        request_id: bytes(RequestId::derive_answer(&[b"profile history", request.as_bytes(), &note])),
+        content: content.encode(),
+        screened: screened.to_owned(),
+    };
+    let voters = member.view().and_then(|view| Some(view.shard_of(RoomId::of_profile(author))?.voters.clone()));
+    for voter in nearest_first(member, voters.into_iter().flatten()) {
+        let answer = match voter == member.local.id {
+            true => log_here(node, request).await,
+            false => ask(member, voter, |mut peer| async move { peer.log_profile(request.clone()).await }).await,
+        };
+        let Ok(wire::LogProfileResponse { refusal, note }) = answer else { continue };
+        match u16::try_from(refusal).ok().and_then(Refusal::from_number) {
+            None if refusal == 0 => return Ok(()),
+            // A retry can find a newer picture than the one that its first attempt recorded.
+            Some(Refusal::RequestReused) if content.automatic.is_some() => return Ok(()),
+            Some(refusal) if refusal.is_final() || refusal == Refusal::RequestReused => {
+                return Err(status::from_refusal_with(refusal, &note));
+            }
+            _ => break,
+        }
+    }
+    Err(status::unknown_outcome("the shard that records this user's profile changes is unavailable; try again"))
+}
+
+/// Answers [`log`], if this node leads the shard.
+pub(super) async fn log_here(
+    node: &Node,
+    asked: &wire::LogProfileRequest,
+) -> Result<wire::LogProfileResponse, tonic::Status> {
+    let invalid = || tonic::Status::invalid_argument("invalid profile change");
+    let author = PersonId::from_slice(&asked.person).map_err(|_| invalid())?;
+    let request = RequestId::from_slice(&asked.request_id).map_err(|_| invalid())?;
+    let (room, content) = (RoomId::of_profile(author), Content::decode(&asked.content).map_err(|_| invalid())?);
+    Action::LogProfile { room }.takes().check(&content, GOVERNED_CONTENT).map_err(|_| invalid())?;
+    let shard = node.member.view().and_then(|view| node.member.host.get(view.shard_of(room)?.shard));
+    let (refusal, note) =
+        match shard.ok_or_else(elsewhere)?.log_profile(author, request, &content, &asked.screened).await {
+            Ok(Outcome::Committed { .. }) => (0, String::new()),
+            Ok(Outcome::Refused(refusal)) => (refusal.number(), String::new()),
+            Err(ProposeError::Told { refusal, note }) => (refusal.number(), note),
+            Err(_) => return Err(elsewhere()),
+        };
+    Ok(wire::LogProfileResponse { refusal: refusal.into(), note })
+}

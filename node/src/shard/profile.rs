@@ -1,0 +1,163 @@
+//! Writes profile histories, and decides which profile entries of `meta` may be erased (ADR 39).
+
+use hansard_domain::level::GOVERNED_CONTENT;
+use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES, PROFILE_ENTRY_BASE};
+use hansard_domain::meta::MetaAction;
+use hansard_domain::meta::accounts::audit::{RetentionTarget, holds};
+use hansard_domain::meta::accounts::social::ProfileEntry;
+use hansard_domain::read::keeping::{Erasable, Least};
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, ShardId, read};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{
+    batch::Permitted,
+    erasure::{DAY_US, ErasureTarget, LATE},
+    error::{ProposeError, ReadError},
+    handle::{ShardHandle, unreadable},
+    meta::MetaShard,
+    request::ProposeRequest,
+    retention::Retention,
+};
+
+/// The name of every profile history. It is stored in the audit log.
+const NAME: &str = "Profile history";
+/// The pages of `meta`'s audit log that one step reads.
+const PAGES: usize = 50;
+/// The most entries that one step erases or lists.
+const ENTRIES: usize = 32;
+
+/// One step of the expiry of profile entries.
+pub(crate) struct ProfileExpiry {
+    pub(crate) erasures: Vec<MetaAction>,
+    /// The index at which the next step starts.
+    pub(crate) next: u64,
+    /// When it is due, in microseconds UTC.
+    pub(crate) next_us: i64,
+}
+
+impl ShardHandle {
+    /// Adds a message to a user's profile history, unless a content rule stops the text `screened`.
+    pub(crate) async fn log_profile(
+        &self,
+        actor: PersonId,
+        request: RequestId,
+        content: &Content,
+        screened: &str,
+    ) -> Result<Outcome, ProposeError> {
+        self.ready()?;
+        self.guard.admits()?;
+        let (room, epoch, level) = (RoomId::of_profile(actor), self.epoch(), self.level());
+        if level < GOVERNED_CONTENT {
+            return Err(ProposeError::Unknown { reason: "this node has not applied the new feature level yet" });
+        }
+        let command = |request, action, content: &Content| {
+            let request = ProposeRequest { actor, operator: false, request, action, content: content.encode() };
+            Permitted { book: epoch.book, ..Permitted::new(request, level, RuleId::PeopleKeepAccounts.number()) }
+        };
+        if read::room_state(&self.rows(), room).map_err(unreadable)?.is_none() {
+            let name = Content { name: Some(NAME.to_owned()), ..Content::default() };
+            if let refused @ Outcome::Refused(_) =
+                self.put(command(self.draw(), Action::OpenProfile { room }, &name)).await?
+            {
+                return Ok(refused);
+            }
+        }
+        let mut item = command(request, Action::LogProfile { room }, content);
+        if content.automatic.is_none()
+            && let Some(note) =
+                self.screen(epoch, &self.rows(), &mut item, &Content::text(screened)).map_err(unreadable)?
+        {
+            return self.stop(item, note).await;
+        }
+        let outcome = self.put(item).await?;
+        // An erased message cannot show that the request had the same content the first time.
+        if let Outcome::Committed { seq, repeated: true, .. } = outcome
+            && read::keeping::contents(&self.rows(), room, &[seq]).map_err(unreadable)?.is_empty()
+        {
+            return Ok(Outcome::Refused(Refusal::RequestReused));
+        }
+        Ok(outcome)
+    }
+
+    /// Checks a user's profile entries in `meta`, from the index `from` on. Returns the erasures to propose, and the
+    /// entries that must be kept.
+    pub(crate) async fn erasable_profile(
+        &self,
+        meta: &MetaShard,
+        person: PersonId,
+        from: u64,
+        ground: String,
+    ) -> Result<(Vec<MetaAction>, Erasable), ProposeError> {
+        let unavailable = || ProposeError::NotLeader { leader: None };
+        let (revision, held) = self.held().await?.ok_or_else(unavailable)?;
+        let mut early = self.early(RoomId::of_profile(person), &ErasureTarget::Of(person, 0))?;
+        let can_erase = self.level() >= GOVERNED_CONTENT;
+        let check = move |rows: &ShardRows| {
+            let (entries, next) = scan(rows, from, i64::MAX, |entry| Ok(entry.header.actor == person))?;
+            let mut kept = Erasable { next: next.map(|next| PROFILE_ENTRY_BASE + next), ..Erasable::default() };
+            let mut erasures = Vec::new();
+            for entry in entries {
+                let number = PROFILE_ENTRY_BASE + entry.header.index;
+                match early.judge(person, entry.header.time_us) {
+                    _ if entry.is_held(&held) => kept.held.push(number),
+                    Least::Over if can_erase => erasures.push(entry.erasure(revision, &ground)),
+                    Least::ByTwo => kept.early.push(number),
+                    Least::Over | Least::Locked => kept.locked.push(number),
+                }
+            }
+            early.failed.map_or(Ok((erasures, kept)), Err)
+        };
+        meta.read_applied(check).await.map_err(|_| unavailable())
+    }
+}
+
+impl MetaShard {
+    /// Finds expired profile entries from the index `from` on. They follow the retention of the author's profile history.
+    pub(crate) async fn expired_profiles(
+        &self,
+        rules: Vec<(RetentionTarget, u64)>,
+        from: u64,
+        now_us: i64,
+    ) -> Result<ProfileExpiry, ReadError> {
+        let (meta, rooms) = (self.rows(), self.rows());
+        let find = move |rows: &ShardRows| {
+            let (revision, held) = holds(rows)?;
+            let mut keep = Retention::new(&rules, Some(meta), rooms)?;
+            let (entries, next) = scan(rows, from, now_us.saturating_sub(keep.least_us()), |entry| {
+                let (author, time_us) = (entry.header.actor, entry.header.time_us);
+                let is_old = time_us.saturating_add(keep.of(RoomId::of_profile(author), author, time_us)) <= now_us;
+                Ok(is_old && !entry.is_held(&held) && !entry.is_in_use(rows, now_us)?)
+            })?;
+            let pause_us = if next.is_some() { 0 } else { (keep.least_us() / LATE).min(DAY_US) };
+            let erasures = entries.iter().map(|entry| entry.erasure(revision, "")).collect();
+            keep.failed.map_or(Ok(ProfileExpiry { erasures, next: next.unwrap_or(0), next_us: now_us + pause_us }), Err)
+        };
+        self.read_applied(find).await
+    }
+}
+
+/// Returns the next `wanted` profile entries up to a time, and the index at which to continue.
+fn scan(
+    rows: &ShardRows,
+    mut next: u64,
+    until_us: i64,
+    mut wanted: impl FnMut(&ProfileEntry) -> Result<bool, StoreError>,
+) -> Result<(Vec<ProfileEntry>, Option<u64>), StoreError> {
+    let mut found = Vec::new();
+    for _ in 0..PAGES {
+        let page = read::record(rows, ShardId::META, next, MAX_PAGE, MAX_PAGE_BYTES)?;
+        if page.first().is_none_or(|first| first.header.time_us > until_us) {
+            return Ok((found, None));
+        }
+        next += page.len() as u64;
+        for entry in page.iter().filter_map(|entry| ProfileEntry::of(&entry.header, &entry.body)) {
+            if found.len() == ENTRIES {
+                return Ok((found, Some(entry.header.index)));
+            }
+            if wanted(&entry)? {
+                found.push(entry);
+            }
+        }
+    }
+    Ok((found, Some(next)))
+}
