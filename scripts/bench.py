@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Measures what docs/performance.md quotes, and prints its tables: scripts/bench.py HANSARD. On a machine that does nothing else.
+"""Measures what docs/load-test/performance.md quotes, and prints its tables: scripts/bench.py HANSARD. On a machine that does nothing else.
 
 TURNS=3 of the standard load, whose medians are printed; SECONDS_EACH=10 of each load.
 BESIDE='a command that runs another system': it is run in turns with the standard load, and ours is divided by what it says,

@@ -80,8 +80,8 @@ impl ConnectArgs {
         config.token = token;
         config.agent = concat!("hansard/", env!("CARGO_PKG_VERSION")).to_owned();
         if let Some(ca) = &self.ca {
-            let pem =
-                std::fs::read(ca).with_context(|| format!("cannot read the CA certificates in {} (--ca)", ca.display()))?;
+            let pem = std::fs::read(ca)
+                .with_context(|| format!("cannot read the CA certificates in {} (--ca)", ca.display()))?;
             config.ca_pem = Some(text::utf8(pem));
         }
         Ok(config)
@@ -92,8 +92,10 @@ impl ConnectArgs {
         let mut config = self.config()?;
         config.connect_deadline = Duration::from_secs(30);
         config.absent_deadline = Some(ABSENT);
-        let what =
-            format!("a session at {}: the routers are not responding, or cannot reach the cluster", config.routers.join(", "));
+        let what = format!(
+            "a session at {}: the routers are not responding, or cannot reach the cluster",
+            config.routers.join(", ")
+        );
         Ok(waiting_for(&what, Client::connect(config)).await?)
     }
 }

@@ -281,7 +281,8 @@ impl Client {
 
     /// Follows a room. A client follows a room once at a time.
     pub fn follow(&self, room: &str, start: Start) -> Result<Follow, ClientError> {
-        let room = id::canonical(room).ok_or_else(|| ClientError::Invalid(format!("{room:?} is not a valid room id")))?;
+        let room =
+            id::canonical(room).ok_or_else(|| ClientError::Invalid(format!("{room:?} is not a valid room id")))?;
         let core = self.handle.core.clone();
         let (id, items, shared, buffer) = core.add_follow(&room, start)?;
         Ok(Follow { core, room, id, items, shared, buffer })

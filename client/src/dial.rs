@@ -187,7 +187,9 @@ fn ended(error: &tonic::Status) -> DialError {
 /// 403 and 404 while it is being configured: those speak of the proxy, and of now.
 fn refused(status: Status) -> DialError {
     match status::code_of(&status) {
-        code if !is_ours(&status) => DialError::Lost(format!("{code} (this error is not from a router): {}", status.message)),
+        code if !is_ours(&status) => {
+            DialError::Lost(format!("{code} (this error is not from a router): {}", status.message))
+        }
         _ if status::has_reason(&status, hansard_proto::reason::OFFICE_ALONE) => DialError::OfficeAlone(status),
         Code::Unauthenticated => DialError::Unauthenticated(status),
         Code::InvalidArgument | Code::PermissionDenied | Code::Unimplemented | Code::FailedPrecondition => {

@@ -76,7 +76,8 @@ impl Client {
                 }
             };
             let now = text(&told, "upload-offset")?.parse();
-            let now = now.map_err(|_| ClientError::Protocol("the upload offset in the response is not a number".into()))?;
+            let now =
+                now.map_err(|_| ClientError::Protocol("the upload offset in the response is not a number".into()))?;
             if now > offset {
                 line.got_through();
             }

@@ -90,8 +90,9 @@ async fn by_any<Response: Message + Default>(
     id: Option<String>,
 ) -> Result<Response, ClientError> {
     let token = config.token.get().await.map_err(ClientError::Invalid)?;
-    let token: MetadataValue<Ascii> =
-        format!("Bearer {token}").parse().map_err(|_| ClientError::Invalid("the token contains invalid characters".to_owned()))?;
+    let token: MetadataValue<Ascii> = format!("Bearer {token}")
+        .parse()
+        .map_err(|_| ClientError::Invalid("the token contains invalid characters".to_owned()))?;
     let mut why = "no router is configured".to_owned();
     for router in &config.routers {
         match connect(config, router).await {

@@ -1,4 +1,4 @@
-//! Keeps changes whose ack was provisional, and sends them again if a failover loses them (docs/durability.md).
+//! Keeps changes whose ack was provisional, and sends them again if a failover loses them (docs/operate/offices/durability.md).
 
 use std::{
     collections::BTreeMap,

@@ -15,7 +15,7 @@ use crate::{
     error::{Detail, is_retryable},
 };
 
-/// The rules' reason for an id that is used for something else (`docs/protocol-reference.md`).
+/// The rules' reason for an id that is used for something else (`docs/integrate/protocol-reference.md`).
 const REQUEST_REUSED: &str = "REQUEST_REUSED";
 
 /// What tells a request from the others in a session.

@@ -66,7 +66,9 @@ async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
             let client = target.connect().await?;
             Ok((client, begun.elapsed()))
         });
-        for (client, latency) in opened.await.with_context(|| format!("connecting failed after {} sessions", sessions.len()))? {
+        for (client, latency) in
+            opened.await.with_context(|| format!("connecting failed after {} sessions", sessions.len()))?
+        {
             latencies.record(latency);
             sessions.push(client);
         }

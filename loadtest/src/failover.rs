@@ -115,7 +115,8 @@ async fn measure(args: &FailoverArgs, target: &Target) -> Result<Report> {
         report.fail(format!("{lost} acked messages are missing or out of place"));
     }
     if silences.rooms_led == 0 {
-        report.fail("nothing was measured because no killed node was the leader of a room; increase --rooms or --kills");
+        report
+            .fail("nothing was measured because no killed node was the leader of a room; increase --rooms or --kills");
     }
     report.check(&args.common, "acked", "led_silence_p99_ms", "server_cpu_us_per_message");
     Ok(report)

@@ -24,7 +24,7 @@ use crate::{
     transcript::{ReadbackErrors, Texts},
 };
 
-/// A page ends early when its contents have so many bytes; see docs/protocol-reference.md.
+/// A page ends early when its contents have so many bytes; see docs/integrate/protocol-reference.md.
 const PAGE_BYTES: usize = 1 << 20;
 
 /// What all readers share.

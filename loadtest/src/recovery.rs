@@ -70,9 +70,7 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
     let clients = target.connect_many(args.rooms).await.context("cannot connect the senders")?;
     let texts = Texts { seed: args.common.seed, room: 0, bytes: args.bytes as usize };
     let rooms = fill::rooms(&clients, args.rooms, texts).await?;
-    fill::fill(&rooms, u64::from(args.messages).div_ceil(args.rooms.into()))
-        .await
-        .context("cannot fill the rooms")?;
+    fill::fill(&rooms, u64::from(args.messages).div_ceil(args.rooms.into())).await.context("cannot fill the rooms")?;
     let filled = fill::acked(&rooms);
 
     let interval = Duration::from_secs_f64(f64::from(args.rooms) / f64::from(args.rate));
@@ -129,7 +127,10 @@ async fn measure(args: &RecoveryArgs, target: &Target) -> Result<Report> {
         report.fail(format!("acked messages are missing or out of place: {found:?}"));
     }
     if recovered.entries < filled {
-        report.fail(format!("nothing was measured because the new node received only {} of {filled} messages", recovered.entries));
+        report.fail(format!(
+            "nothing was measured because the new node received only {} of {filled} messages",
+            recovered.entries
+        ));
     }
     report.check(&args.common, "rate", "during_ack_p99_ms", "server_cpu_us_per_caught_up_message");
     Ok(report)
@@ -156,7 +157,7 @@ async fn send(room: Arc<Room>, due: Arc<AtomicU64>, talk: Arc<Talk>) -> Result<(
     Ok(())
 }
 
-/// Kills a node, wipes its disk, and replaces it as docs/kubernetes.md says.
+/// Kills a node, wipes its disk, and replaces it as docs/operate/install-kubernetes.md says.
 async fn replace(args: &RecoveryArgs, target: &Target, talk: &Talk) -> Result<Recovered> {
     let operator = target.connect().await?;
     let index = usize::from(args.common.nodes) - 1;

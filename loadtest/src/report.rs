@@ -74,8 +74,10 @@ impl Report {
         self.add("server_rss_bytes", servers.map(|servers| servers.rss_bytes));
         self.add_rounded("measured_seconds", costs.elapsed.as_secs_f64());
         if costs.client_bound() {
-            self.warn("the load generator's thread was saturated, so the generator was the bottleneck rather than the \
-                 servers");
+            self.warn(
+                "the load generator's thread was saturated, so the generator was the bottleneck rather than the \
+                 servers",
+            );
         }
         self.processes = costs.processes;
     }

@@ -101,8 +101,10 @@ impl Target {
         }
         let routers: Vec<_> = common.router.iter().filter(|router| !router.is_empty()).cloned().collect();
         let Some(token) = common.token.clone().filter(|token| !token.is_empty()) else {
-            bail!("no target cluster specified: use --dev, --ready-file FILE for a running `hansard dev`, or --router \
-                 with --token");
+            bail!(
+                "no target cluster specified: use --dev, --ready-file FILE for a running `hansard dev`, or --router \
+                 with --token"
+            );
         };
         if routers.is_empty() {
             bail!("no router specified: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");

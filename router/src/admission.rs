@@ -67,7 +67,8 @@ pub(crate) async fn admit(
     peer: Option<&PeerInfo>,
     wants_status: bool,
 ) -> Result<(Principal, [Share; 2]), Status> {
-    let missing = || refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`");
+    let missing =
+        || refuse::unauthenticated(reason::TOKEN_MISSING, "a token is required: send `authorization: Bearer TOKEN`");
     let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
     let (place, who) = if wants_status && identity.directory.check_fresh().is_err() {
         let who = identity.auth.onlooker(token, &host).await?;

@@ -34,8 +34,12 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
         let jitter_ms = some.len().min(JITTER_MS) as u64;
         for inbox in some {
             let after = Duration::from_millis(edge.entropy.below(jitter_ms));
-            let status =
-                status::retryable(Code::Unavailable, reason::DRAINING, "this router is shutting down; connect to another router", after);
+            let status = status::retryable(
+                Code::Unavailable,
+                reason::DRAINING,
+                "this router is shutting down; connect to another router",
+                after,
+            );
             inbox.order(CloseOrder { status, after: Some(after) });
         }
     }

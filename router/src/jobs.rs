@@ -193,5 +193,9 @@ async fn watch(edge: Arc<Edge>, health: Health) {
 /// What `/readyz` says of an office that is alone.
 fn remark(alone: OfficeAlone) -> Option<String> {
     let whole = |time: Timestamp| Timestamp { nanos: 0, ..time };
-    Some(format!("this office has been isolated since {}; its lease expires at {}", whole(alone.since?), whole(alone.until?)))
+    Some(format!(
+        "this office has been isolated since {}; its lease expires at {}",
+        whole(alone.since?),
+        whole(alone.until?)
+    ))
 }

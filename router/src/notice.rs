@@ -40,7 +40,8 @@ pub(crate) fn published(directory: &Directory, sessions: &Sessions) {
         NoticeStanding::Free => None,
         NoticeStanding::Refused(notice) => Some(CloseOrder { status: unaccepted(&notice), after: None }),
         NoticeStanding::Until(_) => {
-            let text = "a new notice was published: reconnect with the same token, which stays valid for a grace period";
+            let text =
+                "a new notice was published: reconnect with the same token, which stays valid for a grace period";
             let status = refuse::unavailable(reason::ROLE_CHANGED, text);
             Some(CloseOrder { status, after: Some(std::time::Duration::ZERO) })
         }

@@ -1,1 +1,1 @@
-"""The test runner behind scripts/suites.py. docs/testing.md describes its behaviour."""
+"""The test runner behind scripts/suites.py. docs/contribute/testing.md describes its behaviour."""

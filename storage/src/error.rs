@@ -17,7 +17,9 @@ pub enum OpenError {
     #[error("{} is in use by another process: stop that process, or use a separate data directory for this node", .0.display())]
     Locked(PathBuf),
     /// Written by a newer program.
-    #[error("{what} has format version {found}, but this release supports versions up to {known}: start a newer release")]
+    #[error(
+        "{what} has format version {found}, but this release supports versions up to {known}: start a newer release"
+    )]
     NewerFormat {
         /// What was read.
         what: &'static str,
@@ -52,8 +54,10 @@ pub enum OpenError {
         has_others: bool,
     },
     /// Written by a program that is too old.
-    #[error("{what} has format version {found}, but this release requires at least version {oldest}: start the release \
-         that wrote it")]
+    #[error(
+        "{what} has format version {found}, but this release requires at least version {oldest}: start the release \
+         that wrote it"
+    )]
     OlderFormat {
         /// What was read.
         what: &'static str,

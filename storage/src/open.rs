@@ -212,7 +212,8 @@ fn compare(
         let at = |index| shard.position(index).or(shard.state.purged.filter(|(_, i)| *i == index));
         let repair = if last.is_none_or(|(_, index)| index < applied.1) {
             if last.map_or(0, |(_, index)| index) < listed.logged {
-                let what = format!("the log of shard {id} ends at {last:?}, but previously contained entry {}", listed.logged);
+                let what =
+                    format!("the log of shard {id} ends at {last:?}, but previously contained entry {}", listed.logged);
                 return Err(OpenError::damaged(what, "log/"));
             }
             Repair::Reset(applied)

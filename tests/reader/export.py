@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Checks exports of Hansard by their public formats alone (docs/evidence.md): it shares no code with Hansard, and needs Python 3.11 only.
+"""Checks exports of Hansard by their public formats alone (docs/comply/entry-format.md): it shares no code with Hansard, and needs Python 3.11 only.
 
 export.py FOLDER... [--known PATH...]: ends with 0 if each line is what was recorded, none is missing, and the nodes have signed it; else it says where
 what is wrong. --known: a file of keys, or an earlier export, that are known from elsewhere.

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Shows the files that mails of an export hold, as any program for mail sees them (docs/record.md): it shares no code with Hansard.
+"""Shows the files that mails of an export hold, as any program for mail sees them (docs/comply/export-formats.md): it shares no code with Hansard.
 
 mails.py FILE...: a line of JSON for each file in these .eml and .rsmf files. It ends with 1 if one of them is none, or names what it does not hold.
 """

@@ -4,10 +4,7 @@ use clap::Command;
 
 /// Each heading with its commands, separated by spaces, in the order in which help shows them.
 pub(super) const GROUPS: [(&str, &str); 6] = [
-    (
-        "For users (sending)",
-        "send reply quote forward edit redact react pin scheduled confirm confirmations call",
-    ),
+    ("For users (sending)", "send reply quote forward edit redact react pin scheduled confirm confirmations call"),
     (
         "For users (reading)",
         "history tail search unread read mark-unread inbox mentions thread threads pins reactions file save saved",

@@ -36,7 +36,10 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         ClusterCommand::Join { node } => {
             let node = node_id(&client, &node).await?;
             let response = client.join_node(node).await?;
-            (format!("node {node} is joining and will receive replicas; see `hansard cluster status`"), render::object(&response)?)
+            (
+                format!("node {node} is joining and will receive replicas; see `hansard cluster status`"),
+                render::object(&response)?,
+            )
         }
         ClusterCommand::Decommission { node } => {
             let node = node_id(&client, &node).await?;
@@ -46,8 +49,9 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         ClusterCommand::Transfer { shard, to } => {
             let to = node_id(&client, &to).await?;
             let response = client.transfer_leader(&shard, to).await?;
-            let text =
-                format!("shard {shard}: transferring leadership to node {to}, pinned until `hansard cluster rebalance`");
+            let text = format!(
+                "shard {shard}: transferring leadership to node {to}, pinned until `hansard cluster rebalance`"
+            );
             (text, render::object(&response)?)
         }
         ClusterCommand::Move { shard, from, to } => {

@@ -6,7 +6,8 @@ use crate::output::render;
 
 /// The lines that say whether a status may be old, and which offices are cut off.
 pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
-    let old = "UNCONFIRMED: the meta shard has no reachable leader; this status comes from one node and may be out of date";
+    let old =
+        "UNCONFIRMED: the meta shard has no reachable leader; this status comes from one node and may be out of date";
     status.unconfirmed.then(|| old.to_owned()).into_iter().chain(status.cut_off.iter().map(line)).collect()
 }
 
@@ -25,11 +26,16 @@ fn line(office: &CutOffice) -> String {
     let left = office.lease_left.map(|left| left.seconds);
     match (office.alone, left) {
         (true, Some(left @ 1..)) => {
-            format!("ISOLATED: {site} has had no contact with the meta shard{since}. Its rooms accept messages for \
-                 another {}", span(left))
+            format!(
+                "ISOLATED: {site} has had no contact with the meta shard{since}. Its rooms accept messages for \
+                 another {}",
+                span(left)
+            )
         }
-        (true, _) => format!("LEASE EXPIRED: {site} has had no contact with the meta shard{since}. Its rooms accept no messages until \
-             it reconnects"),
+        (true, _) => format!(
+            "LEASE EXPIRED: {site} has had no contact with the meta shard{since}. Its rooms accept no messages until \
+             it reconnects"
+        ),
         (false, left) => {
             let lease = match left {
                 Some(left @ 1..) => format!(
@@ -63,7 +69,10 @@ mod tests {
             let lease_left = Some(prost_types::Duration { seconds, nanos: 0 });
             line(&CutOffice { site: "bangalore".into(), alone, since: None, lease_left })
         };
-        assert_eq!(said(true, 28_500), "ISOLATED: bangalore has had no contact with the meta shard. Its rooms accept messages for another 7 h 55 min");
+        assert_eq!(
+            said(true, 28_500),
+            "ISOLATED: bangalore has had no contact with the meta shard. Its rooms accept messages for another 7 h 55 min"
+        );
         assert!(said(true, 0).starts_with("LEASE EXPIRED: bangalore"));
         assert!(said(false, 90).starts_with("UNREACHABLE") && said(false, 90).ends_with("about 90 s"));
     }

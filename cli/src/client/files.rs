@@ -84,7 +84,11 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
     let message = page.events.into_iter().find(|event| event.seq == seq);
     let files = message.map(|event| event.files).unwrap_or_default();
     let Some(file) = number.checked_sub(1).and_then(|at| files.get(at)) else {
-        return Err(Failure::not_found(format!("file not found: message {seq} has {} files that you can see", files.len())).into());
+        return Err(Failure::not_found(format!(
+            "file not found: message {seq} has {} files that you can see",
+            files.len()
+        ))
+        .into());
     };
     let to = to.map_or_else(|| own_name(file), Path::to_owned);
     let shown = to.display();
@@ -92,7 +96,9 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
     let place = FilePlace { room: &room, seq, file: number };
     if let Err(error) = client.download(place, &mut out).await {
         // Half a file looks like a whole one.
-        tokio::fs::remove_file(&to).await.with_context(|| format!("cannot remove the incomplete download {shown}; delete it manually"))?;
+        tokio::fs::remove_file(&to)
+            .await
+            .with_context(|| format!("cannot remove the incomplete download {shown}; delete it manually"))?;
         return Err(error.into());
     }
     print::line(&shown.to_string())

@@ -219,9 +219,7 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
     if files.is_none() {
         print::line("Attached files, often the largest part, are not included. To measure them, pass --files.")?;
     }
-    print::line(
-        "The forecast does not account for user growth, retention or stored exports.",
-    )?;
+    print::line("The forecast does not account for user growth, retention or stored exports.")?;
     if sum.measured_seconds < LITTLE {
         print::line("The forecast is more reliable with at least a week of data.")?;
     }

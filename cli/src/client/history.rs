@@ -55,7 +55,11 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
         tell_more(args, "newer", "--after", after);
     }
     if let Some(seconds) = reader.as_of_s {
-        eprintln!("({}; to continue in a local room: hansard room branch {})", render::as_of(seconds), shell_word(&args.room));
+        eprintln!(
+            "({}; to continue in a local room: hansard room branch {})",
+            render::as_of(seconds),
+            shell_word(&args.room)
+        );
     }
     if args.max_staleness.is_some() {
         // Not among the events, which a program may read.

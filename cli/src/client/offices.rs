@@ -78,7 +78,9 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeC
     let (strict, was_strict) = (args.strict, status.strict_offices.contains(&args.site));
     let office = changed(known.unwrap_or_default(), args);
     if office.ack_at_home && strict == Some(true) {
-        return Err(Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into());
+        return Err(
+            Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into()
+        );
     }
     let risks = (office.shards > 0).then(|| risks(&office, strict.unwrap_or(was_strict)));
     let act = client.set_office_with(office, strict).await?.act;
@@ -149,7 +151,10 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             said(status.strict_offices.contains(&office.site)),
         ]
     });
-    render::table(&["office", "shards", "form", "at home", "lease", "sign-in", "off-site ack", "copies", "strict"], rows)
+    render::table(
+        &["office", "shards", "form", "at home", "lease", "sign-in", "off-site ack", "copies", "strict"],
+        rows,
+    )
 }
 
 /// Whether a shard has the voters of its form at home, its leader too, and a copy outside.
@@ -176,9 +181,7 @@ pub(super) fn words(office: &Office, strict: Option<bool>) -> String {
         None => "acks wait for an off-site copy",
     };
     let copies = if office.no_copies { "no copies of other shards" } else { "copies of all shards" };
-    format!(
-        "office {site}: {shards} home shards ({form}), lease {alone}, sign-in for {sign_in}, {acks}, {copies}"
-    )
+    format!("office {site}: {shards} home shards ({form}), lease {alone}, sign-in for {sign_in}, {acks}, {copies}")
 }
 
 fn form(form: HomeForm) -> &'static str {

@@ -34,7 +34,7 @@ pub(crate) struct PolicyArgs {
 const SHARED_ROOMS: &str = "Until then, they can share only rooms for which one of them is approved. Rooms that they shared before feature \
      level 3 also remain, until the next policy is approved.";
 
-/// The rule book: who may talk to whom. docs/policy.md says how one is written.
+/// The rule book: who may talk to whom. docs/administer/policy-file.md says how one is written.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
     /// Print the active policy as TOML, which you can edit and propose.
@@ -227,7 +227,8 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
             }
             for ContentRuleNote { name, answer, note } in &said.content {
                 let note = if note.is_empty() { String::new() } else { format!(": {note}") };
-                let rule = format!("Their messages are checked by content rule {name:?}, with the action {answer}{note}");
+                let rule =
+                    format!("Their messages are checked by content rule {name:?}, with the action {answer}{note}");
                 print::line(&render::printable(&rule))?;
             }
             Ok(())

@@ -66,9 +66,11 @@ async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
     let Some(message) = current(&client, &room, args.seq).await? else {
-        return Err(
-            Failure::not_found(format!("message {} does not exist, or you cannot read it; see `hansard history`", args.seq)).into()
-        );
+        return Err(Failure::not_found(format!(
+            "message {} does not exist, or you cannot read it; see `hansard history`",
+            args.seq
+        ))
+        .into());
     };
     let author = client.get_people(std::slice::from_ref(&message.sender)).await?.pop().unwrap_or_default();
     let author = [&author.name, &author.user_name, &author.subject].into_iter().find(|name| !name.is_empty());

@@ -265,8 +265,11 @@ fn show(
         render::table(&["content rule", "action", "messages"], lines)?;
     }
     if touched.is_empty() {
-        let kept =
-            if finds.is_empty() { "The policy would have blocked nothing." } else { "The policy would not have separated any users." };
+        let kept = if finds.is_empty() {
+            "The policy would have blocked nothing."
+        } else {
+            "The policy would not have separated any users."
+        };
         return print::line(kept);
     }
     let people: BTreeSet<&PersonId> = touched.iter().flat_map(|(_, room)| &room.ever).collect();

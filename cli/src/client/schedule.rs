@@ -40,7 +40,8 @@ impl LaterArgs {
         let Some(zone) = people.first().and_then(|person| person.time_zone.parse::<Tz>().ok()) else {
             return Err(Failure::usage(format!("the time zone of {name} is unknown; specify a time with --at")).into());
         };
-        let morning = next_morning(Utc::now().with_timezone(&zone)).context("cannot compute the next morning; check this machine's clock")?;
+        let morning = next_morning(Utc::now().with_timezone(&zone))
+            .context("cannot compute the next morning; check this machine's clock")?;
         Ok(Some(Timestamp { seconds: morning.timestamp(), nanos: 0 }))
     }
 }

@@ -24,7 +24,9 @@ impl MentionArgs {
     pub(crate) async fn draft(&self, client: &Client, text: &str) -> anyhow::Result<Draft> {
         let mentions_nobody = self.mention.is_empty() && self.mention_group.is_empty() && !self.mention_all;
         if mentions_nobody && text.split_whitespace().any(|word| word.len() > 1 && word.starts_with('@')) {
-            eprintln!("note: an @ in the text does not notify anyone; add --mention NAME, --mention-group or --mention-all");
+            eprintln!(
+                "note: an @ in the text does not notify anyone; add --mention NAME, --mention-group or --mention-all"
+            );
         }
         let mut draft = Draft::new(text);
         for person in &self.mention {

@@ -156,7 +156,8 @@ pub(super) async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
 }
 
 async fn ask(layout: &Layout, request: &Request) -> Result<Response> {
-    let absent = || format!("`hansard dev` is not running on {}; specify its directory with --data", layout.data().display());
+    let absent =
+        || format!("`hansard dev` is not running on {}; specify its directory with --data", layout.data().display());
     let (_directory, path) = socket(layout).with_context(absent)?;
     let mut stream = UnixStream::connect(&path).await.with_context(absent)?;
     let mut text = serde_json::to_vec(request)?;

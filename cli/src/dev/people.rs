@@ -67,7 +67,9 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
     let layout = Layout::new(data);
     let ports = std::fs::read(layout.ports()).map_err(|_| {
         let place = layout.data().display();
-        Failure::not_found(format!("no development cluster found in {place}; run `hansard dev`, or specify its directory with --data"))
+        Failure::not_found(format!(
+            "no development cluster found in {place}; run `hansard dev`, or specify its directory with --data"
+        ))
     })?;
     let ports = serde_json::from_slice(&ports)?;
     let routers = match office_of(&layout, person, office)? {

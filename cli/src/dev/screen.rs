@@ -73,7 +73,8 @@ pub(super) fn quote(text: &str) {
 /// The cluster serves: where everything is, and what to type.
 pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration) {
     let styler = Styler::new();
-    let mut text = format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
+    let mut text =
+        format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
     for (number, router) in plan.routers.iter().enumerate() {
         let what =
             if number == 0 { "open in a browser and choose a demo user" } else { "open to sign in as another user" };
@@ -142,7 +143,8 @@ fn program() -> String {
 /// The offices serve: where their people are, and what to try.
 pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, took: Duration) {
     let (styler, flag) = (Styler::new(), layout.flag());
-    let mut text = format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
+    let mut text =
+        format!("\n{} after {:.1} s. Press Ctrl-C to stop.\n\n", styler.green("Hansard is ready"), took.as_secs_f64());
     for router in plan.routers.iter().filter(|router| Some(router.site) != burnt) {
         let what = format!("{}: sign in as {}", router.site, people_of(router.site).join(" or "));
         text.push_str(&format!("  {}  {}\n", styler.bold(&router.page_url()), styler.dim(&what)));

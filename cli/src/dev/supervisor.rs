@@ -238,7 +238,8 @@ impl Supervisor {
                 tokio::time::sleep(ready::POLL).await;
             }
             let log = layout.log(&name);
-            let _ = answer.send(Err(format!("{name} is running (pid {pid}) but is not ready yet; see {}", log.display())));
+            let _ =
+                answer.send(Err(format!("{name} is running (pid {pid}) but is not ready yet; see {}", log.display())));
         });
     }
 

@@ -139,7 +139,10 @@ impl Worker for Export {
         let written = block_in_place(|| lines.append(&text));
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, lines);
         written.map_err(|error| {
-            RecordError::Work(format!("cannot write to {}: {error}; check the free disk space and retry", self.folder.display()))
+            RecordError::Work(format!(
+                "cannot write to {}: {error}; check the free disk space and retry",
+                self.folder.display()
+            ))
         })
     }
 }

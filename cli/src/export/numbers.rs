@@ -1,4 +1,4 @@
-//! Checks that docs/evidence.md lists the numbers that entries are hashed with, which independent verifiers need; with
+//! Checks that docs/comply/entry-format.md lists the numbers that entries are hashed with, which independent verifiers need; with
 //! `HANSARD_GEN=1` it rewrites them.
 
 use std::fs;
@@ -21,7 +21,7 @@ fn list(rows: impl Iterator<Item = (u16, String)>) -> String {
 
 #[test]
 fn the_numbers_of_records_are_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/evidence.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/comply/entry-format.md");
     let page = fs::read_to_string(&path).unwrap();
     let variant = |action: &Action| snake(format!("{action:?}").split([' ', '{']).next().unwrap_or_default());
     let silent = Action::EXAMPLES.iter().filter(|action| action.kind().is_none());
@@ -40,5 +40,5 @@ fn the_numbers_of_records_are_up_to_date() {
     if std::env::var_os("HANSARD_GEN").is_some() {
         return fs::write(path, written).unwrap();
     }
-    assert!(written == page, "the numbers of docs/evidence.md are not what the code says; run `make gen`");
+    assert!(written == page, "the numbers of docs/comply/entry-format.md are not what the code says; run `make gen`");
 }

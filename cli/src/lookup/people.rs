@@ -113,7 +113,10 @@ pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<Strin
         Err(near) => near,
     };
     let made = client.resolve_person(&normalized(person)).await?;
-    eprintln!("note: {person:?} has never signed in; this will apply to the user who signs in with that name{}", near.question());
+    eprintln!(
+        "note: {person:?} has never signed in; this will apply to the user who signs in with that name{}",
+        near.question()
+    );
     Ok(made.id)
 }
 
@@ -145,10 +148,12 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestion
     match same.len() {
         0 => Ok(Err(near)),
         1 => Ok(Ok(same.remove(0))),
-        _ => {
-            Err(Failure::usage(format!("{person:?} matches {} users; use one of these ids: {}", same.len(), same.join(", ")))
-                .into())
-        }
+        _ => Err(Failure::usage(format!(
+            "{person:?} matches {} users; use one of these ids: {}",
+            same.len(),
+            same.join(", ")
+        ))
+        .into()),
     }
 }
 

@@ -122,7 +122,10 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "unpinned" => format!("unpinned {}", event.target_seq),
         "room_created" if !event.origin.is_empty() => format!("opened {}, a branch of {}", event.name, event.origin),
         "branch_linked" => {
-            format!("the conversation continued in {}: hansard room branch {} --join {}", event.name, event.room, event.branch)
+            format!(
+                "the conversation continued in {}: hansard room branch {} --join {}",
+                event.name, event.room, event.branch
+            )
         }
         "branch_rejoined" => "the original room is reachable again".to_owned(),
         "room_created" if event.name.is_empty() && event.visibility() == Visibility::Private => {

@@ -9,8 +9,9 @@ use super::duration;
 
 /// Parses a date, a date with a time, or RFC 3339. Without an offset it is local time.
 pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
-    let wrong =
-        || format!("invalid time {text:?}; use a format such as 2026-03-01, \"2026-03-01 12:30\" or 2026-03-01T12:30:00Z");
+    let wrong = || {
+        format!("invalid time {text:?}; use a format such as 2026-03-01, \"2026-03-01 12:30\" or 2026-03-01T12:30:00Z")
+    };
     let here = |time: NaiveDateTime| Local.from_local_datetime(&time).earliest().map(|time| time.to_utc());
     let day =
         || NaiveDate::parse_from_str(text, "%Y-%m-%d").ok().and_then(|day| day.and_hms_opt(0, 0, 0)).and_then(here);

@@ -61,7 +61,8 @@ mod tests {
         std::fs::write(toml.path(), file.iter().map(|name| format!("{name} = 1")).collect::<Vec<_>>().join("\n"))?;
         let env = env.iter().map(|name| (format!("HANSARD_{}", name.to_uppercase()), "2".to_owned()));
         let command = Flags::<T>::augment_args(Command::new("test").no_binary_name(true));
-        let matches = command.try_get_matches_from(flags.iter().map(|name| format!("--{}=3", name.replace('_', "-"))))?;
+        let matches =
+            command.try_get_matches_from(flags.iter().map(|name| format!("--{}=3", name.replace('_', "-"))))?;
         let settings: T = merge(Some(toml.path()), env, &Flags::<T>::from_arg_matches(&matches)?)?;
         Ok(serde_json::to_value(settings)?)
     }

@@ -21,8 +21,10 @@ impl SigningKey {
     pub(crate) fn load(path: &Path) -> Result<Self> {
         let pem = text::read(path).with_context(|| {
             let path = path.display();
-            format!("cannot read the signing key {path}; pass a key with --key, or the data directory of `hansard dev` \
-                 with --data")
+            format!(
+                "cannot read the signing key {path}; pass a key with --key, or the data directory of `hansard dev` \
+                 with --data"
+            )
         })?;
         let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is not a PEM private key", path.display()))?;
         anyhow::ensure!(pair.is_compatible(&PKCS_ED25519), "{} is not an Ed25519 key", path.display());

@@ -91,7 +91,10 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
         }
         KeyCommand::Vapid(FileArgs { file }) => {
             make_vapid(&file)?;
-            print::line(&format!("keep a copy of {}: changing the key invalidates all push subscriptions", file.display()))?;
+            print::line(&format!(
+                "keep a copy of {}: changing the key invalidates all push subscriptions",
+                file.display()
+            ))?;
         }
         KeyCommand::Check(args) => return check(&args),
         KeyCommand::Escrow(args) => {
@@ -146,13 +149,16 @@ fn check(args: &CheckArgs) -> Result<Exit> {
             print::line(&format!("  {} {does}{why}", key.id()))?;
         }
         if let Some(id) = needed.iter().flatten().find(|id| ring.keys().iter().all(|key| key.id() != **id)) {
-            return Err(Failure::usage(format!("{} does not contain key {id}, which the data needs", file.display())).into());
+            return Err(
+                Failure::usage(format!("{} does not contain key {id}, which the data needs", file.display())).into()
+            );
         }
         if first.as_ref().is_some_and(|first| *first != ring) {
             let (file, other) = (file.display(), args.files[0].display());
-            return Err(
-                Failure::usage(format!("{file} and {other} contain different keys; all nodes need the same file")).into()
-            );
+            return Err(Failure::usage(format!(
+                "{file} and {other} contain different keys; all nodes need the same file"
+            ))
+            .into());
         }
         first.get_or_insert(ring);
     }
@@ -172,8 +178,10 @@ fn random<const N: usize>() -> Result<[u8; N]> {
 /// Refuses to overwrite a file, which may be the only copy of a key.
 fn write_new(path: &Path, text: &str) -> Result<()> {
     if path.exists() {
-        let what =
-            format!("{} already exists; choose another file, or move it away if it is no longer needed", path.display());
+        let what = format!(
+            "{} already exists; choose another file, or move it away if it is no longer needed",
+            path.display()
+        );
         return Err(Failure::usage(what).into());
     }
     files::write_private(path, text.as_bytes())
@@ -193,8 +201,9 @@ fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
     };
     let given = given.lines().next().unwrap_or_default().trim().to_owned();
     if is_new && given.chars().count() < SHORTEST {
-        let what =
-            format!("the passphrase protects all messages and must have at least {SHORTEST} characters, such as four words");
+        let what = format!(
+            "the passphrase protects all messages and must have at least {SHORTEST} characters, such as four words"
+        );
         return Err(Failure::usage(what).into());
     }
     Ok(given)

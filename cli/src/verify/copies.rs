@@ -83,7 +83,8 @@ pub(super) fn is_housekeeping(kind: Kind) -> bool {
 impl RecordCopy {
     /// Opens the copy in the folder of one of a witness's logs; none if the folder has no tiles.
     pub(super) fn of_witness(log: &Path) -> Result<Option<Self>> {
-        let text = fs::read_to_string(log.join("checkpoint")).with_context(|| format!("cannot read {}", log.display()))?;
+        let text =
+            fs::read_to_string(log.join("checkpoint")).with_context(|| format!("cannot read {}", log.display()))?;
         if !log.join("tile").is_dir() {
             return Ok(None);
         }
@@ -163,7 +164,8 @@ impl RecordCopy {
         let shard = exported.origin.shard;
         let mut wrong = Vec::new();
         if let Some(index) = other {
-            wrong.push(format!("{shard}.jsonl, entry {index}: differs from the known entry: the history was rewritten"));
+            wrong
+                .push(format!("{shard}.jsonl, entry {index}: differs from the known entry: the history was rewritten"));
         } else if root.is_some() && exported.root.is_some() && root != exported.root {
             wrong.push(written_anew(shard, exported.end));
         }

@@ -242,9 +242,10 @@ impl Record<'_> {
                 self.report.losses.extend(restored::loss(&leaf.header, &leaf.body));
                 self.restored.push(statement);
             }
-            None => {
-                self.wrong(&place(&leaf.header), &format!("the restore entry does not identify the log that it continues; {ADVICE}"))
-            }
+            None => self.wrong(
+                &place(&leaf.header),
+                &format!("the restore entry does not identify the log that it continues; {ADVICE}"),
+            ),
         }
     }
 

@@ -43,7 +43,8 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
         if is_other || people.newest() != manifest.people {
             wrong.push(format!("{NAME} does not match the user data in the entries"));
         } else if !manifest.is_whole() {
-            let what = "user names, and the members of partially exported rooms, are reported by the cluster and not proved";
+            let what =
+                "user names, and the members of partially exported rooms, are reported by the cluster and not proved";
             report.unchecked.push(what.to_owned());
             if manifest.numbers.is_some() || !manifest.remarks.is_empty() {
                 let what = "production numbers, notes and tags were added by the exporter and are not proved";
@@ -55,8 +56,7 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
         }
     }
     if manifest.release != RELEASE && ["eml", "html", "rsmf"].iter().any(|name| folder.join(name).exists()) {
-        let what =
-            "the e-mail, HTML and RSMF files were written by another release and were not checked; rely on the JSON \
+        let what = "the e-mail, HTML and RSMF files were written by another release and were not checked; rely on the JSON \
              Lines files";
         report.unchecked.push(what.to_owned());
     }
@@ -95,7 +95,8 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
         }
     }
     if gone > 0 {
-        let what = "texts are missing and marked as erased, but this partial export does not contain the erasure entries";
+        let what =
+            "texts are missing and marked as erased, but this partial export does not contain the erasure entries";
         report.unchecked.push(format!("shard {shard}: {gone} {what}; request an export of the complete rooms"));
     }
     if earlier > 0 {

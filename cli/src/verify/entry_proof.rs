@@ -36,8 +36,7 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
         None => held.to_owned(),
     };
     if told.trim().is_empty() {
-        let what =
-            "does not contain the entry that it proves; pass the line that `hansard audit proof` printed with --line \
+        let what = "does not contain the entry that it proves; pass the line that `hansard audit proof` printed with --line \
              FILE";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
@@ -62,8 +61,7 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
     let candidates: BTreeSet<Verifier> = if history.has_keys() { history.keys().collect() } else { voters };
     let signers: Vec<&Verifier> = candidates.iter().filter(|key| note.is_signed_by(key)).collect();
     if candidates.is_empty() {
-        let what =
-            "does not contain its signing keys; pass the output of `hansard audit keys` with --known FILE";
+        let what = "does not contain its signing keys; pass the output of `hansard audit keys` with --known FILE";
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     if signers.len() <= most / 2 {

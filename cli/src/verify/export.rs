@@ -65,9 +65,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
         Report { records: manifest.shards.len(), rooms: manifest.last_seqs.len(), choice, ..Report::default() };
     match manifest.clone().counted(folder, &read_to) {
         Ok(counted) if counted == manifest => {}
-        Ok(_) => {
-            report.wrong.push("manifest.json does not match the files; request the export again".to_owned())
-        }
+        Ok(_) => report.wrong.push("manifest.json does not match the files; request the export again".to_owned()),
         Err(error) => report.wrong.push(format!("{error:#}; request the export again")),
     }
     let cluster = manifest.cluster.parse()?;

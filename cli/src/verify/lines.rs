@@ -65,8 +65,10 @@ struct Pass<'a, 'b> {
 /// It can't be read at all.
 pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
     let path = expected.path.clone();
-    let mut file =
-        BufReader::with_capacity(1 << 20, File::open(&path).with_context(|| format!("cannot open {}", path.display()))?);
+    let mut file = BufReader::with_capacity(
+        1 << 20,
+        File::open(&path).with_context(|| format!("cannot open {}", path.display()))?,
+    );
     let fill = std::mem::take(&mut expected.fill).into_iter();
     let mut pass = Pass {
         expected: &mut expected,
@@ -144,10 +146,7 @@ impl Pass<'_, '_> {
         if let Some((room, seq)) = header.room.zip(header.seq).filter(|_| self.expected.whole_rooms) {
             let next = self.rooms.entry(room).or_insert(1);
             if !header.follows(*next - 1) {
-                return Some(format!(
-                    "expected seq {next} of the room: {} entries are missing",
-                    seq.abs_diff(*next)
-                ));
+                return Some(format!("expected seq {next} of the room: {} entries are missing", seq.abs_diff(*next)));
             }
             *next = seq + 1;
         }

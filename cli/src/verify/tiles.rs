@@ -76,7 +76,10 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
     for index in 0..size.div_ceil(256) {
         let tile = Tile { level: 0, index, width: (size - index * 256).min(256) };
         let (Some(hashes), Some(bundle)) = (part(log, tile, Tile::path)?, part(log, tile, Tile::entries_path)?) else {
-            wrong(&format!("entries from {} onwards", index * 256), &format!("their tile or bundle is missing; {ADVICE}"));
+            wrong(
+                &format!("entries from {} onwards", index * 256),
+                &format!("their tile or bundle is missing; {ADVICE}"),
+            );
             return Ok(origin.cluster);
         };
         let (hashes, _) = hashes.as_chunks::<32>();
@@ -90,8 +93,7 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
             let later = leaves.split_off((before.size - tree.size()) as usize);
             tree.extend(&mut leaves);
             if tree.root() != before.root {
-                let what =
-                    "these entries differ from those signed earlier: the history was rewritten";
+                let what = "these entries differ from those signed earlier: the history was rewritten";
                 wrong(&format!("entries 0 to {}", before.size - 1), what);
             }
             leaves = later;

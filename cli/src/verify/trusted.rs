@@ -108,8 +108,7 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
             file(path, &mut found)?;
         }
         if found.history == History::default() {
-            let what =
-                "contains no checkpoint or key; pass a witness directory, an export, or a file from `hansard audit \
+            let what = "contains no checkpoint or key; pass a witness directory, an export, or a file from `hansard audit \
                  keys`";
             return Err(Failure::usage(format!("{} {what}", path.display())).into());
         }

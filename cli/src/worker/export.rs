@@ -128,7 +128,11 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     };
     let manifest = block_in_place(|| manifest.finish(&args.folder, &proved))?;
     let lines: u64 = manifest.shards.values().map(|part| part.lines).sum();
-    print::line(&format!("exported {lines} entries from {} rooms to {}", manifest.last_seqs.len(), args.folder.display()))?;
+    print::line(&format!(
+        "exported {lines} entries from {} rooms to {}",
+        manifest.last_seqs.len(),
+        args.folder.display()
+    ))?;
     if let Some((written, left_out)) = files {
         print::line(&format!("exported {written} files, omitted {left_out}"))?;
     }
@@ -174,9 +178,7 @@ async fn read_to_end(
             return Ok(ends);
         }
         if left == 0 {
-            eprintln!(
-                "note: {gone} texts are missing without a recorded erasure; `hansard audit verify` lists them"
-            );
+            eprintln!("note: {gone} texts are missing without a recorded erasure; `hansard audit verify` lists them");
             return Ok(ends);
         }
     }

@@ -38,8 +38,10 @@ impl FileKeeper {
             None | Some("") => false,
             Some(NO_SCANNER) => true,
             Some(other) => {
-                bail!("bad configuration: invalid scan value {other:?}; use `none`, or omit it and run `hansard worker \
-                     scan`")
+                bail!(
+                    "bad configuration: invalid scan value {other:?}; use `none`, or omit it and run `hansard worker \
+                     scan`"
+                )
             }
         };
         Ok(Self { name, files: Files::open(place).context("bad configuration: files")?, unscanned })

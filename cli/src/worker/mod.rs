@@ -50,11 +50,11 @@ pub(crate) enum WorkerCommand {
     /// Send e-mail digests of unread messages to inactive users.
     ///
     /// A digest shows how many messages are unread and where, but never their text. A user receives one digest per
-    /// absence. See docs/digest.md.
+    /// absence. See docs/operate/digest.md.
     Digest(Box<DigestArgs>),
     /// Send Web Push notifications to devices on which the web client is closed.
     ///
-    /// Push services receive no names, rooms or message text. See docs/push.md.
+    /// Push services receive no names, rooms or message text. See docs/operate/push.md.
     Push(Box<PushArgs>),
     /// Maintain a search index and answer search queries.
     ///
@@ -66,12 +66,12 @@ pub(crate) enum WorkerCommand {
     Files(Box<FilesArgs>),
     /// Scan attached files for viruses. Users cannot open a file until it is scanned.
     ///
-    /// To run this worker inside a node, use `hansard node --scan`. See docs/files.md.
+    /// To run this worker inside a node, use `hansard node --scan`. See docs/administer/virus-scanning.md.
     Scan(Box<ScanArgs>),
     /// Report a month's anonymous message counts by office, department, conversation type and hour.
     ///
     /// Every count covers at least ten users. Requires an approved scope from `hansard audit scope give
-    /// --figures-alone`. See docs/works-council.md.
+    /// --figures-alone`. See docs/comply/statistics.md.
     Figures(Box<FiguresArgs>),
     /// Show each worker's progress through the audit log.
     Cursors(Box<WorkerArgs>),
@@ -150,9 +150,7 @@ async fn forget(record: &Record, name: &str) -> Result<Exit> {
     let cursors = record.cursors().await?;
     let known: Vec<_> = cursors.into_iter().filter(|cursor| cursor.worker == name).collect();
     if known.is_empty() {
-        return Err(
-            Failure::not_found(format!("worker {name:?} not found; see `hansard worker cursors`")).into()
-        );
+        return Err(Failure::not_found(format!("worker {name:?} not found; see `hansard worker cursors`")).into());
     }
     for cursor in known {
         record.end_cursor(name, cursor.shard).await?;

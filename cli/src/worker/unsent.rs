@@ -134,7 +134,7 @@ mod tests {
     }
 
     // Promise files-stay-whole.
-    /// The bug `note-deletes-file` makes it fail; see docs/testing.md.
+    /// The bug `note-deletes-file` makes it fail; see docs/contribute/testing.md.
     #[tokio::test]
     async fn no_file_of_a_message_goes_by_what_a_copied_store_notes() {
         let folder = tempfile::tempdir().unwrap();

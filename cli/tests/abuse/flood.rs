@@ -15,7 +15,7 @@ use crate::{
 const SESSIONS: usize = 64;
 /// What each may have unanswered.
 const UNANSWERED: usize = 256;
-/// Slots of the table that maps rooms to shards; see docs/protocol.md and ARCHITECTURE.md.
+/// Slots of the table that maps rooms to shards; see docs/integrate/protocol.md and ARCHITECTURE.md.
 const SLOTS: usize = 4_096;
 
 /// A good token sends all that it may in many sessions, in a room of the shard that the honest talk in. Nobody but the

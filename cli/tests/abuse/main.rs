@@ -37,7 +37,7 @@ const GROWTH: u64 = 64 << 20;
 /// that the bound holds for a run of any length.
 const SMALL_CACHES: &str = "block_cache_bytes = 8388608\nwrite_buffer_bytes = 12582912\nlog_cache_bytes = 1048576";
 /// How much more it may have for a moment: the most that a pattern here can fill are the bodies of a router's unary calls,
-/// 4,096 of 64 KiB (docs/performance.md, Memory).
+/// 4,096 of 64 KiB (docs/load-test/performance.md, Memory).
 const PEAK: u64 = 256 << 20;
 /// Beyond this an honest ack is a failure, however slow the machine.
 const WORST: Duration = Duration::from_secs(5);

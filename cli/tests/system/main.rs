@@ -1,6 +1,6 @@
 //! The product as its users meet it: the real binary, real sockets, real processes.
 //!
-//! Every promise of `docs/promises.md` has tests, here or beside the code, that name it in a comment. A test that
+//! Every promise of `docs/contribute/promises.md` has tests, here or beside the code, that name it in a comment. A test that
 //! speaks to a router is written once, over [`harness::Conn`], and runs over gRPC and over WebSocket: `both!` makes
 //! the two.
 

@@ -178,7 +178,7 @@ fn people_sign_in_at_the_companys_provider_and_the_provider_signs_them_out() {
 // Promise sign-in-is-safe: People sign in by Google, Entra ID, Okta and Keycloak as these are set up by default.
 #[test]
 fn people_and_operators_come_in_by_the_defaults_of_each_vendor() {
-    // Beside each, what docs/sign-in.md has set for it.
+    // Beside each, what docs/administer/sign-in.md has set for it.
     for (vendor, settings, operator) in [
         ("google", ["--oidc-require", "hd=example.com"], false),
         ("entra", ["--person-claim", "oid"], true),

@@ -55,7 +55,8 @@ impl Target {
         sources: Vec<IpAddr>,
         tickets: impl FnOnce() -> Result<Arc<Tickets>, ClientError>,
     ) -> Result<Self, ClientError> {
-        let invalid = || ClientError::Invalid(format!("invalid address {address:?}: expected ws://host:port or wss://host:port"));
+        let invalid =
+            || ClientError::Invalid(format!("invalid address {address:?}: expected ws://host:port or wss://host:port"));
         let base = address.trim_end_matches('/').trim_end_matches(PATH);
         let uri: Uri = format!("{base}{PATH}").parse().map_err(|_| invalid())?;
         let host = uri.host().ok_or_else(invalid)?.trim_matches(['[', ']']);

@@ -80,7 +80,9 @@ impl Trunk {
         let state = shared.state.clone();
         let mut request = Request::new(poll_fn(move |context| lock(&state).poll_message(context).map(Some)));
         let bearer = format!("Bearer {}", self.credential).parse();
-        let bearer = bearer.map_err(|_| ClientError::Invalid("the trunk credential contains a line break or another invalid character".into()))?;
+        let bearer = bearer.map_err(|_| {
+            ClientError::Invalid("the trunk credential contains a line break or another invalid character".into())
+        })?;
         request.metadata_mut().insert("authorization", bearer);
         let mut client = Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
         client.ready().await.map_err(|error| ClientError::Unreachable(dial::causes(&error)))?;

@@ -30,9 +30,7 @@ pub enum LedgerError {
     #[error(transparent)]
     Codec(#[from] CodecError),
     /// Nobody but the node itself can have another key.
-    #[error(
-        "the new key of {0} is not signed with its previous key and may be forged: contact the node's operator"
-    )]
+    #[error("the new key of {0} is not signed with its previous key and may be forged: contact the node's operator")]
     NotFollowed(String),
     /// It is another cluster's.
     #[error(

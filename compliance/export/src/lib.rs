@@ -1,6 +1,6 @@
 //! Writes exports: lines, proofs, names, files, e-mails, pages and RSMF. Commands write an export to disk, and routers
 //! write it into an archive for the web client; both use this crate, so that no format is implemented twice.
-//! `docs/evidence.md` describes the formats.
+//! `docs/comply/export-formats.md` describes the formats.
 //!
 //! | module | writes |
 //! |---|---|

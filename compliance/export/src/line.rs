@@ -201,7 +201,7 @@ mod tests {
     fn who_reads_exports_by_the_documentation_knows_each_value() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = |path: &str| fs::read_to_string(root.join(path)).unwrap();
-        let (page, reader) = (read("docs/evidence.md"), read("tests/reader/export.py"));
+        let (page, reader) = (read("docs/comply/entry-format.md"), read("tests/reader/export.py"));
         // Content that is one empty value can be read if there is a value with this number.
         let values = (1..=u8::MAX).filter_map(|number| {
             let content = Content::decode(&[number, 0]).ok()?;
@@ -211,7 +211,7 @@ mod tests {
         let values: Vec<(u8, &str)> = values.collect();
         assert!(values.len() > 10, "{values:?}");
         for (number, name) in values {
-            assert!(page.contains(&format!("`{name}` {number}")), "docs/evidence.md: {name} {number}");
+            assert!(page.contains(&format!("`{name}` {number}")), "docs/comply/entry-format.md: {name} {number}");
             assert!(reader.contains(&format!("\"{name}\": {number}")), "tests/reader/export.py: {name} {number}");
         }
     }

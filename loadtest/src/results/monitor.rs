@@ -118,8 +118,9 @@ impl Monitor {
         let (started, mut tasks) = (SystemTime::now(), JoinSet::new());
         if let Some(address) = setup.prometheus {
             let listener = TcpListener::bind(address).await;
-            let listener =
-                listener.with_context(|| format!("cannot serve metrics on {address}; set --prometheus to a different address"))?;
+            let listener = listener.with_context(|| {
+                format!("cannot serve metrics on {address}; set --prometheus to a different address")
+            })?;
             let shared = shared.clone();
             tasks.spawn(prometheus::serve(listener, move || Exposition(&shared.state().collector).to_string()));
         }

@@ -81,7 +81,13 @@ impl fmt::Display for Exposition<'_> {
         let memory = workers().map(|(labels, worker)| (labels, worker.latest.rss_bytes));
         family(f, "worker_resident_memory_bytes", "gauge", "Resident memory of a worker", memory)?;
         let lag = workers().map(|(labels, worker)| (labels, worker.latest.lag.percentile_ms(99.0) / 1e3));
-        family(f, "worker_lag_seconds", "gauge", "The p99 delay of a worker in starting scheduled actions, over the last second", lag)
+        family(
+            f,
+            "worker_lag_seconds",
+            "gauge",
+            "The p99 delay of a worker in starting scheduled actions, over the last second",
+            lag,
+        )
     }
 }
 

@@ -53,7 +53,11 @@ impl fmt::Display for Summary<'_> {
 impl Summary<'_> {
     /// Most people sign in before anything counts, so this is where their connects are shown.
     fn phases(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<12}{:>11}{:>8}{:>12}{:>10}{:>9}", "PHASE", "DURATION", "COUNTED", "CONNECTS", "PER SEC", "P99")?;
+        writeln!(
+            f,
+            "{:<12}{:>11}{:>8}{:>12}{:>10}{:>9}",
+            "PHASE", "DURATION", "COUNTED", "CONNECTS", "PER SEC", "P99"
+        )?;
         for phase in &self.0.phases {
             let (name, span) = (printable(&phase.name), units::span(phase.totals.seconds));
             write!(f, "{name:<12}{span:>11}{:>8}", if phase.counts { "yes" } else { "no" })?;

@@ -46,7 +46,9 @@ impl std::str::FromStr for Secret {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let secret = (text.len() >= SECRET_BYTES).then(|| Self(text.to_owned()));
-        secret.ok_or_else(|| format!("the secret must have at least {SECRET_BYTES} characters; generate one with `openssl rand -hex 16`"))
+        secret.ok_or_else(|| {
+            format!("the secret must have at least {SECRET_BYTES} characters; generate one with `openssl rand -hex 16`")
+        })
     }
 }
 
@@ -113,7 +115,10 @@ pub(super) async fn establish(stream: TcpStream, secret: &Secret, side: Side) ->
         let version = env!("CARGO_PKG_VERSION");
         sender.send(&version).await?;
         let other: String = receiver.receive_at_most(PROOF_BYTES).await?;
-        ensure!(other == version, "the peer runs version {other}, but this process runs {version}; use the same binary on all machines");
+        ensure!(
+            other == version,
+            "the peer runs version {other}, but this process runs {version}; use the same binary on all machines"
+        );
         Ok((sender, receiver))
     };
     tokio::time::timeout(HANDSHAKE, handshake).await.context("the handshake timed out")?

@@ -44,7 +44,10 @@ pub(crate) async fn options(
     wire::send(&mut writer, format!("{}\r\n", place.head("OPTIONS")).as_bytes()).await?;
     let head = wire::answer(ResponseHead::read(&mut reader, "ICAP/")).await?;
     if head.status != 200 || !head.field("methods").is_some_and(|methods| methods.contains("RESPMOD")) {
-        return Err(Failure::Scanner(format!("the ICAP service does not accept files (RESPMOD): it responded with {:?}", head.first)));
+        return Err(Failure::Scanner(format!(
+            "the ICAP service does not accept files (RESPMOD): it responded with {:?}",
+            head.first
+        )));
     }
     let text = |name| head.field(name).unwrap_or_default().trim_matches('"').to_owned();
     // Some megabytes are no preview.

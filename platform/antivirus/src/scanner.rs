@@ -251,7 +251,12 @@ impl<C: Content> Content for ExactSizeContent<C> {
         let length = piece.as_ref().map_or(0, |piece| piece.len() as u64);
         match self.left.checked_sub(length) {
             Some(left) if piece.is_some() || left == 0 => self.left = left,
-            _ => return Err(io::Error::new(io::ErrorKind::InvalidData, "the file's size differs from its declared size")),
+            _ => {
+                return Err(io::Error::new(
+                    io::ErrorKind::InvalidData,
+                    "the file's size differs from its declared size",
+                ));
+            }
         }
         Ok(piece)
     }

@@ -90,7 +90,11 @@ pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Fai
 /// Reads so many bytes, and forgets them.
 pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure> {
     let came = tokio::io::copy(&mut reader.take(bytes), &mut tokio::io::sink()).await?;
-    if came == bytes { Ok(()) } else { Err(Failure::Scanner("connection closed in the middle of the response".to_owned())) }
+    if came == bytes {
+        Ok(())
+    } else {
+        Err(Failure::Scanner("connection closed in the middle of the response".to_owned()))
+    }
 }
 
 /// Sends a file and hears what is said of it, at the same time: who has seen enough says so and hangs up, and who sends it back does so while it

@@ -66,9 +66,7 @@ impl Directory {
         }
         let [entry] = &found[..] else {
             if found.len() > 1 {
-                tracing::warn!(
-                    "sign-in refused because two LDAP users have the same user name: check ldap_user_name"
-                );
+                tracing::warn!("sign-in refused because two LDAP users have the same user name: check ldap_user_name");
             }
             return Ok(None);
         };

@@ -52,7 +52,8 @@ impl ObjectsError {
             AlreadyExists { .. } | Precondition { .. } => Self::Exists(name),
             PermissionDenied { .. } | Unauthenticated { .. } => Self::Refused { place, name, why },
             _ if why.contains("x-amz-checksum") => {
-                let why = format!("{why}; if the store does not support these checksums, add &checksums=false to its URL");
+                let why =
+                    format!("{why}; if the store does not support these checksums, add &checksums=false to its URL");
                 Self::Refused { place, name, why }
             }
             _ => Self::Failed { place, name, why, silent },

@@ -63,7 +63,11 @@ fn bucket(rest: &str) -> Result<Location, String> {
             "endpoint" => endpoint = Some(decoded(value)?.trim_end_matches('/').to_owned()),
             "plaintext" if value == "true" => plaintext = true,
             "checksums" if value == "false" => checksums = false,
-            _ => return Err(format!("unknown option {key:?}; expected region, endpoint, plaintext=true or checksums=false")),
+            _ => {
+                return Err(format!(
+                    "unknown option {key:?}; expected region, endpoint, plaintext=true or checksums=false"
+                ));
+            }
         }
     }
     if let Some(endpoint) = &endpoint {

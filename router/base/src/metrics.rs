@@ -150,7 +150,11 @@ impl Metrics {
             to.register("frames_in", "Frames received from clients", metrics.frames_in.clone());
             to.register("frames_out", "Frames sent to clients", metrics.frames_out.clone());
             to.register("refusals", "Requests refused by the router", metrics.refusals.clone());
-            to.register("flood_messages", "Messages above the per-user flood threshold", metrics.flood_messages.clone());
+            to.register(
+                "flood_messages",
+                "Messages above the per-user flood threshold",
+                metrics.flood_messages.clone(),
+            );
             to.register("tokens_rejected", "Tokens rejected", metrics.rejected.clone());
             to.register("tokens_admitted", "Tokens accepted", metrics.admitted.clone());
             to.register("sign_ins_refused", "Failed sign-ins", metrics.sign_ins_refused.clone());
@@ -167,7 +171,11 @@ impl Metrics {
             to.register("hubs", "Followed rooms", metrics.hubs.clone());
             to.register("rings_bytes", "Bytes of entries cached for followers", metrics.rings_bytes.clone());
             to.register("feed_holes", "Gaps detected in room feeds", metrics.feed_holes.clone());
-            to.register("directory_age_seconds", "Time since the last revocation update", metrics.directory_age.clone());
+            to.register(
+                "directory_age_seconds",
+                "Time since the last revocation update",
+                metrics.directory_age.clone(),
+            );
             to.register("directory_revision", "Last received revision of meta", metrics.directory_revision.clone());
             to.register("jwks_failures", "Failed JWKS fetches", metrics.jwks_failures.clone());
             to.register("refusals_dropped", "Refusals missing from the audit log", metrics.refusals_dropped.clone());

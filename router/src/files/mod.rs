@@ -107,7 +107,11 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
             ("HEAD", [upload]) => uploads::tell(store, who, upload).await,
             ("DELETE", [upload]) => uploads::give_up(store, who, upload).await,
             ("GET" | "HEAD", [room, seq, place]) => downloads::read(edge, store, who, head, [room, seq, place]).await,
-            _ => Ok((StatusCode::METHOD_NOT_ALLOWED, "Method not allowed. See docs/files.md for the supported requests.\n").into_response()),
+            _ => Ok((
+                StatusCode::METHOD_NOT_ALLOWED,
+                "Method not allowed. See docs/integrate/file-api.md for the supported requests.\n",
+            )
+                .into_response()),
         }
     };
     let silent = || refuse::unavailable(reason::STORE_FAILED, "the file store is not responding: try again later");

@@ -137,7 +137,7 @@ where
             return Box::pin(async move { Ok(grpc.streaming(connect, request).await) });
         }
         let Some(method) = unary::method(request.uri().path()).map(str::to_owned) else {
-            let text = "no such method; see docs/protocol.md";
+            let text = "no such method; see docs/integrate/protocol-reference.md";
             let unknown = status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text);
             return Box::pin(ready(Ok(status::to_tonic(&unknown).into_http())));
         };

@@ -91,7 +91,8 @@ pub(super) async fn set_digest(cx: &Cx<'_>, asked: v1::SetDigestRequest) -> Resu
     let (after_hours, from, until) = (wanted.after_hours, wanted.quiet_from, wanted.quiet_until);
     let wish = DigestWish { off: wanted.off, after_hours: number(after_hours), quiet: (number(from), number(until)) };
     if !wish.is_possible() {
-        let text = format!("in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439");
+        let text =
+            format!("in `digest`, hours must be at most {MAX_AFTER_HOURS}, and minutes of the day must be 0 to 1439");
         return Err(field(reason::INVALID_ARGUMENT, "digest", text));
     }
     let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
@@ -106,7 +107,9 @@ pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> 
     let label = fields::line("label", &asked.label, 128)?;
     if let Some(unknown) = asked.scopes.iter().find(|scope| !Scopes::WORDS.contains(&scope.as_str())) {
         let unknown: String = unknown.chars().take(32).collect();
-        let text = format!("unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\"");
+        let text = format!(
+            "unknown value {unknown:?} in `scopes`; expected \"chat\", \"provision\", \"operate\" or \"trunk\""
+        );
         return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
     }
     let expires_s = fields::end("expires", asked.expires)?;
@@ -143,7 +146,8 @@ pub(super) async fn invite_guest(cx: &Cx<'_>, asked: v1::InviteGuestRequest) -> 
         let text = "a guest must be a new user and cannot be an operator: use CreateInvitation instead";
         return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
     }
-    let missing = || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire");
+    let missing =
+        || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: a guest account must expire");
     let ends = account_end(cx, "account_ends", Some(asked.account_ends.ok_or_else(missing)?))?;
     Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
 }
@@ -349,7 +353,13 @@ pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1:
             Deed::BelieveTime { time_us: time_us("what.believe_time.time", wanted.time)? }
         }
         // The others are asked for by calls of their own.
-        _ => return Err(field(reason::INVALID_ARGUMENT, "what", "`what` is missing or cannot be requested with this method")),
+        _ => {
+            return Err(field(
+                reason::INVALID_ARGUMENT,
+                "what",
+                "`what` is missing or cannot be requested with this method",
+            ));
+        }
     };
     Ok(v1::AskActResponse { act: act(cx, request, &AccountAction::AskAct(deed)).await? })
 }

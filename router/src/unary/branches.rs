@@ -16,11 +16,7 @@ use super::Cx;
 pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v1::BranchRoomResponse, Fault> {
     let (request, origin) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let named = (!asked.branch.is_empty()).then(|| asked.branch.parse::<RoomId>()).transpose().map_err(|_| {
-        field(
-            reason::INVALID_ARGUMENT,
-            "branch",
-            "`branch` must be empty, or an id from a `branch_linked` entry",
-        )
+        field(reason::INVALID_ARGUMENT, "branch", "`branch` must be empty, or an id from a `branch_linked` entry")
     })?;
     let target = match named {
         Some(branch) => Some(Target::Room(branch)),

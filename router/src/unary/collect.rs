@@ -168,7 +168,11 @@ pub(super) async fn list_collected(
 pub(super) async fn export(cx: &Cx<'_>, asked: v1::ExportMessagesRequest) -> Result<v1::ExportMessagesResponse, Fault> {
     let (why, messages) = (because(cx, asked.look)?, places(&asked.messages)?);
     if messages.is_empty() == asked.collection.is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "collection", "specify either `collection` or `messages`, but not both"));
+        return Err(field(
+            reason::INVALID_ARGUMENT,
+            "collection",
+            "specify either `collection` or `messages`, but not both",
+        ));
     }
     let (messages, what, next_page_token) = match asked.collection.is_empty() {
         true => (messages, "messages".to_owned(), String::new()),

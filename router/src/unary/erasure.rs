@@ -19,7 +19,11 @@ use super::{Cx, audit, social};
 pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     if fields::why(&asked.ground)?.trim().is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "ground", "`ground` is missing: an erasure requires a legal basis"));
+        return Err(field(
+            reason::INVALID_ARGUMENT,
+            "ground",
+            "`ground` is missing: an erasure requires a legal basis",
+        ));
     }
     let (place, after_seq) = asked.page_token.split_once('/').unwrap_or((&asked.page_token, "0"));
     let wrong = |_| Fault::from(fields::bad_page_token());

@@ -162,12 +162,13 @@ async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Sta
 /// The method, if it exists, the token's scopes allow it, and the notice does not stand in its way.
 async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
     let Some(method) = Method::find(path) else {
-        let known = "see docs/protocol.md for the available methods";
+        let known = "see docs/integrate/protocol-reference.md for the available methods";
         let text = format!("unknown method {:?}; {known}", path.chars().take(128).collect::<String>());
         return Err(status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text));
     };
     if !cx.who.scopes.allow(method.scope) {
-        let text = format!("this token's scopes do not allow {}: create a token with another scope, or sign in", method.path);
+        let text =
+            format!("this token's scopes do not allow {}: create a token with another scope, or sign in", method.path);
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     if !method.flags.before_notice {

@@ -36,7 +36,8 @@ pub(super) async fn unsubscribe(
     cx: &Cx<'_>,
     asked: v1::UnsubscribePushRequest,
 ) -> Result<v1::UnsubscribePushResponse, Fault> {
-    let wrong = |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
+    let wrong =
+        |_| field(reason::INVALID_ARGUMENT, "credential", "`credential` must be an id from ListPushSubscriptions");
     let credential = asked.credential.parse().map_err(wrong)?;
     commit(cx, &asked.request_id, PushAction::Unsubscribe { person: cx.who.person, credential }).await?;
     Ok(v1::UnsubscribePushResponse {})

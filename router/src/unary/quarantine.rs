@@ -38,7 +38,11 @@ pub(super) async fn release(cx: &Cx<'_>, asked: v1::ReleaseFileRequest) -> Resul
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let (seq, why) = (fields::seq("seq", asked.seq)?, fields::line("reason", &asked.reason, REASON)?.trim().to_owned());
     if why.is_empty() {
-        return Err(field(reason::INVALID_ARGUMENT, "reason", "`reason` is missing: explain why the file can be released"));
+        return Err(field(
+            reason::INVALID_ARGUMENT,
+            "reason",
+            "`reason` is missing: explain why the file can be released",
+        ));
     }
     let release =
         wire::ReleaseFile { request_id: bytes(request), room: bytes(room), seq, place: asked.file, reason: why };

@@ -13,7 +13,13 @@ pub(super) async fn ask(cx: &Cx<'_>, asked: v1::RescueOfficeRequest) -> Result<v
     let (request, v1::Rescue { office, gone }) =
         (fields::request(&asked.request_id)?, asked.rescue.unwrap_or_default());
     cx.only_operators()?;
-    let unnamed = || field(reason::INVALID_ARGUMENT, "rescue.office", "specify the office by its site name, as shown in the cluster status");
+    let unnamed = || {
+        field(
+            reason::INVALID_ARGUMENT,
+            "rescue.office",
+            "specify the office by its site name, as shown in the cluster status",
+        )
+    };
     let deed = Deed::Rescue { site: SiteName::new(&office).ok_or_else(unnamed)?, gone };
     Ok(v1::RescueOfficeResponse { act: account::act(cx, request, &AccountAction::AskAct(deed)).await? })
 }

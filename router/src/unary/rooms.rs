@@ -72,7 +72,11 @@ pub(super) async fn open_direct(
     let request = fields::request(&asked.request_id)?;
     let peer = fields::person("person", &asked.person)?;
     if peer == cx.who.person {
-        return Err(field(reason::DIRECT_WITH_SELF, "person", "you cannot open a direct message with yourself; `person` must be another user"));
+        return Err(field(
+            reason::DIRECT_WITH_SELF,
+            "person",
+            "you cannot open a direct message with yourself; `person` must be another user",
+        ));
     }
     exists(cx, peer).await?;
     claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;

@@ -73,5 +73,9 @@ fn due(cx: &Cx<'_>, name: &str, due_us: i64) -> Result<String, Fault> {
     if (1..=cx.edge.clock.now_us() + MAX_DAYS_AHEAD * 86_400 * 1_000_000).contains(&due_us) {
         return Ok(due_us.to_string());
     }
-    Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` must be a time at most {MAX_DAYS_AHEAD} days in the future")))
+    Err(field(
+        reason::INVALID_ARGUMENT,
+        name,
+        format!("`{name}` must be a time at most {MAX_DAYS_AHEAD} days in the future"),
+    ))
 }

@@ -348,7 +348,8 @@ impl Engine for RocksEngine {
         if property(&self.db, "rocksdb.background-errors")? > 0 {
             return Err(EngineError("a flush or compaction failed; see state/LOG".into()));
         }
-        let free = free_bytes(&self.dir).map_err(|error| EngineError(format!("cannot determine free disk space: {error}")))?;
+        let free =
+            free_bytes(&self.dir).map_err(|error| EngineError(format!("cannot determine free disk space: {error}")))?;
         let tables = property(&self.db, "rocksdb.live-sst-files-size")?;
         let held = free < self.reserve_bytes.saturating_add(tables.min(COMPACTED_BYTES));
         if self.held.swap(held, Ordering::Relaxed) != held {

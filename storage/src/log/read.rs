@@ -175,8 +175,7 @@ impl NodeLog {
                 Err(error) => return Err(error),
             }
         }
-        let what =
-            format!("cannot read log entry {index} of shard {}: {problem}; the disk is damaged", front.id);
+        let what = format!("cannot read log entry {index} of shard {}: {problem}; the disk is damaged", front.id);
         Err(io::Error::new(io::ErrorKind::InvalidData, what))
     }
 }

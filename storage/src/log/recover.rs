@@ -194,7 +194,10 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
         let got_some = chain.expected != before;
         let previous_says_next = number == survey.first_live || survey.headers[&(number - 1)].next;
         if got_some && !previous_says_next {
-            return Err(OpenError::damaged("a segment has records, but the previous segment does not link to it", path));
+            return Err(OpenError::damaged(
+                "a segment has records, but the previous segment does not link to it",
+                path,
+            ));
         }
         if number == survey.first_live || previous_says_next {
             end = (number, offset);

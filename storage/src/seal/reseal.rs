@@ -82,9 +82,7 @@ fn work(
         while let Some(start) = from {
             while !space.is_ample() {
                 if !std::mem::replace(&mut told, true) {
-                    tracing::warn!(
-                        "disk space is low; postponing re-encryption with the newest cluster key"
-                    );
+                    tracing::warn!("disk space is low; postponing re-encryption with the newest cluster key");
                 }
                 if waits(stop, LOOK) {
                     return Ok(());

@@ -1,5 +1,5 @@
 //! `hansard-chaos run`: real `hansard` processes in network namespaces, each node's data on a filesystem of its own, under
-//! faults that overlap; every client's history goes to `hansard-checker`. See docs/testing.md.
+//! faults that overlap; every client's history goes to `hansard-checker`. See docs/contribute/testing.md.
 
 mod args;
 mod beside;

@@ -1,5 +1,5 @@
 //! `hansard-failpoints`: a cluster of real processes that are crashed, failed and delayed at each point of `hansard-failpoint`, one
-//! after the other, while people talk. See docs/testing.md.
+//! after the other, while people talk. See docs/contribute/testing.md.
 
 mod args;
 mod check;

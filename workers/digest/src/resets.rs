@@ -73,7 +73,9 @@ impl Digest {
                     self.counters.sent.inc();
                     return Ok(());
                 }
-                SendOutcome::NotTaken(why) => tracing::warn!(%person, why, "mail server deferred a password reset e-mail"),
+                SendOutcome::NotTaken(why) => {
+                    tracing::warn!(%person, why, "mail server deferred a password reset e-mail")
+                }
                 SendOutcome::Unknown(why) => {
                     tracing::warn!(%person, why, "password reset e-mail delivery is unconfirmed; not retrying");
                     break;

@@ -107,7 +107,9 @@ impl Language {
     pub(crate) fn reminder_intro(self) -> &'static str {
         match self {
             Self::English => "This is a reminder about messages that you saved or were asked to confirm:",
-            Self::German => "dies ist eine Erinnerung an Nachrichten, die Sie gespeichert haben oder bestätigen sollen:",
+            Self::German => {
+                "dies ist eine Erinnerung an Nachrichten, die Sie gespeichert haben oder bestätigen sollen:"
+            }
         }
     }
 

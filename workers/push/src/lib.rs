@@ -80,7 +80,9 @@ impl Push {
 async fn retry<T, F: Future<Output = Result<T, RecordError>>>(call: impl Fn() -> F) -> Result<T, RecordError> {
     loop {
         match call().await {
-            Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "cluster is unreachable; delaying push notifications"),
+            Err(error @ RecordError::Unreachable { .. }) => {
+                tracing::warn!(%error, "cluster is unreachable; delaying push notifications")
+            }
             answer => return answer,
         }
         tokio::time::sleep(watch::POLL).await;

@@ -48,11 +48,7 @@ impl Counters {
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
             registry.register("pushes_sent", "Notifications accepted by a push service", self.sent.clone());
-            registry.register(
-                "pushes_failed",
-                "Failed push attempts and dropped notifications",
-                self.failed.clone(),
-            );
+            registry.register("pushes_failed", "Failed push attempts and dropped notifications", self.failed.clone());
             registry.register("pushes_expired", "Notifications sent to expired subscriptions", self.expired.clone());
         });
     }
@@ -145,11 +141,7 @@ impl Push {
                 }
                 Err(error) => {
                     self.counters.failed.inc();
-                    tracing::warn!(
-                        host,
-                        ?error,
-                        "cannot reach the push service: check the settings proxy and push_ca"
-                    );
+                    tracing::warn!(host, ?error, "cannot reach the push service: check the settings proxy and push_ca");
                 }
             }
         }

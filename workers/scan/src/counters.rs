@@ -44,11 +44,7 @@ impl Counters {
             let gauges = [
                 ("scan_waiting_messages", "Messages with files waiting for a virus scan", &self.waiting),
                 ("scan_oldest_waiting_seconds", "Longest current wait for a virus scan", &self.oldest),
-                (
-                    "scan_away_seconds",
-                    "How long no scanner has been reachable and passing its self-test",
-                    &self.away,
-                ),
+                ("scan_away_seconds", "How long no scanner has been reachable and passing its self-test", &self.away),
                 ("scan_signatures_age_seconds", "Age of the scanner's signatures", &self.signatures_age),
             ];
             for (name, help, gauge) in gauges {

@@ -117,7 +117,9 @@ impl FileScanner {
                     }
                     return Ok(());
                 }
-                Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "failed to record a scan result; retrying"),
+                Err(error @ RecordError::Unreachable { .. }) => {
+                    tracing::warn!(%error, "failed to record a scan result; retrying")
+                }
                 Err(error) => return Err(error),
             }
         }

@@ -242,10 +242,7 @@ mod tests {
 
     #[test]
     fn the_list_has_exactly_the_modules() {
-        assert_eq!(
-            found("lib.rs", "mod low;\nmod attic;"),
-            ["add `attic` to `floors`", "there is no module `high`"]
-        );
+        assert_eq!(found("lib.rs", "mod low;\nmod attic;"), ["add `attic` to `floors`", "there is no module `high`"]);
         assert_eq!(check(&Tree::of(&[("node/Cargo.toml", ""), ("storage/Cargo.toml", "")])).len(), 1);
     }
 }

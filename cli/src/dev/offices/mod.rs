@@ -95,7 +95,8 @@ impl Offices {
             return Ok(repair);
         }
         let speakers = talk::gather(&self.setup, sides).await;
-        let speakers = speakers.context("no link was blocked, because the demo users cannot connect (--quiet skips them)")?;
+        let speakers =
+            speakers.context("no link was blocked, because the demo users cannot connect (--quiet skips them)")?;
         fault();
         *traffic = Some(Talk::start(sides, speakers));
         Ok(format!("Demo users send messages on both sides: see `hansard dev`, or a browser.\n{repair}"))

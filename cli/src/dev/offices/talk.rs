@@ -28,8 +28,13 @@ const STALENESS: Duration = Duration::from_secs(5);
 /// How many events a page of history asks for.
 const PAGE: i32 = 1_000;
 
-const PHRASES: [&str; 5] =
-    ["Is the network down?", "We can still chat here.", "The build is green.", "Lunch, anybody?", "I'll review it now."];
+const PHRASES: [&str; 5] = [
+    "Is the network down?",
+    "We can still chat here.",
+    "The build is green.",
+    "Lunch, anybody?",
+    "I'll review it now.",
+];
 
 /// Somebody who writes into one room.
 pub(super) struct Speaker {

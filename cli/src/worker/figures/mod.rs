@@ -104,7 +104,9 @@ impl MonthTally<'_> {
         let is_same = |of| own.text(of) == other.text(of);
         match other.number(Attribute::Zone) == Some(Zone::Outside as i64) {
             true => "direct messages with external users",
-            false if is_same(Attribute::Office) && is_same(Attribute::Department) => "direct messages in the department",
+            false if is_same(Attribute::Office) && is_same(Attribute::Department) => {
+                "direct messages in the department"
+            }
             false => "direct messages with others",
         }
     }

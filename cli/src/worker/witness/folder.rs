@@ -54,7 +54,9 @@ impl Folder {
 
     async fn read(&self, name: &str) -> Result<Option<String>> {
         match self.0.read(name).await {
-            Ok(bytes) => Ok(Some(String::from_utf8(bytes.into()).with_context(|| format!("{name} is not valid UTF-8"))?)),
+            Ok(bytes) => {
+                Ok(Some(String::from_utf8(bytes.into()).with_context(|| format!("{name} is not valid UTF-8"))?))
+            }
             Err(ObjectsError::Missing(_)) => Ok(None),
             Err(error) => Err(error.into()),
         }

@@ -1,4 +1,4 @@
-//! What docs/messaging.md describes, by the commands that people type.
+//! What docs/use/command-line.md describes, by the commands that people type.
 
 mod calls;
 mod colleagues;

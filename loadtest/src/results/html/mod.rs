@@ -136,7 +136,8 @@ fn glance(run: &Results) -> Markup {
 
 fn servers(run: &Results, time: &Axis) -> Markup {
     if run.servers.is_empty() {
-        let why = markup!("<p class=card>Not measured: neither the server processes nor their metrics were accessible.</p>");
+        let why =
+            markup!("<p class=card>Not measured: neither the server processes nor their metrics were accessible.</p>");
         return section("Servers", "", [why]);
     }
     let tiles: Markup = run.costs.for_people().map(|(name, cost)| tile("", name, &cost, "")).collect();

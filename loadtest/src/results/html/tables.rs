@@ -143,7 +143,17 @@ pub(super) fn phases(run: &Results) -> Markup {
         ]
     });
     table(
-        ["<Phase", "Start", "?Duration", "?Sessions", "?Connect p99", "?Send p99", "?Deliveries/s", "Delivery p99", "Errors"],
+        [
+            "<Phase",
+            "Start",
+            "?Duration",
+            "?Sessions",
+            "?Connect p99",
+            "?Send p99",
+            "?Deliveries/s",
+            "Delivery p99",
+            "Errors",
+        ],
         rows,
     )
 }

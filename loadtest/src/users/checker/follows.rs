@@ -121,7 +121,8 @@ impl Follows {
         }
         let hidden: u64 = page.gaps.iter().map(|gap| (gap.to_seq + 1).saturating_sub(gap.from_seq)).sum();
         let absent = (page.to_seq + 1).saturating_sub(page.from_seq + hidden + page.events.len() as u64);
-        let example = || format!("the page with seqs {} to {} of room {room_id} is missing events", page.from_seq, page.to_seq);
+        let example =
+            || format!("the page with seqs {} to {} of room {room_id} is missing events", page.from_seq, page.to_seq);
         recorder.violation(Violation::Hole, absent, example);
     }
 
@@ -134,7 +135,8 @@ impl Follows {
             self.follows[index].cursor = seq;
         } else {
             let kind = if self.unskip(index, seq) { Violation::Reordered } else { Violation::Doubled };
-            let example = || format!("{} received seq {seq} of room {} after seq {cursor}", subject(person), event.room);
+            let example =
+                || format!("{} received seq {seq} of room {} after seq {cursor}", subject(person), event.room);
             recorder.violation(kind, 1, example);
             if kind == Violation::Doubled {
                 return None;
@@ -171,10 +173,16 @@ impl Follows {
                 }
                 let RoomState { id, head, digest: stored } = &self.rooms[room as usize];
                 if cursor < *head {
-                    let example = || format!("{} received room {id} only up to seq {cursor} of {head}", subject(person));
+                    let example =
+                        || format!("{} received room {id} only up to seq {cursor} of {head}", subject(person));
                     recorder.violation(Violation::Lost, head - cursor, example);
                 } else if digest != *stored && !has_hole {
-                    let example = || format!("{} received messages in room {id} that differ from the stored messages", subject(person));
+                    let example = || {
+                        format!(
+                            "{} received messages in room {id} that differ from the stored messages",
+                            subject(person)
+                        )
+                    };
                     recorder.violation(Violation::Lost, 1, example);
                 }
             }
@@ -207,7 +215,8 @@ impl Follows {
 
     fn count_hole(&self, person: u32, index: usize, seqs: Range<u64>, recorder: &mut Recorder) {
         let (id, from, to) = (self.room_id(self.room(index)), seqs.start, seqs.end - 1);
-        let example = || format!("{} missed seqs {from} to {to} of room {id}, but received later ones", subject(person));
+        let example =
+            || format!("{} missed seqs {from} to {to} of room {id}, but received later ones", subject(person));
         recorder.violation(Violation::Hole, seqs.end - from, example);
     }
 }

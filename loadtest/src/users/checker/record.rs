@@ -63,10 +63,18 @@ impl<'a> RoomAudit<'a> {
             let message = || format!("message {number} of {}", subject(person));
             match (seq.map(u64::from), self.stored.get(&(person, number)).copied()) {
                 (Some(acked), stored) if stored != Some(acked) => {
-                    self.note(Violation::Lost, 1, format!("{} was acked as seq {acked}, but is not stored there", message()));
+                    self.note(
+                        Violation::Lost,
+                        1,
+                        format!("{} was acked as seq {acked}, but is not stored there", message()),
+                    );
                 }
                 (None, Some(seq)) => {
-                    self.note(Violation::Forbidden, 1, format!("{} was refused, but is stored at seq {seq}", message()));
+                    self.note(
+                        Violation::Forbidden,
+                        1,
+                        format!("{} was refused, but is stored at seq {seq}", message()),
+                    );
                 }
                 _ => {}
             }

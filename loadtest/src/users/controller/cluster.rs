@@ -238,7 +238,10 @@ impl Cluster {
             }
         }
         for Router { ws, .. } in routers.iter().filter(|_| has_sockets) {
-            ensure!(!ws.is_empty(), "WebSocket users need the router addresses in --websocket; set it, or use --sockets 0");
+            ensure!(
+                !ws.is_empty(),
+                "WebSocket users need the router addresses in --websocket; set it, or use --sockets 0"
+            );
             let (sessions, mut events) = Sockets::new(ca_pem.clone(), Vec::new()).connect(ws).await?;
             let token = issuer.token("load-controller", "Load controller", TOKEN_LIFE);
             sessions.open(0, Hello { token, cursors: Vec::new(), agent: AGENT.to_owned() })?;
@@ -259,8 +262,7 @@ impl Cluster {
                 }
             };
             let answer = tokio::time::timeout(scenario.pace.patience.duration(), first_answer).await;
-            let advice =
-                || format!("cannot sign in at {ws}; check the address, --issuer-key, --issuer and --audience");
+            let advice = || format!("cannot sign in at {ws}; check the address, --issuer-key, --issuer and --audience");
             if !answer.with_context(advice)?.with_context(advice)? {
                 return Err(refusal(&format!("the cluster at {ws}")));
             }

@@ -22,9 +22,16 @@ use crate::{
 /// Refuses hooks that name a process which is not there to be killed.
 pub(super) fn check(scenario: &Scenario, cluster: &Cluster, dev: Option<&Dev>) -> Result<()> {
     for name in scenario.hooks.iter().filter_map(Hook::process) {
-        ensure!(dev.is_some(), "a hook can kill or restart {name} only with --dev; for other clusters, use a `run` command");
+        ensure!(
+            dev.is_some(),
+            "a hook can kill or restart {name} only with --dev; for other clusters, use a `run` command"
+        );
         let names: Vec<_> = cluster.servers()?.into_iter().map(|server| server.name).collect();
-        ensure!(names.iter().any(|one| one == name), "a hook refers to the unknown process {name}; available processes: {}", names.join(", "));
+        ensure!(
+            names.iter().any(|one| one == name),
+            "a hook refers to the unknown process {name}; available processes: {}",
+            names.join(", ")
+        );
     }
     Ok(())
 }

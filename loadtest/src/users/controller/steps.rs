@@ -49,7 +49,10 @@ async fn listen(
             Report::Receipts(more) => {
                 let mut by_room = receipts.borrow_mut();
                 for receipt in more {
-                    by_room.get_mut(receipt.room as usize).context("a worker reported a message in an unknown room")?.push(receipt);
+                    by_room
+                        .get_mut(receipt.room as usize)
+                        .context("a worker reported a message in an unknown room")?
+                        .push(receipt);
                 }
             }
             Report::Done(tally) => done.send(tally).await?,
@@ -113,7 +116,8 @@ impl Steps<'_> {
         let probes = self.take(Step::Check).await?.refused_probes;
         let messages = receipts.iter().flatten().filter(|receipt| receipt.seq.is_some()).count();
         if messages == 0 {
-            monitor.warn("No message was sent, so no delivery was checked. Add the action `write` to a [[habits]] table.");
+            monitor
+                .warn("No message was sent, so no delivery was checked. Add the action `write` to a [[habits]] table.");
         }
         let probes =
             if probes > 0 { format!("; {probes} unauthorised read attempts were refused") } else { String::new() };

@@ -58,7 +58,10 @@ impl Team {
             team.start_worker(listener.local_addr()?, &secret, sources)?;
         }
         if let Some(remote) = args.remote_workers {
-            eprintln!("hansard: waiting for {remote} remote workers; start each with `hansard load worker --controller {}`", listener.local_addr()?);
+            eprintln!(
+                "hansard: waiting for {remote} remote workers; start each with `hansard load worker --controller {}`",
+                listener.local_addr()?
+            );
         }
         let (count, deadline) = ((local + args.remote_workers.unwrap_or(0)) as usize, Instant::now() + GATHERING);
         let mut handshakes = JoinSet::new();
@@ -122,7 +125,8 @@ impl Team {
             let mut receiver = member.receiver.take().context("the worker already has a job")?;
             self.listeners.spawn(async move {
                 loop {
-                    let report = timeout(SILENCE, receiver.receive()).await.context("the worker stopped responding").flatten();
+                    let report =
+                        timeout(SILENCE, receiver.receive()).await.context("the worker stopped responding").flatten();
                     let is_last = report.is_err();
                     if forward.send((name.clone(), report)).await.is_err() || is_last {
                         return;

@@ -1,4 +1,4 @@
-//! Scenario files, and the ready ones. docs/load-scenarios.md is their reference.
+//! Scenario files, and the ready ones. docs/load-test/scenarios.md is their reference.
 
 #[cfg(test)]
 mod tests;
@@ -80,7 +80,9 @@ impl Source {
 /// The text of a scenario that is built in.
 pub(crate) fn ready(name: &str) -> Result<&'static str> {
     let text = READY.iter().find(|ready| ready.0 == name).map(|ready| ready.1);
-    text.with_context(|| format!("unknown scenario {name}; built-in scenarios: {}", READY.map(|ready| ready.0).join(", ")))
+    text.with_context(|| {
+        format!("unknown scenario {name}; built-in scenarios: {}", READY.map(|ready| ready.0).join(", "))
+    })
 }
 
 /// Who does what, and when.

@@ -47,9 +47,7 @@ impl FromStr for Span {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let span = microseconds(text).filter(|span| *span >= 1_000).map(Self);
-        span.ok_or_else(|| {
-            format!("invalid duration {text:?}: expected 1ms to 168h, such as 250ms, 90s, 1.5m or 8h")
-        })
+        span.ok_or_else(|| format!("invalid duration {text:?}: expected 1ms to 168h, such as 250ms, 90s, 1.5m or 8h"))
     }
 }
 
@@ -89,7 +87,9 @@ impl TryFrom<toml::Value> for Moment {
             Some(number) => number.trim().parse().ok().filter(|n| (0.0..=100.0).contains(n)).map(Self::Percent),
             None => microseconds(&text).map(Self::Microseconds),
         };
-        moment.ok_or_else(|| format!("invalid time offset {text:?}: expected a duration or a percentage, such as 30s, 2m or 40%"))
+        moment.ok_or_else(|| {
+            format!("invalid time offset {text:?}: expected a duration or a percentage, such as 30s, 2m or 40%")
+        })
     }
 }
 

@@ -29,7 +29,10 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
     ensure!(offices.iter().any(|office| office.share.0 > 0.0), "[[offices]]: at least one share must be above 0");
     for office in offices {
         let name = &office.name;
-        ensure!((-14.0..=14.0).contains(&office.utc_offset), "office {name}: utc_offset must be between -14 and 14 hours");
+        ensure!(
+            (-14.0..=14.0).contains(&office.utc_offset),
+            "office {name}: utc_offset must be between -14 and 14 hours"
+        );
     }
     scenario.day.as_ref().map(check_day).transpose().context("[day]")?;
 
@@ -64,7 +67,10 @@ pub(super) fn check(scenario: &Scenario) -> Result<()> {
         ensure!(ramp.online.is_some() || ramp.activity.is_some(), "[[ramps]]: set online, activity, or both");
         ensure!(ramp.activity.is_none_or(|activity| activity.0 <= 1_000.0), "[[ramps]]: activity must be at most 1000");
     }
-    ensure!(ramps.is_sorted_by_key(|ramp| ramp.at.within(*duration)), "[[ramps]]: the tables must be in chronological order");
+    ensure!(
+        ramps.is_sorted_by_key(|ramp| ramp.at.within(*duration)),
+        "[[ramps]]: the tables must be in chronological order"
+    );
     for storm in storms {
         within("storms", storm.at)?;
         if let Some(name) = &storm.office {
@@ -86,7 +92,10 @@ fn check_day(day: &Day) -> Result<()> {
     let hours = (day.work[1].0 - day.work[0].0).rem_euclid(24.0);
     ensure!(hours > 0.0, "work must begin and end at different times");
     let spread = day.spread.map_or(0.0, |spread| spread.hours());
-    ensure!(2.0 * spread < hours.min(24.0 - hours), "spread must be less than half of both the working and the non-working hours");
+    ensure!(
+        2.0 * spread < hours.min(24.0 - hours),
+        "spread must be less than half of both the working and the non-working hours"
+    );
     Ok(())
 }
 

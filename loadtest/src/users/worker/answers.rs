@@ -53,7 +53,9 @@ impl Crowd {
             View::Other => match frame.decode()? {
                 Some(Frame::Welcome(_)) => self.on_welcome(person, now),
                 Some(Frame::Followed(followed)) => {
-                    if let Some(follow) = self.follows.permit(person, &followed.room, "a subscription to the events", &mut self.recorder) {
+                    if let Some(follow) =
+                        self.follows.permit(person, &followed.room, "a subscription to the events", &mut self.recorder)
+                    {
                         self.on_followed(person, follow, now);
                     }
                 }
@@ -140,7 +142,9 @@ impl Crowd {
             return Ok(());
         }
         match kind {
-            Kind::Join => bail!("{} cannot join room {}: {}", subject(person), self.follows.room_id(room), self.trouble),
+            Kind::Join => {
+                bail!("{} cannot join room {}: {}", subject(person), self.follows.room_id(room), self.trouble)
+            }
             Kind::Send => self.receipts.push(Receipt { room, person, number, seq: None }),
             _ => {}
         }

@@ -77,7 +77,8 @@ impl Crowd {
         self.receipts.extend(receipt.seq.map(|_| receipt));
         match outcome {
             Ok(is_intact) => {
-                let example = || format!("a file uploaded by {} was different when downloaded", subject(receipt.person));
+                let example =
+                    || format!("a file uploaded by {} was different when downloaded", subject(receipt.person));
                 self.recorder.violation(Violation::Lost, u64::from(!is_intact), example);
             }
             Err((operation, error)) => self.recorder.error(operation, error.reason().unwrap_or(&error.to_string())),

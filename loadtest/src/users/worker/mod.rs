@@ -68,7 +68,9 @@ async fn synchronise(sender: &mut Sender, receiver: &mut Receiver) -> Result<Clo
     for _ in 0..CLOCK_SAMPLES {
         let asked = clock.now();
         sender.send(&Report::WhatTime).await?;
-        let Order::Time(time) = receiver.receive().await? else { bail!("the controller did not answer the clock synchronisation request") };
+        let Order::Time(time) = receiver.receive().await? else {
+            bail!("the controller did not answer the clock synchronisation request")
+        };
         best = std::cmp::min_by_key(best, Offset::measure(asked, time, clock.now()), |offset| offset.uncertainty);
     }
     sender.send(&Report::Ready(best)).await?;

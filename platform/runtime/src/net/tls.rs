@@ -293,6 +293,8 @@ pub(super) fn holder_of(chain: Option<&[CertificateDer<'_>]>) -> io::Result<Hold
         (None, _) => Err(refused(
             "the client's certificate names no role; it needs node.hansard.internal, router.hansard.internal or worker.hansard.internal as a DNS name",
         )),
-        (Some(_), Some(_)) => Err(refused("the client's certificate names several roles; use a separate certificate for each role")),
+        (Some(_), Some(_)) => {
+            Err(refused("the client's certificate names several roles; use a separate certificate for each role"))
+        }
     }
 }

@@ -134,8 +134,10 @@ pub enum ConfigError {
     #[error("invalid zone {0:?}: expected inside, or dmz for a router that also serves external users")]
     Zone(String),
     /// `advertise_ws` is not a WebSocket URL that clients can dial.
-    #[error("invalid advertise_ws \"{0}\": expected ws://HOST:PORT/v1/connect, or wss://HOST:PORT/v1/connect if clients \
-         connect over TLS")]
+    #[error(
+        "invalid advertise_ws \"{0}\": expected ws://HOST:PORT/v1/connect, or wss://HOST:PORT/v1/connect if clients \
+         connect over TLS"
+    )]
     WebSocketUrl(String),
     /// The sign-in settings are unusable or unsafe.
     #[error(transparent)]

@@ -91,8 +91,10 @@ pub enum SignInError {
     )]
     EveryTenant(String),
     /// An issuer where everybody in the world has an account.
-    #[error("anyone can create an account at {GOOGLE}: restrict sign-in to your domain, as in oidc_require = \
-         [\"hd=example.com\"]")]
+    #[error(
+        "anyone can create an account at {GOOGLE}: restrict sign-in to your domain, as in oidc_require = \
+         [\"hd=example.com\"]"
+    )]
     Everybody,
     /// An entry of `oidc_require` is not of the form `claim=value`.
     #[error("invalid oidc_require entry {0:?}: expected claim=value, such as hd=example.com")]

@@ -119,7 +119,8 @@ impl Directory {
     /// # Errors
     /// When no node has been reached yet.
     pub fn cluster(&self) -> Result<(ClusterId, Vec<ClusterId>), Status> {
-        let unknown = || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not connected to the cluster yet");
+        let unknown =
+            || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not connected to the cluster yet");
         self.read().cluster().cloned().ok_or_else(unknown)
     }
 

@@ -23,8 +23,9 @@ pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
 async fn read_all(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
     let (mut chunks, mut whole, mut length) = (body.into_data_stream(), Vec::new(), 0);
     while let Some(chunk) = chunks.next().await {
-        let chunk =
-            chunk.map_err(|error| refuse::frame(reason::INVALID_ARGUMENT, format!("cannot read the request body: {error}")))?;
+        let chunk = chunk.map_err(|error| {
+            refuse::frame(reason::INVALID_ARGUMENT, format!("cannot read the request body: {error}"))
+        })?;
         length += chunk.len();
         if length <= limit {
             whole.extend_from_slice(&chunk);

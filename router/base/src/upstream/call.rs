@@ -31,7 +31,8 @@ use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
 /// What people are told of an unknown outcome.
-const UNKNOWN: &str = "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
+const UNKNOWN: &str =
+    "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
 
 /// How a failed attempt ended, which decides whether to retry.
 #[derive(Debug)]

@@ -421,7 +421,10 @@ impl Auth {
         let who = Principal { operator: true, ..holder.principal() };
         // A cluster that cannot record this yet still admits the person.
         if let Err(status) = upstream.call(Some(&who), Target::Meta, call).await {
-            tracing::debug!(message = status.message, "failed to record an operator role granted by the identity provider");
+            tracing::debug!(
+                message = status.message,
+                "failed to record an operator role granted by the identity provider"
+            );
         }
     }
 

@@ -56,16 +56,18 @@ pub(super) async fn take_over(
             // An invited person has this user name. Use the id instead: directory users sign in through LDAP, whatever
             // their user name is here.
             Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
-                tracing::warn!(
-                    "an LDAP user's name is already in use; using their id as the user name"
-                );
+                tracing::warn!("an LDAP user's name is already in use; using their id as the user name");
                 user_name = &person.id;
             }
             Err(refused) if met_another(&refused) => {}
             Err(refused) => return Err(refused),
         }
     }
-    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed concurrently; try again"))
+    Err(status::new(
+        Code::ResourceExhausted,
+        reason::OVERLOADED,
+        "the account is being changed concurrently; try again",
+    ))
 }
 
 /// Locks out a person who is no longer in the directory. Their messages and name stay; their user name is released.
@@ -91,7 +93,11 @@ pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) 
             done => return done.map(drop),
         }
     }
-    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed concurrently; try again"))
+    Err(status::new(
+        Code::ResourceExhausted,
+        reason::OVERLOADED,
+        "the account is being changed concurrently; try again",
+    ))
 }
 
 fn met_another(refused: &Status) -> bool {

@@ -82,7 +82,8 @@ impl Ldap {
         let id = claimant.as_ref().map_or_else(|| name.to_lowercase(), |claimant| claimant.person().id.clone());
         let (account, most) = (format!("ldap {id}"), self.wrong_passwords);
         if let Some(wait) = identity.accounts().count_guess(&account, address, false, most).await? {
-            let text = "too many wrong passwords: wait before trying again, or the company directory may lock the account";
+            let text =
+                "too many wrong passwords: wait before trying again, or the company directory may lock the account";
             return Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait));
         }
         let Some(claimant) = claimant else { return Ok(None) };

@@ -54,7 +54,10 @@ impl Scim<'_> {
         let Err(refused) = self.change(self.draw(), &link).await else { return Ok(true) };
         if !is_new {
             // The id is unchanged and the request is about something else, so it must not fail.
-            tracing::warn!(why = refused.message, "failed to link a user to their directory id; they cannot sign in with it");
+            tracing::warn!(
+                why = refused.message,
+                "failed to link a user to their directory id; they cannot sign in with it"
+            );
             return Ok(true);
         }
         let not_alone = [Refusal::SecondPerson, Refusal::IsOperator];

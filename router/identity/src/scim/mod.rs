@@ -274,7 +274,11 @@ fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
     if seen.is_empty() || seen.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
         return Ok(());
     }
-    Err(Refused { status: 412, kind: None, detail: format!("the resource has changed: its current version is {version}") })
+    Err(Refused {
+        status: 412,
+        kind: None,
+        detail: format!("the resource has changed: its current version is {version}"),
+    })
 }
 
 /// A URL's parameters.

@@ -65,7 +65,9 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
 /// Refuses operations that remove a required attribute.
 pub(super) fn check_stays(operations: &[Operation], attribute: &str) -> Result<(), Refused> {
     match operations.iter().any(|one| one.op == Op::Remove && one.path.is(attribute)) {
-        true => Err(Refused::bad("mutability", format!("`{attribute}` is required: it can be replaced but not removed"))),
+        true => {
+            Err(Refused::bad("mutability", format!("`{attribute}` is required: it can be replaced but not removed")))
+        }
         false => Ok(()),
     }
 }

@@ -106,11 +106,12 @@ pub(crate) fn check_new(password: &str, user_name: &str) -> Result<(), Status> {
     if characters.len() < 5
         || (name.len() > 3 && password.to_lowercase().contains(&name) && password.len() < 2 * name.len() + 4)
     {
-        return refused("this password is too easy to guess: choose one that is more varied and not based on your name".to_owned());
+        return refused(
+            "this password is too easy to guess: choose one that is more varied and not based on your name".to_owned(),
+        );
     }
     if is_common(password) {
-        let text =
-            "this password is too common: choose another one; a sentence is easy to remember";
+        let text = "this password is too common: choose another one; a sentence is easy to remember";
         return refused(text.to_owned());
     }
     Ok(())

@@ -83,7 +83,10 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
 
 async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, HeldCredential), Status> {
     let over = || {
-        refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this invitation has expired or was already used: ask for a new one")
+        refuse::unauthenticated(
+            reason::SIGN_IN_REFUSED,
+            "this invitation has expired or was already used: ask for a new one",
+        )
     };
     let secret = bearer(headers).and_then(Secret::read).ok_or_else(over)?;
     let held = sign_in.identity.accounts().by_secret(&secret).await?;

@@ -61,8 +61,7 @@ impl FromRequest<Arc<SignIn>> for OwnPageRequest {
 impl OwnPageRequest {
     /// What the page has sent.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
-        let wrong =
-            |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
+        let wrong = |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
         serde_json::from_slice(&self.body).map_err(wrong)
     }
 

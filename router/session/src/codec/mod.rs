@@ -110,8 +110,9 @@ impl Codec {
                 if let Some(proposal) = hot::read_send(bytes).and_then(|send| proposals::send_of(&send)) {
                     return Ok(ClientFrame::Send(proposal));
                 }
-                let malformed =
-                    |error| FrameFault::Malformed(format!("invalid protobuf frame: {error}"), FrameIds::of_proto(bytes));
+                let malformed = |error| {
+                    FrameFault::Malformed(format!("invalid protobuf frame: {error}"), FrameIds::of_proto(bytes))
+                };
                 ConnectRequest::decode(bytes).map_err(malformed)
             }
             Self::Json => {

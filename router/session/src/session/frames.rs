@@ -73,7 +73,8 @@ impl Open {
             Err(fault) => return refused("", &follow.room, fault.into(), out),
         };
         if !self.follows.start(room, follow.after_seq, follow.from_now, out) {
-            let text = format!("a session can follow at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
+            let text =
+                format!("a session can follow at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
             let limit = [("limit", MAX_FOLLOWS.to_string())];
             let status = status::with_metadata(Code::ResourceExhausted, reason::TOO_MANY_FOLLOWS, text, limit);
             refused("", &follow.room, Fault::Here(status), out);
@@ -146,7 +147,8 @@ impl Open {
 fn set_presence(presence: &SetPresence, out: &mut Vec<Effect>) {
     match Availability::try_from(presence.availability) {
         Ok(Availability::Unspecified) | Err(_) => {
-            let fault = field(reason::INVALID_ARGUMENT, "availability", "`availability` is missing or has an unknown value");
+            let fault =
+                field(reason::INVALID_ARGUMENT, "availability", "`availability` is missing or has an unknown value");
             refused("", "", fault, out);
         }
         Ok(availability) => out.push(Effect::Presence {

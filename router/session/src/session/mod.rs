@@ -137,7 +137,10 @@ impl Session {
             State::New(_) => self.on_first(frame, out),
             State::Admitting(_) => self.end(Some(early()), None, out),
             State::Open(_) if matches!(frame, connect_request::Frame::Hello(_)) => {
-                let twice = refuse::frame(reason::FRAME_OUT_OF_ORDER, "`hello` is only allowed as the first frame of a session");
+                let twice = refuse::frame(
+                    reason::FRAME_OUT_OF_ORDER,
+                    "`hello` is only allowed as the first frame of a session",
+                );
                 self.end(Some(twice), None, out);
             }
             State::Open(open) => match paced(&mut self.bucket, open, cost(&frame), now) {

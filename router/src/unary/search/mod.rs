@@ -111,11 +111,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
     let mentions = if asked.mentions_me || typed.mentions_me { mentions(cx).await? } else { Vec::new() };
     let is_empty = typed.phrases.is_empty() && senders.is_empty() && wanted.is_empty() && mentions.is_empty();
     if is_possible && is_empty && !typed.has_file && from_us.is_none() && until_us.is_none() {
-        return Err(field(
-            reason::INVALID_ARGUMENT,
-            "text",
-            "the search is empty: specify `text` or a filter",
-        ));
+        return Err(field(reason::INVALID_ARGUMENT, "text", "the search is empty: specify `text` or a filter"));
     }
     let search = Search {
         phrases: typed.phrases,

@@ -7,7 +7,7 @@ use hansard_antivirus::fuzzing::is_plainly_packed;
 use crate::target::{Seen, Target, Verdict};
 
 pub(super) const TARGETS: [Target; 1] = [Target::new("files/containers", samples, containers)
-    // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/files.md states.
+    // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/administer/unscannable-files.md states.
     .allowed(81 << 20, 64)];
 
 /// Archives, e-mails and documents that their usual programs have made. They are stored with all bits turned.
