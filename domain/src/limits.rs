@@ -215,9 +215,9 @@ pub const SCOPE_LIFE_US: i64 = 400 * 24 * 3_600 * 1_000_000;
 pub const MAX_GONE: usize = 500;
 /// Bytes in the encoded list of erased seqs.
 pub const MAX_GONE_BYTES: usize = 10 * MAX_GONE;
-/// The erasure of a profile history continues in `meta`. Its answers name an entry there by its index plus this number,
+/// The answer to an erasure names an entry that is in no room by its index in the audit log plus this number,
 /// which is above every seq and exact in JavaScript.
-pub const PROFILE_ENTRY_BASE: u64 = 1_000_000_000_000_000;
+pub const ENTRY_BASE: u64 = 1_000_000_000_000_000;
 /// Slots in the table that maps rooms and users to shards. 12 bits give many more slots than any cluster has shards.
 pub const SLOTS: usize = 4_096;
 /// Shards of a cluster, besides meta.

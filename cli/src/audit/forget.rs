@@ -47,8 +47,10 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
             break step.face_held;
         }
     };
-    let profile = request.person.parse().ok().map(|person| RoomId::of_profile(person).to_string());
-    rooms.retain(|room, done| Some(room) != profile.as_ref() || *done != EraseMessagesResponse::default());
+    let person = request.person.parse()?;
+    let is_internal =
+        |room: RoomId| [RoomId::of_profile(person), RoomId::of_first_level(person, room.slot())].contains(&room);
+    rooms.retain(|room, done| !room.parse().is_ok_and(is_internal) || *done != EraseMessagesResponse::default());
     for (room, done) in &rooms {
         if options.output == Output::Json {
             let act = done.act.as_ref().map(|act| &act.id);

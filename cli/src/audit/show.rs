@@ -7,7 +7,7 @@ use hansard_client::v1::{
     RecordHit, Retention, ScopeState, ScopedRoom, TalkEntry, least_time::Of as LeastOf, retention::Of,
 };
 use hansard_client::{Client, Message, Name};
-use hansard_domain::limits::PROFILE_ENTRY_BASE;
+use hansard_domain::limits::ENTRY_BASE;
 use prost_types::{Duration, Timestamp};
 
 use crate::connect::ConnectArgs;
@@ -62,7 +62,7 @@ pub(crate) fn at_least(least: &KeepAtLeast) -> String {
 
 pub(super) fn seqs(seqs: &[u64]) -> String {
     let name = |seq: &u64| {
-        seq.checked_sub(PROFILE_ENTRY_BASE).map_or_else(|| seq.to_string(), |index| format!("profile entry {index}"))
+        seq.checked_sub(ENTRY_BASE).map_or_else(|| seq.to_string(), |index| format!("audit log entry {index}"))
     };
     seqs.iter().map(name).collect::<Vec<_>>().join(", ")
 }

@@ -37,7 +37,7 @@ pub(super) struct ErasedMessages {
     pub(super) ground: Option<String>,
 }
 
-/// Texts that were held for review and never released, and that one entry has erased. In `meta`: profile entries.
+/// Texts that were held for review and never released, and that one entry has erased. Also other entries outside rooms.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(expecting = "struct Unsaid")] // What errors about a damaged file call it.
 pub(super) struct ErasedHeldTexts {
@@ -77,11 +77,12 @@ pub(super) async fn between(
                     ground: Some(ground),
                 });
             }
-            if !matches!(entry.header.kind, Kind::Erased | Kind::Expired | Kind::UnsaidErased) {
+            if !matches!(entry.header.kind, Kind::Erased | Kind::Expired | Kind::UnsaidErased | Kind::EntryErased) {
                 continue;
             }
             let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
-            let (Some(seqs), ground) = (content.gone, content.reason) else { continue };
+            let target = entry.header.target.map(|index| index.to_string());
+            let (Some(seqs), ground) = (content.gone.or(target), content.reason) else { continue };
             match entry.header.room {
                 Some(room) => gone.push(ErasedMessages { room: room.to_string(), seqs, ground }),
                 None => unsaid.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),

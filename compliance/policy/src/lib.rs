@@ -96,6 +96,7 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::NoteLease { .. }
             | Action::ForgetMarks {}
             | Action::EraseUnsaid { .. }
+            | Action::EraseEntry { .. }
             | Action::JudgeFile { .. }
             | Action::Review { .. }
             | Action::ReleaseFile { .. }

@@ -247,6 +247,11 @@ impl RoomId {
         Self(digest(b"hansard profile history", &[&person.0])).in_slot(person.slot())
     }
 
+    /// The id by which an erasure addresses a user's texts of feature level 1 in the shard of `slot`. No room has it.
+    pub fn of_first_level(person: PersonId, slot: u16) -> Self {
+        Self(digest(b"hansard first level", &[&person.0])).in_slot(slot)
+    }
+
     /// The id of the direct room of two people, whoever asks first.
     pub fn derive_direct(cluster: ClusterId, a: PersonId, b: PersonId) -> Self {
         let room = Self(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0]));

@@ -267,6 +267,8 @@ kinds! {
     /// A room's name or topic is repeated, so that the entry that first set it can expire. Its entry is `renamed` or
     /// `topic`.
     Restated = 213, "restated";
+    /// The content of the target, a refusal or a claim of feature level 1, was erased.
+    EntryErased = 214, "entry_erased";
     /// The push worker has another key, or posts to other push services.
     PushSenderSet = 200, "push_sender_set";
     /// A browser gets pushes from now on.

@@ -13,6 +13,7 @@ use crate::level::GOVERNED_CONTENT;
 use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
 use crate::model::content::{Content, seqs};
 use crate::proposal::outcome::Outcome;
+use crate::read::first_level;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
@@ -70,6 +71,25 @@ pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -
     let (time_us, commitment) = add_whole(stage, command, Kind::UnsaidErased, |header| header.rule = allowed.rule);
     let fingerprint = Fingerprint::Salted(command.salt, commitment);
     Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
+}
+
+/// Erases a text that feature level 1 stored outside rooms.
+pub(super) fn entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, index: u64, holds: u64) -> Result<Done, ReadFailed> {
+    if holds_row(stage)?.0 != holds {
+        return Ok(Done::Refused(Refusal::PolicyChanged));
+    }
+    if stage.whole_entry(index)?.is_none_or(|(header, body)| first_level::text_of(&header, &body).is_none()) {
+        return Ok(Done::Refused(Refusal::TargetUnknown));
+    }
+    stage.withhold(index)?;
+    count_erasure(stage)?;
+    let (time_us, commitment) = add_whole(stage, allowed.command, Kind::EntryErased, |header| {
+        (header.rule, header.target) = (allowed.rule, Some(index));
+    });
+    Ok(Done::New(
+        Outcome::Committed { seq: 0, time_us, repeated: false },
+        Fingerprint::Salted(allowed.command.salt, commitment),
+    ))
 }
 
 /// From now on nothing is erased here that was judged by earlier holds. They never go back.

@@ -205,6 +205,7 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::OfficeAlone { since_us, revision } => lease::alone(stage, allowed, since_us, revision),
         Action::OfficeBack { revision } => lease::back(stage, allowed, revision),
         Action::NoteLease { heard_us, alone_s, revision } => lease::note(stage, allowed, heard_us, alone_s, revision),
+        Action::EraseEntry { index, holds } => erase::entry(stage, allowed, index, holds),
         Action::EraseUnsaid { holds } => erase::unsaid(stage, allowed, holds),
         action => unreachable!("{action:?} is done in a room"),
     }

@@ -68,4 +68,23 @@ mod tests {
         let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("public") };
         assert_eq!(view.head, 3);
     }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn a_replaced_first_topic_expires_and_the_name_stays() {
+        let mut world = World::empty();
+        let topic = |text: &str| Content { topic: Some(text.into()), ..Content::default() };
+        let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
+        world.run_at(4, ANN, create, &Content { name: Some("plans".into()), ..topic("old") }).unwrap();
+        let due = |world: &World| crate::read::keeping::due(&world.rows, ROOM, &[], 0, i64::MAX, 1, |_, _| 1).unwrap();
+        assert!(due(&world).seqs.is_empty() && due(&world).restate.is_none());
+        world.run_at(4, ANN, Action::SetTopic { room: ROOM }, &topic("new")).unwrap();
+        let (person, name) = due(&world).restate.unwrap();
+        assert_eq!(world.run_at(4, crate::PersonId::SYSTEM, Action::Restate { room: ROOM, person }, &name), Ok(3));
+        assert_eq!(due(&world).seqs, [1]);
+        let (expire, gone) = (Action::Expire { room: ROOM, holds: 0, changed: 0 }, Some("1".into()));
+        world.run_at(4, crate::PersonId::SYSTEM, expire, &Content { gone, ..Content::default() }).unwrap();
+        let view = room_view(&world.rows, ANN, ROOM).unwrap().unwrap();
+        assert_eq!((view.name.as_str(), view.topic.as_str()), ("plans", "new"));
+    }
 }

@@ -466,6 +466,14 @@ actions! {
         /// Its author.
         person: PersonId,
     } makes Restated, takes NAME_OR_TOPIC, since 4;
+
+    /// Erases the text that a refusal or a claim of feature level 1 has stored.
+    EraseEntry {
+        /// Its index in the audit log.
+        index: u64,
+        /// As of [`Action::Erase`].
+        holds: u64,
+    } makes EntryErased, takes REASON, since 4;
 }
 
 #[cfg(test)]

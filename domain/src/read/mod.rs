@@ -10,6 +10,7 @@ pub mod facts;
 pub mod failover;
 pub mod feed;
 pub mod file;
+pub mod first_level;
 mod followed;
 pub mod history;
 pub mod keeping;

@@ -108,7 +108,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             facts.room.map(|_| RuleId::RetentionEnds).ok_or(Refusal::RoomUnknown)
         }
         Action::EraseUnsaid { .. } if actor == PersonId::SYSTEM => Ok(RuleId::RetentionEnds),
-        Action::EraseUnsaid { .. } => Ok(RuleId::OfficersErase),
+        Action::EraseEntry { .. } | Action::EraseUnsaid { .. } => Ok(RuleId::OfficersErase),
         Action::MoveCursor { .. } | Action::EndCursor { .. } => Ok(RuleId::WorkersMark),
         Action::JudgeFile { .. } | Action::ReleaseFile { .. } => match (facts.room, facts.target) {
             (None, _) => Err(Refusal::RoomUnknown),

@@ -370,14 +370,7 @@ impl<'a> Stage<'a> {
         assert_eq!(head.frontier.size(), head.size, "each entry is a leaf");
         if !record.is_empty() {
             let last = head.size - 1;
-            if self.shard == ShardId::META {
-                // A later batch of this commit may erase one of its entries.
-                let mut row = Vec::new();
-                record.take(&mut row);
-                self.changes.put(Table::Record, &last.to_be_bytes(), Some(row));
-            } else {
-                self.changes.put_new(Table::Record, &last.to_be_bytes(), |out| record.take(out));
-            }
+            self.changes.put_new(Table::Record, &last.to_be_bytes(), |out| record.take(out));
         }
     }
 

@@ -1,4 +1,6 @@
-//! Erases contents in the blocks of `meta`'s audit log, whose entries are in no room.
+//! Erases the contents of audit log entries that are in no room.
+
+use std::collections::BTreeMap;
 
 use super::Stage;
 use crate::audit_log::record::Header;
@@ -9,19 +11,28 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 impl Stage<'_> {
-    /// The entry with an index, if an earlier batch has added it.
-    pub(crate) fn whole_entry(&self, index: u64) -> Result<Option<(Header, Body)>, ReadFailed> {
-        Ok(self.block_with(index)?.into_iter().find(|(header, _)| header.index == index))
+    /// The entry with an index, if it is in no room and an earlier batch has added it.
+    pub(crate) fn whole_entry(&mut self, index: u64) -> Result<Option<(Header, Body)>, ReadFailed> {
+        Ok(self.block_with(index)?.1.into_iter().find_map(|entry| match entry {
+            Recorded::Whole { header, body } if header.index == index => Some((header, body)),
+            _ => None,
+        }))
     }
 
-    /// Replaces that entry's content and salt with its commitment.
+    /// Replaces the content and salt of an entry that [`Stage::whole_entry`] has found with its commitment.
     pub(crate) fn withhold(&mut self, index: u64) -> Result<(), ReadFailed> {
-        let (entries, mut block, mut row) = (self.block_with(index)?, RecordBlock::default(), Vec::new());
-        let Some(key) = entries.last().map(|(header, _)| header.index.to_be_bytes()) else { return Ok(()) };
-        for (header, body) in &entries {
-            match body {
-                Body::Kept { salt, content } if header.index != index => block.push_whole(header, salt, content),
-                _ => block.push_withheld(header, &body.commitment()),
+        let (key, entries) = self.block_with(index)?;
+        let (mut block, mut places, mut row) = (RecordBlock::default(), BTreeMap::new(), Vec::new());
+        for entry in &entries {
+            match entry {
+                Recorded::InRoom { room, seq } => {
+                    let place = *places.entry(*room).or_insert_with(|| block.add_room(*room));
+                    block.push_in_room(place, *seq);
+                }
+                Recorded::Whole { header, body: Body::Kept { salt, content } } if header.index != index => {
+                    block.push_whole(header, salt, content);
+                }
+                Recorded::Whole { header, body } => block.push_withheld(header, &body.commitment()),
             }
         }
         block.take(&mut row);
@@ -30,7 +41,8 @@ impl Stage<'_> {
         Ok(())
     }
 
-    fn block_with(&self, index: u64) -> Result<Vec<(Header, Body)>, ReadFailed> {
+    /// The key and the entries of the block with an index. Both are empty if there is none.
+    fn block_with(&mut self, index: u64) -> Result<(Vec<u8>, Vec<Recorded>), ReadFailed> {
         let from = index.to_be_bytes();
         let mut key = self.changed(Table::Record).filter(|key| *key >= &from[..]).min().map(<[u8]>::to_vec);
         // Committed blocks precede new ones.
@@ -38,13 +50,9 @@ impl Stage<'_> {
             key = Some(found.to_vec());
             false
         })?;
-        let Some(row) = key.map(|key| self.get(Table::Record, &key)).transpose()?.flatten() else {
-            return Ok(Vec::new());
-        };
-        let whole = |entry| match entry {
-            Recorded::Whole { header, body } => (header, body),
-            Recorded::InRoom { .. } => unreachable!("meta has no rooms"),
-        };
-        Ok(expect_intact(decode_record(&row), Table::Record).into_iter().map(whole).collect())
+        let Some(key) = key else { return Ok(Default::default()) };
+        self.changes.reopen(Table::Record, &key);
+        let entries = self.get(Table::Record, &key)?.map(|row| expect_intact(decode_record(&row), Table::Record));
+        Ok((key, entries.unwrap_or_default()))
     }
 }

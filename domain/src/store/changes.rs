@@ -63,6 +63,13 @@ impl Changes {
         }
     }
 
+    /// Lets a row that [`Changes::put_new`] wrote be read and changed after all.
+    pub(crate) fn reopen(&mut self, table: Table, key: &[u8]) {
+        if let Some(at) = self.rows.iter().position(|(of, found, _)| *of == table && **found == *key) {
+            self.index.insert(index_key(table, key), at);
+        }
+    }
+
     /// A row that was changed by [`Changes::put`]; the inner none: it was deleted.
     pub(crate) fn get(&self, table: Table, key: &[u8]) -> Option<Option<Bytes>> {
         let at = *self.index.get(&index_key(table, key))?;

@@ -254,6 +254,21 @@ impl Settling<'_> {
     fn erasures(&self, shard: ShardId, rows: &ShardRows) -> Result<Vec<(Action, Content)>, RebuildError> {
         let (holds, mut known, mut found) = (read::keeping::heeded_holds(rows)?, BTreeSet::new(), Vec::new());
         for Erasure { contents, ground } in &self.told.gone {
+            if let Contents::Unsaid(of, items) = contents
+                && *of == shard
+            {
+                for (&index, hash) in items {
+                    let leaf = read::leaf(rows, shard, index)?.filter(|leaf| leaf.hash() == *hash);
+                    if leaf.is_some_and(|leaf| read::first_level::text_of(&leaf.header, &leaf.body).is_some())
+                        && known.insert((None, index))
+                    {
+                        found.push((
+                            Action::EraseEntry { index, holds },
+                            Content { reason: Some(ground.clone()), ..Content::default() },
+                        ));
+                    }
+                }
+            }
             let (room, mut there) = match contents {
                 Contents::Said(room, seqs) => (Some(*room), read::keeping::contents(rows, *room, seqs)?),
                 Contents::Unsaid(of, items) if *of == shard => (None, unsaid(shard, rows, items)?),

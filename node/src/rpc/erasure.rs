@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use hansard_domain::meta::accounts::{audit, social::has_acted};
 use hansard_domain::meta::{MetaCommand, MetaOutcome};
 use hansard_domain::read::{self, keeping::Erasable};
-use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::SECOND_PEOPLE, limits::PROFILE_ENTRY_BASE};
+use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::SECOND_PEOPLE, limits::ENTRY_BASE};
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes, optional_id_of_bytes},
@@ -38,14 +38,19 @@ pub(super) async fn next_room(
 ) -> Result<wire::NextRoom, Status> {
     check_officer(node, principal).await?;
     let (person, after) = (id_of_bytes("person", &wanted.person)?, optional_id_of_bytes("after", &wanted.after)?);
-    let room = shard.read(move |rows| read::sent::next_room(rows, person, after)).await.map_err(reply::reading)?;
+    let mut room = shard.read(move |rows| read::sent::next_room(rows, person, after)).await.map_err(reply::reading)?;
+    let (view, id) = (node.member.view().ok_or_else(|| reply::not_leader(None))?, shard.id());
+    let is_here = |room: &RoomId| view.shard_of(*room).is_some_and(|place| place.shard == id);
+    let is_next = |other: RoomId, room: Option<RoomId>| after < Some(other) && room.is_none_or(|room| other < room);
     // A profile that was last changed before feature level 4 has no history, but has entries in meta.
     let profile = RoomId::of_profile(person);
-    let is_here =
-        node.member.view().is_some_and(|view| view.shard_of(profile).is_some_and(|at| at.shard == shard.id()));
-    let is_next = is_here && after < Some(profile) && room.is_none_or(|room| profile < room);
-    let room =
-        if is_next && read_meta(node, move |rows| has_acted(rows, person)).await? { Some(profile) } else { room };
+    if is_here(&profile) && is_next(profile, room) && read_meta(node, move |rows| has_acted(rows, person)).await? {
+        room = Some(profile);
+    }
+    if shard.read_applied(move |rows| read::first_level::is_present(rows, id)).await.map_err(reply::reading)? {
+        let address = (0..).take(view.slots.len()).map(|slot| RoomId::of_first_level(person, slot)).find(is_here);
+        room = address.filter(|address| is_next(*address, room)).or(room);
+    }
     Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes) })
 }
 
@@ -73,8 +78,13 @@ pub(super) async fn erase(
         return Err(status::from_refusal(Refusal::AboutYou));
     }
     let (owner, ground) = (of.filter(|person| room == RoomId::of_profile(*person)), wanted.ground.clone());
-    let found = if let Some(profile) = owner.zip(wanted.after_seq.checked_sub(PROFILE_ENTRY_BASE)) {
+    let found = if let Some(profile) = owner.zip(wanted.after_seq.checked_sub(ENTRY_BASE)) {
         erase_profile(node, shard, who, profile, ground).await?
+    } else if let Some(person) = of.filter(|person| room == RoomId::of_first_level(*person, room.slot())) {
+        shard
+            .erase_first_level(who, room, (person, wanted.after_seq.saturating_sub(ENTRY_BASE)), ground)
+            .await
+            .map_err(reply::proposing)?
     } else {
         let what = match of {
             Some(person) => ErasureTarget::Of(person, wanted.after_seq),
@@ -82,7 +92,7 @@ pub(super) async fn erase(
         };
         let done = shard.erase(who, request, room, what, ground).await.map_err(reply::proposing)?;
         let found = done.map_err(status::from_refusal)?;
-        Erasable { next: found.next.or(owner.map(|_| PROFILE_ENTRY_BASE)), ..found }
+        Erasable { next: found.next.or(owner.map(|_| ENTRY_BASE)), ..found }
     };
     Ok(wire::ErasedContents {
         erased: found.gone,

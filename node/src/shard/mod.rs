@@ -18,6 +18,7 @@ mod enforcement;
 mod erasure;
 mod error;
 mod files;
+mod first_level;
 mod freshness;
 mod handle;
 mod history_policy;

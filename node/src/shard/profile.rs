@@ -1,7 +1,7 @@
 //! Writes profile histories, and decides which profile entries of `meta` may be erased (ADR 39).
 
 use hansard_domain::level::GOVERNED_CONTENT;
-use hansard_domain::limits::{MAX_PAGE, MAX_PAGE_BYTES, PROFILE_ENTRY_BASE};
+use hansard_domain::limits::{ENTRY_BASE, MAX_PAGE, MAX_PAGE_BYTES};
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::audit::{RetentionTarget, holds};
 use hansard_domain::meta::accounts::social::ProfileEntry;
@@ -94,10 +94,10 @@ impl ShardHandle {
         let can_erase = self.level() >= GOVERNED_CONTENT;
         let check = move |rows: &ShardRows| {
             let (entries, next) = scan(rows, from, i64::MAX, |entry| Ok(entry.header.actor == person))?;
-            let mut kept = Erasable { next: next.map(|next| PROFILE_ENTRY_BASE + next), ..Erasable::default() };
+            let mut kept = Erasable { next: next.map(|next| ENTRY_BASE + next), ..Erasable::default() };
             let mut erasures = Vec::new();
             for entry in entries {
-                let number = PROFILE_ENTRY_BASE + entry.header.index;
+                let number = ENTRY_BASE + entry.header.index;
                 match early.judge(person, entry.header.time_us) {
                     _ if entry.is_held(&held) => kept.held.push(number),
                     Least::Over if can_erase => erasures.push(entry.erasure(revision, &ground)),

@@ -21,7 +21,6 @@ const OF_MESSAGES = new Set([
   'unpinned',
   'file_judged',
   'file_released',
-  'erased',
   'expired',
   'acknowledgement_asked',
   'acknowledged',

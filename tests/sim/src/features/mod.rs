@@ -1,6 +1,7 @@
 //! Three users of a group conversation schedule messages, confirm messages and follow threads. Both simulations run
 //! this beside their other users.
 
+mod profile;
 mod verdict;
 
 use std::time::{Duration, SystemTime};
@@ -30,6 +31,7 @@ pub(crate) struct Features {
     cancelled: Vec<u64>,
     /// Answers that only a failover explains.
     surprises: Vec<String>,
+    profile: profile::Changes,
 }
 
 struct Users {
@@ -40,7 +42,7 @@ struct Users {
 }
 
 /// Runs until [`Features::must_stop`] is set.
-pub(crate) async fn run(routers: Vec<String>, history: History, mut rng: StdRng) -> turmoil::Result {
+pub(crate) async fn run(routers: Vec<String>, history: History, rng: StdRng) -> turmoil::Result {
     let connect = async |name: &str| {
         let config = Config { connector: Some(connector()), ..Config::new(routers.clone(), token(name, false)) };
         loop {
@@ -51,11 +53,18 @@ pub(crate) async fn run(routers: Vec<String>, history: History, mut rng: StdRng)
         }
     };
     let (author, reader) = (connect("author").await?, connect("reader").await?);
-    let others = [reader.person(), connect("third").await?.person()];
+    let third = connect("third").await?;
+    let others = [reader.person(), third.person()];
     let opened = insist(&author, async |author| author.open_group_talk(&others).await).await.1?;
     let room = opened.room.filter(|_| opened.left_out.is_empty()).ok_or("the conversation lacks a member")?.id;
     history.with(|inner| inner.features.room = Some(room.clone()));
     let users = Users { author, reader, room, history };
+    tokio::try_join!(converse(&users, rng), profile::run(&third, &users.history))?;
+    users.history.with(|inner| inner.features.has_stopped = true);
+    Ok(())
+}
+
+async fn converse(users: &Users, mut rng: StdRng) -> turmoil::Result {
     let mut earlier = None;
     loop {
         let scheduled = users.schedule(Duration::from_secs(rng.random_range(1..40))).await;
@@ -162,7 +171,6 @@ impl Users {
             sleep(RETRY).await;
         }
         self.author.settled().await?;
-        self.history.with(|inner| inner.features.has_stopped = true);
         Ok(())
     }
 }

@@ -42,5 +42,6 @@ pub(crate) fn check(features: &Features, evidence: &mut Evidence) -> Vec<String>
             wrong.push(format!("scheduled message {seq} (cancelled: {is_cancelled}) was sent as {sent:?}"));
         }
     }
+    wrong.extend(super::profile::check(&features.profile, evidence));
     wrong.into_iter().map(|what| format!("features: {what}")).collect()
 }

@@ -10,6 +10,8 @@ mod faces;
 mod groups;
 mod profile;
 mod profile_erasure;
+#[cfg(test)]
+mod profile_tests;
 mod read;
 mod rows;
 #[cfg(test)]

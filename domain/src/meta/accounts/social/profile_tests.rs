@@ -1,0 +1,93 @@
+//! The erasure of profile entries.
+
+use super::{Picture, ProfileEntry, SocialAction};
+use crate::base::ids::{GroupId, PersonId, RequestId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::level::{GOVERNED_CONTENT, SOCIAL};
+use crate::lookup::leaf::leaf;
+use crate::meta::accounts::tests::{ANN, World};
+use crate::meta::accounts::{AccountAction, Attribute, Attributes};
+use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome};
+use crate::rules::rule_id::RuleId;
+
+const SECRET: &str = "illness";
+
+fn set(attribute: Attribute, text: &str) -> AccountAction {
+    AccountAction::ChangeAccount { person: ANN, revision: 0, changes: Attributes::default().with(attribute, text) }
+}
+
+fn write(world: &mut World, level: u64, action: AccountAction) -> ProfileEntry {
+    world.level = level;
+    world.ok(ANN, RuleId::PeopleKeepAccounts, action);
+    world.level = GOVERNED_CONTENT;
+    let leaf = leaf(&world.rows, ShardId::META, world.meta.record_size() - 1).unwrap().unwrap();
+    ProfileEntry::of(&leaf.header, &leaf.body).unwrap()
+}
+
+fn erase(world: &mut World, entry: &ProfileEntry, holds: u64, ground: &str) -> Result<(), Refusal> {
+    match world.run(PersonId::SYSTEM, 0, entry.erasure(holds, ground)) {
+        MetaOutcome::Refused(refusal) => Err(refusal),
+        _ => Ok(()),
+    }
+}
+
+fn has_secret(world: &World) -> bool {
+    world.rows.iter().any(|(_, key, row)| String::from_utf8_lossy(&[key, &row[..]].concat()).contains(SECRET))
+}
+
+// Promise erased-is-gone.
+#[test]
+fn an_erased_value_of_either_level_is_in_no_row() {
+    let picture = || Picture::new(SECRET.into());
+    let social = [
+        SocialAction::SetFace { person: ANN, picture: picture() },
+        SocialAction::AddEmoji { name: SECRET.into(), picture: picture() },
+        SocialAction::CreateGroup { group: GroupId::from_bytes([1; 16]), name: SECRET.into(), members: vec![ANN] },
+    ];
+    let texts = super::profile::ATTRIBUTES.map(|(attribute, _)| set(attribute, SECRET));
+    for action in texts.into_iter().chain(social.map(AccountAction::Social)) {
+        for level in [SOCIAL, GOVERNED_CONTENT] {
+            let mut world = World::with_operator();
+            let entry = write(&mut world, level, action.clone());
+            let hash = |world: &World| leaf(&world.rows, ShardId::META, entry.header.index).unwrap().unwrap().hash();
+            let before = hash(&world);
+            assert!(has_secret(&world));
+            assert_eq!(erase(&mut world, &entry, 0, "GDPR 17"), Ok(()));
+            assert_eq!((has_secret(&world), hash(&world)), (false, before), "{action:?}");
+        }
+    }
+}
+
+#[test]
+fn only_a_replaced_value_expires_and_only_under_current_holds() {
+    let mut world = World::with_operator();
+    let entry = write(&mut world, GOVERNED_CONTENT, set(Attribute::Office, SECRET));
+    assert_eq!(erase(&mut world, &entry, 0, ""), Err(Refusal::PolicyChanged));
+    write(&mut world, GOVERNED_CONTENT, set(Attribute::Office, "Denver"));
+    assert_eq!(erase(&mut world, &entry, 7, ""), Err(Refusal::PolicyChanged));
+    assert_eq!(erase(&mut world, &entry, 0, ""), Ok(()));
+    assert_eq!((has_secret(&world), world.account(ANN).attributes.text(Attribute::Office)), (false, "Denver"));
+}
+
+#[test]
+fn a_replica_that_applies_an_entry_together_with_its_erasure_has_the_same_rows() {
+    let world = World::with_operator();
+    let erase =
+        SocialAction::EraseProfile { person: ANN, index: world.meta.record_size(), holds: 0, ground: "why".into() };
+    let [first, second] =
+        [(1, set(Attribute::Office, SECRET)), (2, AccountAction::Social(erase))].map(|(id, action)| {
+            let (request, action) = (RequestId::from_bytes([id; 16]), MetaAction::Account(action));
+            let (level, salt) = (GOVERNED_CONTENT, crate::Salt::default());
+            MetaBatch { commands: vec![MetaCommand { request, actor: ANN, stamp_us: 0, level, rule: 0, salt, action }] }
+        });
+    let rows_after = |commits: &[&[&MetaBatch]]| -> Vec<_> {
+        let mut rows = world.rows.clone();
+        for batches in commits {
+            let applied = Meta::load(&rows).unwrap().apply(&rows, batches).unwrap();
+            assert!(applied.outcomes.iter().all(|outcome| matches!(outcome, MetaOutcome::Committed { .. })));
+            rows.commit(&applied.changes);
+        }
+        rows.iter().map(|(table, key, row)| (table, key.to_vec(), row.clone())).collect()
+    };
+    assert_eq!(rows_after(&[&[&first, &second]]), rows_after(&[&[&first], &[&second]]));
+}
