@@ -9,7 +9,7 @@ import sys
 import tempfile
 import time
 
-ENTRIES = re.compile(r"is whole: (\d+) entries")
+ENTRIES = re.compile(r"is complete and verified: (\d+) entries")
 
 
 def run(command):

@@ -107,7 +107,7 @@ class Month(Watch):
         offices = self.offices
         wrong = self.process["wrong"]
         wrong.start(*WRONG_KEYS, patience_seconds="1")
-        wait("a schedule of backups misses the nodes", lambda: "does not know of this" in wrong.log.read_text())
+        wait("a schedule of backups misses the nodes", lambda: "cannot register the backup schedule" in wrong.log.read_text())
         self.start(*NODES, *ROUTERS, "clamd")
         self.await_wrong_schedule()
         self.forget_wrong_schedule()

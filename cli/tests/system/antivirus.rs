@@ -157,7 +157,7 @@ async fn nobody_opens_a_virus_however_it_is_dressed_up() {
         .await;
         for seq in viruses {
             eventually("it is found", || {
-                files.open(&cluster, &room, seq).expect_err("nobody opens it").contains("found something")
+                files.open(&cluster, &room, seq).expect_err("nobody opens it").contains("detected a threat")
             })
             .await;
         }
@@ -167,7 +167,7 @@ async fn nobody_opens_a_virus_however_it_is_dressed_up() {
         }
         let release = ["audit", "release", &room, &viruses[0].to_string(), "--reason", "it is harmless"];
         let refused = second(&cluster, &release);
-        assert!(String::from_utf8_lossy(&refused.stderr).contains("found something"), "nobody opens it: {refused:?}");
+        assert!(String::from_utf8_lossy(&refused.stderr).contains("detected a threat"), "nobody opens it: {refused:?}");
     }
 }
 
@@ -193,7 +193,7 @@ async fn files_wait_for_their_scanner_and_are_judged_again_by_new_signatures() {
     clamd.kill();
     let later = send(&cluster, &room, &files.write("later.txt", b"Tomorrow's virus."));
     eventually("the wait is told", || figure("hansard_scan_waiting_messages") == 1).await;
-    assert!(files.open(&cluster, &room, later).expect_err("nobody opens it").contains("waits"));
+    assert!(files.open(&cluster, &room, later).expect_err("nobody opens it").contains("waiting for a virus scan"));
     cluster.run("alice", 0, &["send", &room, "Messages go on."]);
     clamd.go_on();
     eventually("it is judged", || files.open(&cluster, &room, later).is_ok()).await;
@@ -209,14 +209,14 @@ async fn files_wait_for_their_scanner_and_are_judged_again_by_new_signatures() {
     // A records officer releases what no scanner can look into, and it stays so.
     let sealed = send(&cluster, &room, &files.write("sealed.zip", &sealed_archive()));
     eventually("it can't be looked into", || {
-        files.open(&cluster, &room, sealed).expect_err("nobody opens it").contains("can't look into")
+        files.open(&cluster, &room, sealed).expect_err("nobody opens it").contains("cannot be scanned")
     })
     .await;
     assert!(cluster.run("alice", 0, &["audit", "quarantine"]).contains("Heuristics.Encrypted.Zip"));
     let release = ["audit", "release", &room, &sealed.to_string(), "--reason", "The sender has told us the password."];
     assert!(!cluster.try_run("bob", 0, &release).status.success(), "he is no records officer");
     let own = cluster.try_run("alice", 0, &release);
-    assert!(String::from_utf8_lossy(&own.stderr).contains("you sent this file yourself"), "{own:?}");
+    assert!(String::from_utf8_lossy(&own.stderr).contains("you or one of your bots sent this file"), "{own:?}");
     assert!(files.open(&cluster, &room, sealed).is_err(), "she is the one who sent it");
     let released = second(&cluster, &release);
     assert!(released.status.success(), "{released:?}");

@@ -117,16 +117,16 @@ async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_reco
     assert_eq!((status, made["id"].as_str()), (201, Some(&auditor.person()[..])), "{made}");
     let reset = || cluster.try_run("alice", 0, &["people", "reset", &auditor.person()]);
     let refused = reset();
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("or the scopes ended"), "{refused:?}");
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("or end the auditor's scopes"), "{refused:?}");
 
     let scopes = json(&cluster.run(&name, 0, &["audit", "scope", "list", "--case", &case, "--output", "json"]));
     cluster.run("alice", 0, &["audit", "scope", "end", scopes["id"].as_str().expect("an id")]);
     assert_eq!(reason(talk(&auditor, &case, "late", &room).await), "SCOPE_ENDED");
     // Nor does one alone come in as anybody else.
     let asked = String::from_utf8_lossy(&reset().stderr).into_owned();
-    let act = asked.split("operator confirm ").nth(1).and_then(|rest| rest.split(';').next());
+    let act = asked.split("operator approve ").nth(1).and_then(|rest| rest.split(';').next());
     let act = act.unwrap_or_else(|| panic!("it says what happens next: {asked}"));
-    assert!(second(cluster, &["operator", "confirm", act]).status.success());
+    assert!(second(cluster, &["operator", "approve", act]).status.success());
     assert!(reset().status.success(), "once");
     assert!(!reset().status.success(), "and not again");
 }
@@ -179,7 +179,11 @@ async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_
     assert!(add(&room, &seq).status.success(), "{}", said(&add(&room, &seq)));
     assert!(add(&room, &plan).status.success(), "{}", said(&add(&room, &plan)));
     let outside = add(&other, "2");
-    assert!(outside.status.code() == Some(6) && said(&outside).contains("no scope of yours"), "{}", said(&outside));
+    assert!(
+        outside.status.code() == Some(6) && said(&outside).contains("your scopes in this case do not cover"),
+        "{}",
+        said(&outside)
+    );
     let shown = said(&run(&["audit", "collection", "show", "The offer"]));
     assert!(shown.contains(&format!("{word} offer")) && shown.contains("price"), "{shown}");
 
@@ -194,8 +198,8 @@ async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_
     };
     let exported = export();
     let counted = said(&exported);
-    assert!(exported.status.success() && counted.contains("3 entries of 1 rooms are in"), "{counted}");
-    assert!(!counted.contains("left out"), "{counted}");
+    assert!(exported.status.success() && counted.contains("exported 3 entries from 1 rooms"), "{counted}");
+    assert!(!counted.contains("omitted"), "{counted}");
     let verified = hansard().args(["audit", "verify", &folder]).output().unwrap();
     assert!(
         verified.status.success() && said(&verified).contains("the collection \"The offer\""),
@@ -261,7 +265,7 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     assert_eq!(mistyped.status.code(), Some(2), "{}", String::from_utf8_lossy(&mistyped.stderr));
     let ended = export("files");
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
-    assert!(String::from_utf8_lossy(&ended.stdout).contains("1 files are there, 0 are left out"), "{ended:?}");
+    assert!(String::from_utf8_lossy(&ended.stdout).contains("exported 1 files, omitted 0"), "{ended:?}");
     let read = |path: String| std::fs::read(folder.join(path)).unwrap();
     assert_eq!(read(format!("files/{room}/{seq:09}-1.pdf")), HELD);
     let page = String::from_utf8(read(format!("html/{room}.html"))).unwrap();
@@ -296,7 +300,7 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     assert_eq!(cluster.try_run(&name, 0, &forget).status.code(), Some(3), "it is for records officers");
     for _ in 0..2 {
         let told = cluster.run("alice", 0, &forget);
-        assert!(told.contains("2 messages of 2 rooms are erased"), "{told}");
+        assert!(told.contains("erased 2 messages in 2 rooms"), "{told}");
     }
     let left = fay.history(&room, 0, 0, 10).await.expect("a page").events;
     assert!(left.iter().all(|event| event.text != "The plan"), "{left:?}");
@@ -392,7 +396,7 @@ async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
     assert!(String::from_utf8_lossy(&clear.stderr).contains("KEPT_BY_LAW"), "{clear:?}");
     let last = fay.send(&room, "an order").await.expect("sent").seq.to_string();
     let locked = cluster.try_run("alice", 0, &["audit", "erase", &room, &last, "--ground", "GDPR 17(1)(b)"]);
-    assert!(String::from_utf8_lossy(&locked.stdout).contains("by law nobody may erase"), "{locked:?}");
+    assert!(String::from_utf8_lossy(&locked.stdout).contains("strict minimum retention"), "{locked:?}");
 }
 
 // Promise people-are-told: Whoever has not accepted the notice is told where to.

@@ -153,7 +153,7 @@ async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
     let scratch = folders.path().join("hansard-verify");
     // As a drill leaves it that was aborted.
     std::fs::create_dir_all(scratch.join("rebuilding/state")).unwrap();
-    assert!(verify(&store, folders.path()).expect("it is good").contains("are what they were"));
+    assert!(verify(&store, folders.path()).expect("it is good").contains("is valid: verified"));
     assert!(!scratch.exists(), "nothing is left of either");
 
     let cluster = start_from(&["--nodes", "3", "--routers", "1"], |node| {
@@ -228,9 +228,9 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
     let moment = moment.to_rfc3339();
     let cluster = start_from(&["--nodes", "1", "--routers", "1"], |node| {
         let (_, early) = restore(&store, node, &["--moment", "2020-01-01T00:00:00Z"]).unwrap_err();
-        assert!(early.contains("the oldest backup is of"), "{early}");
+        assert!(early.contains("the oldest backup is from"), "{early}");
         let (_, late) = restore(&store, node, &["--moment", "2999-01-01T00:00:00Z"]).unwrap_err();
-        assert!(late.contains("nothing leads to that moment"), "{late}");
+        assert!(late.contains("no backup covers that time"), "{late}");
         restore(&store, node, &["--moment", &moment]).expect("restored");
     });
     let alice = client(&cluster, "alice").await;
@@ -258,7 +258,7 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
     let mut damaged = whole.clone();
     damaged[whole.len() / 2] ^= 1;
     let empty = folders.path().join("empty");
-    for (bytes, what) in [(&damaged[..], "is damaged"), (&whole[..whole.len() / 2], "is cut")] {
+    for (bytes, what) in [(&damaged[..], "is damaged"), (&whole[..whole.len() / 2], "is truncated")] {
         std::fs::write(rows, bytes).unwrap();
         for tried in [restore(&store, &empty, &[]), verify(&store, folders.path())] {
             let (code, why) = tried.unwrap_err();
@@ -275,13 +275,13 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
     std::fs::write(manifest, told.replacen("\"bytes\": ", "\"bytes\": 9999999999", 1)).unwrap();
     for tried in [restore(&store, &empty, &[]), verify(&store, folders.path())] {
         let (_, small) = tried.unwrap_err();
-        assert!(small.contains(" MiB free, and ") && small.contains("make room"), "{small}");
+        assert!(small.contains(" MiB free, but ") && small.contains("free up space"), "{small}");
     }
     std::fs::write(manifest, told).unwrap();
     restore(&store, &empty, &[]).expect("an attempt that failed is in nobody's way");
     let (code, why) =
         run(hansard().args(["backup", "restore", "--by", "Ann", "--by", "Ann", "--store"]).arg(&store)).unwrap_err();
-    assert!(code == 2 && why.contains("two operators"), "{why}");
+    assert!(code == 2 && why.contains("two different operators"), "{why}");
 }
 
 // Promise backups-restore.
@@ -300,9 +300,9 @@ async fn backups_go_on_where_old_ones_cannot_be_deleted() {
     schedule.arg("--store").arg(&store).stderr(said);
     let mut schedule = tokio::process::Command::from(schedule).kill_on_drop(true).spawn().unwrap();
     let said = || std::fs::read_to_string(&log).unwrap();
-    eventually("a second full backup is there", || said().matches("no backup was deleted").count() >= 2).await;
+    eventually("a second full backup is there", || said().matches("cannot delete expired backups").count() >= 2).await;
     schedule.kill().await.unwrap();
-    assert!(!said().contains("no backup was taken"), "{}", said());
+    assert!(!said().contains("backup failed"), "{}", said());
 }
 
 // Promise backups-restore: Where a chain of backups has lost an object, backups go on with a full one; none is deleted
@@ -316,13 +316,13 @@ async fn a_schedule_whose_chain_has_lost_an_object_says_so_and_takes_a_full_back
     schedule.arg("--store").arg(&store).stderr(std::fs::File::create(&log).unwrap());
     let mut schedule = tokio::process::Command::from(schedule).kill_on_drop(true).spawn().unwrap();
     let said = || std::fs::read_to_string(&log).unwrap();
-    eventually("a backup is there", || said().contains("a backup is there")).await;
+    eventually("a backup is there", || said().contains("backup completed")).await;
     let below = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let chain = below(&store).find(|chain| chain.is_dir()).unwrap();
     let lost = below(&chain.join(chain.file_name().unwrap())).find(|part| part.to_string_lossy().contains("-rows-"));
     std::fs::remove_file(lost.unwrap()).unwrap();
     let is_mended = |said: String| {
-        said.split_once("can't be restored any more").is_some_and(|(_, then)| then.contains("a backup is there"))
+        said.split_once("no longer restorable").is_some_and(|(_, then)| then.contains("backup completed"))
     };
     eventually("it is missed, and another backup is there", || is_mended(said())).await;
     schedule.kill().await.unwrap();
@@ -398,7 +398,7 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let mut command = hansard();
     command.args(["backup", "create", "--store"]).arg(&store).arg("--config").arg(&worker);
     let (code, mixed) = run(&mut command).unwrap_err();
-    assert!(code == 3 && mixed.contains("a place of its own"), "{mixed}");
+    assert!(code == 3 && mixed.contains("a separate --store"), "{mixed}");
 }
 
 // Promise backups-restore: Where a quorum is lost for good, the cluster goes on from what is left, once an operator
@@ -430,18 +430,18 @@ async fn a_cluster_goes_on_from_the_one_folder_that_is_left() {
     let (code, whole) = recover(&left[..2], &folders.path().join("none"), &[]).unwrap_err();
     assert!(code == 3 && whole.contains("2 of 3") && !whole.contains("acknowledged after"), "{whole}");
     let (code, twice) = recover(&[left[0].clone(), left[0].clone()], &folders.path().join("none"), &[]).unwrap_err();
-    assert!(code == 2 && twice.contains("named twice"), "{twice}");
+    assert!(code == 2 && twice.contains("listed twice"), "{twice}");
     let large = left[0].join("state/large");
     std::fs::File::create(&large).unwrap().set_len(15 << 40).unwrap();
     let (code, small) = recover(&left[..1], &folders.path().join("none"), &[]).unwrap_err();
-    assert!(code == 3 && small.contains("1 of 3") && small.contains("make room"), "{small}");
+    assert!(code == 3 && small.contains("1 of 3") && small.contains("free up space"), "{small}");
     std::fs::remove_file(large).unwrap();
     assert!(!folders.path().join("none").exists(), "it only tells");
     let cluster = start_from(&["--nodes", "1", "--routers", "1"], |node| {
         let (code, told) = recover(&left[..1], node, &[]).unwrap_err();
         assert!(code == 3 && told.contains("1 of 3") && told.contains("acknowledged after"), "{told}");
         let (_, wrong) = recover(&left[..1], node, &["--accept", "yes"]).unwrap_err();
-        assert!(wrong.contains("not the word") && !node.exists(), "{wrong}");
+        assert!(wrong.contains("code does not match") && !node.exists(), "{wrong}");
         let word = told.trim_end().rsplit(' ').next().unwrap();
         recover(&left[..1], node, &["--accept", word]).expect("recovered");
     });

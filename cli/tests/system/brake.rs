@@ -113,7 +113,7 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
 
     let cut = ["operator", "cut", "mallory", "--reason", "a stolen account", "--redact"];
     let told = cluster.run("alice", 1, &cut);
-    assert!(told.contains("2 messages redacted in 2 rooms") && told.contains("bob"), "{told}");
+    assert!(told.contains("2 messages deleted in 2 rooms") && told.contains("bob"), "{told}");
     let ended = async {
         while mallory.iter().any(|session| session.ended().is_none()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -121,7 +121,7 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
     };
     tokio::time::timeout(within(Duration::from_secs(1)), ended).await.expect("all sessions end within a second");
     let again = cluster.try_run("mallory", 0, &["room", "list"]);
-    assert!(String::from_utf8_lossy(&again.stderr).contains("locked out"), "{again:?}");
+    assert!(String::from_utf8_lossy(&again.stderr).contains("deactivated or suspended"), "{again:?}");
     let mut seen = bob.follow(&room, Start::After(0)).expect("his room");
     let mut redaction = None;
     while redaction.is_none() {
@@ -193,7 +193,7 @@ async fn whoever_floods_from_a_browser_is_slowed_and_named_to_operators() {
     let messages: u64 = hers["messages"].as_str().expect("a number").parse().expect("a number");
     assert!(messages >= sent && hers["person"] == carol.person().as_str(), "{hers}");
     let table = cluster.run("alice", 0, &busiest);
-    assert!(table.contains("carol") && table.contains("By the record since"), "{table}");
+    assert!(table.contains("carol") && table.contains("Counted from the audit log since"), "{table}");
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(looks.contains("who has written most since"), "{looks}");
     let refused = cluster.try_run("mallory", 0, &busiest);

@@ -119,7 +119,7 @@ fn nobody_gets_an_id_by_being_misspelt() {
         let refused = cluster.try_run("alice", 0, args);
         let said = String::from_utf8_lossy(&refused.stderr);
         assert_eq!(refused.status.code(), Some(6), "{args:?}: {said}");
-        assert!(said.contains("nobody is called \"bbo\""), "{args:?}: {said}");
+        assert!(said.contains("user \"bbo\" not found"), "{args:?}: {said}");
     }
     assert!(!cluster.run("alice", 1, &["people"]).contains("bbo"));
     // Invitations are for those, too, who have not come yet; and so may a revocation be.
@@ -139,7 +139,7 @@ fn a_person_reads_tables() {
     assert!(history.contains("alice") && history.contains("for human eyes"), "{history}");
     let older = cluster.try_run("alice", 0, &["history", &room, "--max-staleness", "0.5"]);
     let said = String::from_utf8_lossy(&older.stderr);
-    assert!(older.status.success() && said.starts_with("(a view of at most 0."), "{said}");
+    assert!(older.status.success() && said.starts_with("(the data is at most 0."), "{said}");
     let nodes = cluster.run("alice", 0, &["cluster", "status"]);
     assert!(nodes.contains("boston") && nodes.contains("bangalore"), "{nodes}");
 }

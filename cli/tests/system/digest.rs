@@ -210,7 +210,7 @@ async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_th
     eventually("Cid is reminded", || !server.to("cid@example.com").is_empty()).await;
     let letters = server.to("ann@example.com");
     assert_eq!((letters.len(), server.to("ben@example.com").len()), (1, 0));
-    assert!(letters[0].contains("Subject: Reminder: a message waits for you"), "{}", letters[0]);
+    assert!(letters[0].contains("Subject: Reminder: 1 message needs your attention"), "{}", letters[0]);
     assert!(letters[0].contains("https://chat.example.com/saved"), "{}", letters[0]);
     assert!(!letters[0].contains("nobody else") && !letters[0].contains("Bridges"), "{}", letters[0]);
     assert!(saved(&cluster, "ann")[1]["remindAt"].is_string(), "it stays due until she changes it");

@@ -169,7 +169,7 @@ async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
         command.arg("--state").arg(&state);
         succeeds(command)
     };
-    assert!(rounds().contains("records fit"));
+    assert!(rounds().contains("shards match the signed checkpoints"));
     talk(cluster, "later");
     rounds();
     let verified = verify(&witness, &[&state]);
@@ -190,14 +190,14 @@ async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
     let mut command = worker(cluster, &["witness", "--once", "--patience-seconds", "1"]);
     let put_back = command.arg("--folder").arg(&witness).output().unwrap();
     assert_eq!(put_back.status.code(), Some(3), "{}", said(&put_back));
-    assert!(said(&put_back).contains("were there before"), "{}", said(&put_back));
+    assert!(said(&put_back).contains("but an earlier one had"), "{}", said(&put_back));
 
     // A disk that can't hold it.
     let mut limited = Command::new("sh");
     limited.args(["-c", "ulimit -f 16; trap '' XFSZ; exec \"$@\"", "sh"]).arg(env!("CARGO_BIN_EXE_hansard"));
     limited.args(["worker", "export", "--name", "no-room-left", "--folder"]).arg(folders.path().join("small"));
     let refused = limited.arg("--config").arg(cluster.data().join("dev/worker.toml")).output().unwrap();
-    assert!(!refused.status.success() && said(&refused).contains("make room"), "{}", said(&refused));
+    assert!(!refused.status.success() && said(&refused).contains("check the free disk space"), "{}", said(&refused));
 }
 
 // Promise tampering-is-found.
@@ -215,7 +215,7 @@ async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
         eventually("what was said is signed and witnessed", || {
             let mut command = worker(&cluster, &["witness", "--once", "--room", &room]);
             command.args(["--router", &other.ready.routers[0].grpc, "--token", &other.token("alice")]);
-            assert!(succeeds(command).contains("records are witnessed in room"));
+            assert!(succeeds(command).contains("shards in room"));
             posted = other.run("alice", 0, &["history", &room, "--limit", "1000", "--output", "json"]);
             checkpoints(&posted) >= least
         })
@@ -251,7 +251,7 @@ async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
     });
     std::fs::write(&known, forked.collect::<String>()).unwrap();
     let found = verify(&export, &[&known]);
-    assert!(!found.status.success() && said(&found).contains("was written anew"), "{}", said(&found));
+    assert!(!found.status.success() && said(&found).contains("history was rewritten"), "{}", said(&found));
 }
 
 // Promise tampering-is-found: A watcher names a shard that shows no checkpoint.
@@ -265,7 +265,7 @@ async fn a_watcher_names_a_shard_that_has_gone_silent() {
     let mut watcher = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut first = String::new();
     BufReader::new(watcher.stdout.take().unwrap()).read_line(&mut first).unwrap();
-    assert!(first.contains("records fit"), "{first}");
+    assert!(first.contains("shards match the signed checkpoints"), "{first}");
 
     // Who is left says where the shards are, and leads none.
     cluster.ready.nodes[1..].iter().for_each(|node| cluster.kill(node.pid));
@@ -273,7 +273,7 @@ async fn a_watcher_names_a_shard_that_has_gone_silent() {
     let ended = watcher.wait_with_output().unwrap();
     let told = said(&ended);
     assert!(
-        told.contains("hansard: shard ") && told.contains(" has shown no checkpoint that can be verified since "),
+        told.contains("hansard: shard ") && told.contains(" has provided no verifiable checkpoint since "),
         "{told}"
     );
     assert_eq!(ended.status.code(), Some(7), "{told}");
@@ -315,7 +315,7 @@ async fn a_program_that_remembers_the_history_is_shown_no_other() {
     checkpoints.insert(name, note.into());
     let mut other: History = serde_json::from_value(other).unwrap();
     let refused = alice.check_history(&mut other).await.unwrap_err().to_string();
-    assert!(refused.contains(&absent) && refused.contains("were there before"), "{refused}");
+    assert!(refused.contains(&absent) && refused.contains("but an earlier one had"), "{refused}");
 }
 
 // Promise tampering-is-found.
@@ -341,7 +341,7 @@ async fn a_stopped_nodes_folder_shows_what_was_changed_in_it() {
     assert!(reads(&export).status.success(), "{}", said(&reads(&export)));
 
     let running = verify(&data, &[]);
-    assert!(said(&running).contains("stop it first"), "{}", said(&running));
+    assert!(said(&running).contains("stop that process"), "{}", said(&running));
     cluster.stop();
     let whole = verify(&data, &[]);
     assert!(whole.status.success(), "{}", said(&whole));
@@ -368,5 +368,5 @@ async fn a_stopped_nodes_folder_shows_what_was_changed_in_it() {
     drop(store);
     let found = verify(&data, &[]);
     assert!(!found.status.success() && said(&found).contains("--rejoin"), "{}", said(&found));
-    assert!(said(&found).contains("its root is not the one"), "{room}: {}", said(&found));
+    assert!(said(&found).contains("computed root hash differs"), "{room}: {}", said(&found));
 }

@@ -56,7 +56,7 @@ async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation(
     eventually("the links are direct", || !run(cluster, "operator1", DENVER, "cluster status").contains("LINKS")).await;
 
     cluster.dev(&["cut", "bangalore", "--quiet"]);
-    until_status_shows(cluster, BANGALORE, "ALONE").await;
+    until_status_shows(cluster, BANGALORE, "ISOLATED").await;
     let (room, id) = (cluster.room("bangalore"), hansard_client::RequestId::fresh());
     let send = |within| carol.send_with(room, "not without a copy", id, tokio::time::Instant::now() + within);
     let refusal = async { while send(PATIENCE / 30).await.unwrap_err().reason() != Some("NO_OFF_SITE_COPY") {} };
@@ -86,7 +86,7 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     let revoked = run(cluster, "operator1", BOSTON, "token revoke --person erin");
     assert!(revoked.contains("the office bangalore has not received") && !revoked.contains("denver"), "{revoked}");
     assert!(dave.is_provisional(&dave.send(&room, "on-a-device").await.unwrap()));
-    until_status_shows(cluster, BANGALORE, "ALONE").await;
+    until_status_shows(cluster, BANGALORE, "ISOLATED").await;
     assert!(carol(&format!("send {room} on-the-disks")).contains("provisional"));
     carol(&format!("redact {room} {password}"));
     assert!(carol(&format!("room remove {room} bob")).contains("the office boston has not received"));

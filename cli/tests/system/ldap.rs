@@ -135,7 +135,7 @@ async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
     }
     assert_eq!(come("gone", "Secret-of-gone").code, 401, "the account is disabled");
     let must_change = come("p3", "Secret-of-p3");
-    assert!(must_change.body.contains("has to be changed first"), "{must_change:?}");
+    assert!(must_change.body.contains("must change your password first"), "{must_change:?}");
 
     // [MS-ADA3], 2.120: members by their primary group are listed nowhere. Everybody is in Domain Users so.
     let ann = Browser::new();

@@ -39,7 +39,7 @@ fn staff_and_outsiders_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_
     assert!(texts("phases", "name").ends_with(&["join", "follow", "run", "check"]));
     assert_eq!(texts("workers", "name").len(), 2);
     assert_eq!(texts("marks", "kind"), ["storm", "kill", "note"]);
-    assert!(texts("marks", "text")[2].contains("tries to read others' rooms were refused"));
+    assert!(texts("marks", "text")[2].contains("unauthorised read attempts were refused"));
     let most = |carrier: &str| all("phases").filter_map(|phase| phase["peak_sessions"][carrier].as_u64()).max();
     assert_eq!((most("on_trunks"), most("on_sockets")), (Some(40), Some(10)));
     for operation in ["connect", "join", "resume", "send", "delivery", "history"] {
@@ -65,7 +65,7 @@ fn a_cluster_that_was_not_founded_for_load_tests_is_left_alone() {
         let output = command.output().unwrap();
         let said = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(3), "{said}");
-        assert!(said.contains("was not founded for load tests") && said.contains("--for-load-tests"), "{said}");
+        assert!(said.contains("was not bootstrapped for load tests") && said.contains("--for-load-tests"), "{said}");
     }
     assert_eq!(people(), before);
 }

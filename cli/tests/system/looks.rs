@@ -78,7 +78,7 @@ async fn the_log_of_a_case_says_who_agreed_and_who_ended_what() {
     let people: Vec<_> = log.iter().map(|deed| &deed["person"]).collect();
     assert_eq!(people, [alice, olga, alice, alice, olga, alice, alice]);
     assert_eq!(log[0]["what"], "closed: A leak");
-    assert_eq!(log[1]["what"], format!("the end of hold {hold}"));
+    assert_eq!(log[1]["what"], format!("lift hold {hold}"));
     let agreed = cluster.run("alice", 0, &["audit", "log", "--case", &case, "--kind", agreed]);
     assert!(agreed.contains(hold) && !agreed.contains("hold_placed"), "{agreed}");
 }
@@ -101,18 +101,21 @@ async fn nobody_counts_how_much_is_said_unless_two_people_let_it() {
     let give = ["audit", "scope", "give", &manager, "--case", &case, "--from", "2020-01-01", "--figures-alone"];
     by_two(cluster, &give);
     let (code, said) = figures("2020-02");
-    assert!(code == Some(0) && said.contains("nothing may be told"), "nobody has said anything then: {said}");
+    assert!(
+        code == Some(0) && said.contains("no anonymous statistics are available"),
+        "nobody has said anything then: {said}"
+    );
     let (code, said) = figures("2019-11");
     assert!(
         code == Some(3) && said.contains("audit scope give --figures-alone"),
         "two people let others be counted: {said}"
     );
     let (code, said) = figures("2999-01");
-    assert!(code == Some(3) && said.contains("once the month is over"), "{said}");
+    assert!(code == Some(3) && said.contains("after the month ends"), "{said}");
 
     let read = cluster.try_run(&manager, 0, &["audit", "rooms", "--case", &case, "--reason", "who talks"]);
     assert_eq!(read.status.code(), Some(3), "{}", String::from_utf8_lossy(&read.stderr));
     assert!(log(cluster, &case).iter().any(|deed| deed["what"] == "figures of 2020-02, without names"));
     let scopes = cluster.run("alice", 0, &["audit", "scope", "list", "--case", &case]);
-    assert!(scopes.contains("figures without names"), "{scopes}");
+    assert!(scopes.contains("anonymous statistics"), "{scopes}");
 }

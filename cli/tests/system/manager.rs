@@ -144,7 +144,7 @@ async fn a_guests_account_ends_on_its_day_until_an_operator_lets_them_in_again()
     })
     .await;
     until("the session has ended", async || browser.token(site).is_err()).await;
-    assert!(found().contains("locked out"), "{}", found());
+    assert!(found().contains("deactivated"), "{}", found());
     let again = cluster.run("alice", 0, &["people", "unlock", &name]);
-    assert!(!again.contains("locked out") && !again.contains("until"), "{again}");
+    assert!(!again.contains("deactivated") && !again.contains("until"), "{again}");
 }

@@ -181,7 +181,8 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
     let frozen = Frozen(&cluster);
     frozen.signal("STOP");
     for router in [&cluster.ready.routers[0], &door.extra.router] {
-        let says_alone = || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office is alone"));
+        let says_alone =
+            || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office has been isolated"));
         eventually("the router says that its office is alone", says_alone).await;
     }
     let browsers = door.lets_known_people_in().await;
@@ -214,7 +215,7 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
     eventually("the line is back", || olga.refusal("AccountService/ListActs", json!({})).is_empty()).await;
     // Each process finds out by itself that the line is back, and a rule book needs them all.
     for metrics in cluster.ready.nodes.iter().map(|node| &node.metrics).chain([&cluster.ready.routers[0].metrics]) {
-        let is_back = || get(metrics, "/readyz").is_some_and(|said| !said.contains("alone"));
+        let is_back = || get(metrics, "/readyz").is_some_and(|said| !said.contains("isolated"));
         eventually("it no longer says that its office is alone", is_back).await;
     }
     put_up(&cluster, WALL);

@@ -62,7 +62,7 @@ async fn what_an_operator_places_is_shown_and_can_be_given_back() {
     let table = cluster.run("alice", 0, &["cluster", "status"]);
     assert!(table.contains(&format!("leader {}", heir.name)), "{table}");
     let nobody = cluster.try_run("alice", 0, &["cluster", "transfer", &shard.name, "12345"]);
-    assert!(!nobody.status.success() && String::from_utf8_lossy(&nobody.stderr).contains("there is no such node"));
+    assert!(!nobody.status.success() && String::from_utf8_lossy(&nobody.stderr).contains("no such node"));
     cluster.run("alice", 0, &["cluster", "rebalance"]);
     status_when(&operator, "given back", |s| seen(s).ordered_leader == 0).await;
 }

@@ -83,5 +83,5 @@ fn an_answer_of_a_passkey_is_good_once_and_its_device_is_told_that_it_has_one() 
     let (origin, place) = (format!("origin: {site}"), format!("{site}/v1/sign-in/passkey/finish"));
     let finish = || Browser::new().ask(&["-H", &origin, "-H", &cookie, "-d", &answer.to_string(), &place]);
     let (first, again) = (finish(), finish());
-    assert!(first.code == 204 && again.code == 401 && again.body.contains("was used"), "{first:?} {again:?}");
+    assert!(first.code == 204 && again.code == 401 && again.body.contains("was already used"), "{first:?} {again:?}");
 }

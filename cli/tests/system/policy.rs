@@ -102,7 +102,7 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
 
     let checked = put_up(&cluster, WALL);
     let up = Instant::now();
-    assert!(checked.contains("plans") && checked.contains("(direct talk)") && checked.contains("sam"), "{checked}");
+    assert!(checked.contains("plans") && checked.contains("(direct message)") && checked.contains("sam"), "{checked}");
     let removed = sam.next_event(&room).await;
     assert_eq!((&removed.kind[..], &removed.person, &removed.sender[..]), ("removed", &sam.id, ""));
     assert_eq!(sam.unfollowed(&room).await.map(|status| reason(&status)).as_deref(), Some("MEMBERSHIP_ENDED"));
@@ -140,11 +140,11 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     }
     let why = cluster.run("alice", 0, &["policy", "explain", &rita.id, &sam.id]);
     assert!(
-        why.contains("may not talk") && why.contains("Research and sales") && why.contains("Ask compliance"),
+        why.contains("cannot communicate") && why.contains("Research and sales") && why.contains("Ask compliance"),
         "{why}"
     );
     let before = cluster.run("alice", 0, &["policy", "explain", &rita.id, &sam.id, "--at", "2020-01-01T00:00:00Z"]);
-    assert!(before.contains("They may talk."), "{before}");
+    assert!(before.contains("These users can communicate."), "{before}");
     cluster.run("rita", 0, &["policy", "explain", &sam.id]);
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(looks.contains("a rule book would split"), "{looks}");
@@ -154,7 +154,7 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     let book = cluster.data().join("book.toml");
     let tried = hansard().args(["policy", "rehearse"]).arg(&book).arg("--config").arg(&worker).output().unwrap();
     let said = String::from_utf8_lossy(&tried.stdout);
-    assert!(said.contains("would not have passed: 1."), "{said}{}", String::from_utf8_lossy(&tried.stderr));
+    assert!(said.contains("would have been blocked: 1."), "{said}{}", String::from_utf8_lossy(&tried.stderr));
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
         assert!(checked.status.success(), "{checked:?}");
         String::from_utf8_lossy(&checked.stderr).into_owned()
     };
-    assert!(!ended().contains("no more"));
+    assert!(!ended().contains("no longer applies"));
 
     let directory = provisioner(&cluster);
     let sales = "/scim/v2/Groups?filter=displayName%20eq%20%22Sales%22";
@@ -176,7 +176,7 @@ fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
     let (status, answer) = http(&cluster, "PUT", &path, &directory, &json!({"displayName": "Sales", "members": []}));
     assert_eq!(status, 200, "{answer}");
     let said = ended();
-    assert!(said.contains(r#""Research and sales" speaks of 1 people no more: sam"#), "{said}");
+    assert!(said.contains(r#""Research and sales" no longer applies to 1 users: sam"#), "{said}");
 }
 
 // Promise walls-hold: People from outside sign in at the DMZ, and meet only approved contacts.
@@ -186,7 +186,7 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     let mut bob = Person::connect(&cluster, Over::Grpc, 0, "bob").await;
     let mut carl = Person::connect(&cluster, Over::Grpc, 0, "carl").await;
     let early = cluster.try_run("alice", 0, &["people", "zone", "carl", "outside"]);
-    assert!(String::from_utf8_lossy(&early.stderr).contains("no rule book"));
+    assert!(String::from_utf8_lossy(&early.stderr).contains("no policy is active"));
     put_up(&cluster, "[approval]\ndays = 30\n");
     cluster.run("alice", 0, &["people", "zone", "carl", "outside"]);
     // By then the router knows.
@@ -207,7 +207,7 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     assert!(known.status.success(), "{}", String::from_utf8_lossy(&known.stderr));
     assert_eq!((known.stdout, known.stderr), (unknown.stdout, unknown.stderr), "nothing tells them apart");
     let waiting = cluster.run("alice", 0, &["contact", "list", "--all"]);
-    assert!(waiting.contains("an order") && waiting.contains("nobody has this name"), "{waiting}");
+    assert!(waiting.contains("an order") && waiting.contains("no such user"), "{waiting}");
     cluster.run("alice", 0, &["contact", "allow", &carl.id, &bob.id, "--ask", "1"]);
     let talk = open(&mut carl, &bob.id).await.expect("approved").room.expect("a room");
     assert!(talk.outside, "a banner for both sides");
@@ -219,7 +219,7 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     let invite = InviteMemberRequest { request_id: request_id(), room: room.clone(), person: dora.id.clone(), role: 0 };
     let invited: Result<InviteMemberResponse, Status> = bob.call("RoomService/InviteMember", &invite).await;
     let refused = invited.expect_err("nobody has approved her");
-    assert!(reason(&refused) == "CONTACT_NEEDED" && refused.message.contains("in this room"), "{refused:?}");
+    assert!(reason(&refused) == "CONTACT_NEEDED" && refused.message.contains("member of this room"), "{refused:?}");
     cluster.run("alice", 0, &["contact", "allow", &dora.id, "--room", &room]);
     bob.invite(&room, &dora.id, Role::Member).await;
     let get = GetRoomRequest { room: room.clone() };
@@ -232,7 +232,7 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     cluster.run("alice", 0, &["contact", "end", &carl.id, &bob.id]);
     eventually("the talk ends with the contact", || {
         let sent = cluster.try_run("bob", 0, &["send", &talk.id, "still there?"]);
-        String::from_utf8_lossy(&sent.stderr).contains("rules")
+        String::from_utf8_lossy(&sent.stderr).contains("company policy")
     })
     .await;
 }

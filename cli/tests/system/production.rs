@@ -82,7 +82,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
 
     let rows = format!("{room},{offer},{secret},,privilege\r\n{room},{files},,1,third person\r\n");
     let exported = export(&rows);
-    assert!(exported.status.success() && said(&exported).contains("1 files are left out"), "{}", said(&exported));
+    assert!(exported.status.success() && said(&exported).contains("1 files were omitted"), "{}", said(&exported));
     let found = all(&folder);
     assert!(!found.contains(&secret), "{found}");
     for mark in [
@@ -103,10 +103,10 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     };
     let verified = verify();
     let told = said(&verified);
-    assert!(verified.status.success() && told.contains("passages are blackened in these entries"), "{told}");
+    assert!(verified.status.success() && told.contains("these entries have masked passages"), "{told}");
     assert!(told.contains(&format!("seq {offer} of room {room}: privilege")), "{told}");
     let draft = fs::read_to_string(&certificate).unwrap();
-    for known in ["902(13)", env!("CARGO_PKG_VERSION"), "SHA256SUMS", "+", "blackened", "Signature: ____"] {
+    for known in ["902(13)", env!("CARGO_PKG_VERSION"), "SHA256SUMS", "+", "masked", "Signature: ____"] {
         assert!(draft.contains(known), "{known}: {draft}");
     }
     assert_eq!(verify().status.code(), Some(3), "somebody may have filled it in");

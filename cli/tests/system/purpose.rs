@@ -18,7 +18,7 @@ fn is_for_load_tests(cluster: &Cluster) -> bool {
     let status: Value =
         serde_json::from_str(&cluster.run("bob", 0, &["cluster", "status", "--output", "json"])).unwrap();
     let said = status["forLoadTests"] == true;
-    assert_eq!(cluster.run("bob", 0, &["cluster", "status"]).contains("FOUNDED FOR LOAD TESTS"), said);
+    assert_eq!(cluster.run("bob", 0, &["cluster", "status"]).contains("LOAD-TEST CLUSTER"), said);
     said
 }
 
@@ -70,5 +70,5 @@ async fn another_cluster_never_becomes_one_for_load_tests() {
     let refused = hansard().args(["dev", "--for-load-tests"]).args(SMALL).arg("--data").arg(cluster.data()).output();
     let refused = refused.unwrap();
     assert!(!refused.status.success());
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("was not founded for load tests"), "{refused:?}");
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("was not created for load tests"), "{refused:?}");
 }

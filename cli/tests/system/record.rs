@@ -177,7 +177,7 @@ async fn a_second_worker_of_one_name_ends_and_says_why() {
     }
     let ended = ended.await.unwrap();
     let told = String::from_utf8_lossy(&ended.stderr);
-    assert!(!ended.status.success() && told.contains("another process moves the cursor"), "{told}");
+    assert!(!ended.status.success() && told.contains("another process has advanced the cursor"), "{told}");
     record.end_cursor(&name, ShardId::META).await.unwrap();
 }
 

@@ -63,7 +63,7 @@ async fn a_lone_node_whose_clock_has_leapt_erases_what_was_due_before_and_the_re
         id
     });
     cluster.restart();
-    let is_doubted = || cluster.run("alice", 0, &["cluster", "status"]).contains("CLOCKS NOT BELIEVED");
+    let is_doubted = || cluster.run("alice", 0, &["cluster", "status"]).contains("CLOCKS NOT TRUSTED");
     let has_it = |room| cluster.run("alice", 0, &["history", room]).contains("said before");
     eventually("the status tells of the leap", is_doubted).await;
     cluster.run("alice", 0, &["send", "kept", "its date proves nothing"]);

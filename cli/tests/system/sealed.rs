@@ -49,7 +49,7 @@ async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and
         for text in ["the vault opens", "plan of the heist"] {
             assert_eq!(files_with(&node.data, text), Vec::<PathBuf>::new(), "{text}");
         }
-        assert!(said(&["check", file, "--data", node.data.to_str().unwrap()]).contains("seals, needed here"));
+        assert!(said(&["check", file, "--data", node.data.to_str().unwrap()]).contains("encrypts, needed here"));
     }
     let page = cluster.run("alice", 0, &["history", &room]);
     assert!(page.contains("the vault opens at noon"), "{page}");
@@ -60,7 +60,7 @@ async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and
     let refused = hansard().arg("node").arg("--data").arg(&node.data).output().unwrap();
     let why = String::from_utf8_lossy(&refused.stderr);
     assert!(
-        !refused.status.success() && why.contains("is sealed with cluster key") && why.contains("--cluster-key"),
+        !refused.status.success() && why.contains("is encrypted with cluster key") && why.contains("--cluster-key"),
         "{why}"
     );
     said(&[&["restore", copy.to_str().unwrap(), file], &with_phrase[..]].concat());

@@ -169,5 +169,5 @@ async fn a_lost_index_is_made_anew_and_a_worker_alone_serves_all_nodes() {
     first(&mut alice, "zebra").await;
     first(&mut alice, "fox").await;
     let log = std::fs::read_to_string(cluster.data().join("logs/node1.log")).unwrap();
-    assert!(!log.contains("panic, the process ends"), "{log}");
+    assert!(!log.contains("panic, exiting"), "{log}");
 }

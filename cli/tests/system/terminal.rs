@@ -34,11 +34,7 @@ fn who_has_not_come_yet_may_be_invited_and_a_typo_is_told() {
     assert!(said(&refused).contains("did you mean \"alice\""), "{}", said(&refused));
     assert!(!cluster.run("alice", 0, &["people"]).contains("alicee"));
     let taken = invite("bobby", &[]);
-    assert!(
-        taken.status.success() && said(&taken).contains("nobody called \"bobby\" has come yet"),
-        "{}",
-        said(&taken)
-    );
+    assert!(taken.status.success() && said(&taken).contains("\"bobby\" has never signed in"), "{}", said(&taken));
     assert_eq!(said(&invite("bob", &["--known"])), "");
 }
 
@@ -201,7 +197,7 @@ fn settings_that_cannot_work_are_told_before_a_start() {
         ("node", &["--tls-key", other.to_str().unwrap()], "key belongs to the certificate"),
         ("router", &["--tls-ca", "/nowhere/ca.pem"], "/nowhere/ca.pem"),
         ("router", &["--jwks", "/nowhere/keys.json"], "/nowhere/keys.json"),
-        ("router", &["--files", "/nowhere/mounted/files"], "there is no such directory"),
+        ("router", &["--files", "/nowhere/mounted/files"], "no such directory"),
         ("router", &["--client-tls-cert", "/nowhere/cert.pem"], "--client-tls-key"),
     ] {
         let (code, said) = check(server, &dev.join(format!("{server}1.toml")), args);
@@ -224,7 +220,7 @@ fn a_third_person_comes_by_one_command_and_a_process_is_killed_by_another() {
         (String::from_utf8(output.stdout.clone()).unwrap(), said(&output))
     };
     let (_, note) = shell(r#"eval "$("$0" dev env frank --data "$1")"; hansard room create here"#);
-    assert!(note.contains("\"frank\" is new here"), "{note}");
+    assert!(note.contains("\"frank\" is a new user"), "{note}");
     let (room, note) =
         shell(r#"eval "$("$0" dev env frank --data "$1")"; hansard room invite here bob --known; hansard room list"#);
     assert!(room.contains("here") && note.is_empty(), "{note}");
@@ -232,5 +228,5 @@ fn a_third_person_comes_by_one_command_and_a_process_is_killed_by_another() {
     let restart = killed.trim().split_once("restart it with: ").unwrap().1;
     shell(&format!(r#"eval "$("$0" dev env alice --data "$1")"; {restart}"#));
     let unknown = hansard().args(["dev", "kill", "node9", "--data"]).arg(&data).output().unwrap();
-    assert!(!unknown.status.success() && said(&unknown).contains("there are node1"), "{}", said(&unknown));
+    assert!(!unknown.status.success() && said(&unknown).contains("the processes are node1"), "{}", said(&unknown));
 }

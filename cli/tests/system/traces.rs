@@ -156,8 +156,8 @@ async fn a_cluster_starts_whatever_is_wrong_with_its_collector() {
     let away = tokio::net::TcpSocket::new_v4().unwrap();
     away.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     for (endpoint, told) in [
-        (format!("http://{}", away.local_addr().unwrap()), "traces do not reach the collector"),
-        ("http://[no address".to_owned(), "no traces are sent to"),
+        (format!("http://{}", away.local_addr().unwrap()), "trace export failed"),
+        ("http://[no address".to_owned(), "cannot export traces to"),
     ] {
         let mut hansard = Command::new(env!("CARGO_BIN_EXE_hansard"));
         hansard.env("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint).env("OTEL_BSP_SCHEDULE_DELAY", "100");

@@ -53,7 +53,7 @@ async fn a_cluster_without_a_quorum_still_says_how_it_is() {
     assert!(get(&survivor.metrics, "/jobs").unwrap().contains("\nleader-balance "));
     assert!(get(router, "/jobs").unwrap().contains("\nrefusals "));
     let (answered, said) = local(&["node", "status"], &dead.data);
-    assert!(!answered && said.contains("no node runs on") && said.contains(&dead.id.to_string()), "{said}");
+    assert!(!answered && said.contains("no node is running on") && said.contains(&dead.id.to_string()), "{said}");
 
     let logs = cluster.data().join("logs/router1.log");
     let mut command = cluster.command("alice", 0, &["debug", "bundle", "--metrics", router, "--log"]);
@@ -84,7 +84,7 @@ fn logs_begin_with_release_and_settings_name_shards_and_have_no_errors_at_a_norm
         let log = std::fs::read_to_string(cluster.data().join(format!("logs/{name}.log"))).unwrap();
         let lines: Vec<Value> = log.lines().map(|line| serde_json::from_str(line).expect("a line of JSON")).collect();
         let first = &lines[0];
-        assert!(first["message"].as_str().unwrap().ends_with(" starts") && first["version"].is_string(), "{first}");
+        assert!(first["message"].as_str().unwrap().ends_with(" starting") && first["version"].is_string(), "{first}");
         assert!(first["settings"].as_str().unwrap().contains(&format!("name = \"{name}\"")), "{first}");
         let errors: Vec<&Value> = lines.iter().filter(|line| line["level"] == "ERROR").collect();
         assert!(errors.is_empty(), "{name}: {errors:?}");

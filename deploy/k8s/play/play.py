@@ -120,7 +120,7 @@ def put_back(cluster: Cluster, one: StatefulSet, copy: pathlib.Path) -> None:
 
     one.replace(0, restore)
     pod = one.pods[0]
-    sentence, advice = f"this is an older copy of the data of node {old}", f"start it with --rejoin {old} (HANSARD_REJOIN={old})"
+    sentence, advice = f"this is an older copy of the data of node {old}", f"start the node with --rejoin {old} (HANSARD_REJOIN={old})"
     wait(f"{name} refuses an older copy of its disk", lambda: any(sentence in line and advice in line for line in pod.lines()))
     if pod.ready:
         raise Fault(f"{name} is ready with an older copy of its disk")

@@ -110,7 +110,7 @@ pub(crate) fn look(data: &Path) -> Result<Found> {
     match output.status.code() {
         Some(0) => parse(&String::from_utf8_lossy(&output.stdout)).map(Found::Whole),
         Some(code) if code == i32::from(REFUSED) => Ok(Found::Refused(said)),
-        _ if said.contains("storage failed, the process ends") => Ok(Found::Ended(said)),
+        _ if said.contains("storage failed, exiting") => Ok(Found::Ended(said)),
         // What the reader itself was told.
         Some(1) if said.contains("Error:") => Ok(Found::Ended(said)),
         _ => bail!("it ended with {}: {said}", output.status),

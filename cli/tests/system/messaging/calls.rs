@@ -47,7 +47,7 @@ async fn only_members_get_into_a_call_and_each_is_on_the_record() {
     let url = ben.run(&repeated);
     let claims = admitted_by_jitsi(&url);
     assert_eq!(claims["context"]["user"], json!({"id": ben.api.id, "name": "ben"}));
-    ann.sees("history ops", &["started a call", &format!("went to the call {seq}")], &["jwt"]);
+    ann.sees("history ops", &["started a call", &format!("joined the call {seq}")], &["jwt"]);
     cid.refused(&join, "ROOM_UNKNOWN");
 
     // Who was removed knows the link and an old request, and gets no new token by either.
@@ -70,7 +70,7 @@ async fn only_members_get_into_a_call_and_each_is_on_the_record() {
         .ok("AccountService/SetPersonZone", json!({"person": cid.api.id, "zone": "ZONE_OUTSIDE"}));
     eventually("the room has an outsider", || ann.json("room list")[0]["outside"] == true).await;
     for line in ["call start ops", &join] {
-        ann.refused(line, "people from outside");
+        ann.refused(line, "external users");
     }
 }
 

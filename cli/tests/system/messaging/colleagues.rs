@@ -17,17 +17,17 @@ fn colleagues_find_each_other_with_pictures_that_only_their_owners_change() {
     let get = |what: &str, file: &str| format!("{what} '{}'", folder.path().join(file).display());
     let svg = json!({"picture": BASE64.encode(b"<svg xmlns='http://www.w3.org/2000/svg'/>")});
     assert_eq!(ann.api.refusal("PersonService/SetFace", svg), "INVALID_ARGUMENT");
-    ann.refused("face set Cargo.toml", "no picture");
+    ann.refused("face set Cargo.toml", "not an image");
     ann.run(&format!("face set '{PICTURE}'"));
     ann.run(&format!("emoji add vase '{PICTURE}'"));
     for line in [get(&format!("face get {ann}"), "face"), get("emoji get vase", "vase")] {
         let picture = std::fs::read(ben.run(&line)).unwrap();
         assert!(picture.len() <= 16 << 10 && (picture.starts_with(b"\x89PNG") || picture.starts_with(b"\xff\xd8")));
-        ben.refused(&line, "can't write");
+        ben.refused(&line, "cannot write");
     }
     ben.refused(&format!("face remove {ann}"), "NOT_OPERATOR");
     shared().run("alice", 0, &["face", "remove", &ann.name]);
-    ben.refused(&get(&format!("face get {ann}"), "gone"), "no picture");
+    ben.refused(&get(&format!("face get {ann}"), "gone"), "no image found");
     ben.refused(&format!("emoji add vase '{PICTURE}'"), "NAME_TAKEN");
     ben.refused("emoji remove vase", "NOT_CREATOR");
     ann.run("emoji remove vase");
@@ -50,7 +50,7 @@ fn a_group_that_somebody_made_is_mentioned_by_its_name() {
     ben.run(&format!("group remove on-call {ben}"));
     ann.run("group rename on-call night-shift");
     ann.sees("group members night-shift", &[&cid.name], &[&ben.name]);
-    cid.sees(&format!("group list --member {cid}"), &["night-shift", "you are in it"], &[]);
+    cid.sees(&format!("group list --member {cid}"), &["night-shift", "  member"], &[]);
     ann.run("group end night-shift");
     ann.refused(&format!("group end {group}"), "GROUP_UNKNOWN");
 }

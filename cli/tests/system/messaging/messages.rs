@@ -45,7 +45,7 @@ fn only_what_one_can_read_now_is_listed_among_files_or_forwarded() {
     ann.run(&format!("room invite ops {cid}"));
     ben.sees("file list ops", &["cluster-phone.png", &ann.name], &[]);
     cid.sees("file list ops", &[], &["png"]);
-    cid.refused(&format!("quote ops {seq} what"), "no message that you can read");
+    cid.refused(&format!("quote ops {seq} what"), "or you cannot read it");
 
     ben.room("news", &[&cid]);
     ben.run(&format!("forward ops {seq} news 'for you' --url https://chat.example.com/"));
@@ -55,5 +55,5 @@ fn only_what_one_can_read_now_is_listed_among_files_or_forwarded() {
     assert_eq!(cid.json("history news").last().unwrap()["text"], copy);
     ann.run(&format!("redact ops {seq}"));
     assert!(ben.json("file list ops").is_empty());
-    ben.refused(&format!("forward ops {seq} news"), "no message that you can read");
+    ben.refused(&format!("forward ops {seq} news"), "or you cannot read it");
 }

@@ -121,7 +121,7 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     let answers: Vec<_> =
         dana.json(&confirmations).iter().map(|one| [text(&one["person"]), text(&one["seq"])]).collect();
     assert_eq!(answers, [[&ben.api.id, &*yes], [&cid.api.id, "0"]]);
-    dana.sees(&confirmations, &["to be confirmed until", "ben", "not yet"], &["late"]);
+    dana.sees(&confirmations, &["confirmation due by", "ben", "not yet"], &["late"]);
     alice.sees("audit log --case c1 --kind auditor_read", &["who knew", &room], &[]);
     let search = format!("audit search wine {LOOK}");
     eventually("it is found", || String::from_utf8_lossy(&dana.try_run(&search).stdout).contains("scheduled")).await;
@@ -145,7 +145,11 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     alice.run("audit hold place --case c1 --reason suit --person cid");
     let kept = alice.try_run("audit forget cid --ground asked");
     assert_eq!(kept.status.code(), Some(3));
-    assert_has(&String::from_utf8_lossy(&kept.stdout), &[&format!("holds keep {scheduled}"), "their picture"], &[]);
+    assert_has(
+        &String::from_utf8_lossy(&kept.stdout),
+        &[&format!("because of a legal hold: {scheduled}"), "avatar is under a legal hold"],
+        &[],
+    );
     assert_eq!(["ben", "cid"].map(|name| ann.json(&format!("directory {name}"))[0]["face"] == ""), [true, false]);
     ben.sees("scheduled", &[], &["home address"]);
     let present =

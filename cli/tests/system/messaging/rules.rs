@@ -69,14 +69,14 @@ async fn no_talk_name_or_history_leads_around_the_rule_book() {
         ann.sees(line, &["rita"], &[]);
         sam.sees(line, &[], &["rita", "chemists", "flask"]);
     }
-    sam.refused(&format!("face get {} '{}'", rita.api.id, cluster.data().join("face").display()), "no picture");
+    sam.refused(&format!("face get {} '{}'", rita.api.id, cluster.data().join("face").display()), "no image found");
     rita.refused(&format!("group add chemists {}", sam.api.id), "PERSON_UNKNOWN");
 
     // The company's groups keep their names, and take those that people have used.
     ann.refused("group create research ben", "NAME_TAKEN");
     staff(&cluster, &[("Chemists", &[])]);
-    ann.sees("group list", &["needs another name"], &[]);
-    ann.refused("send acme hello --mention-group chemists", "give the id");
+    ann.sees("group list", &["name conflict"], &[]);
+    ann.refused("send acme hello --mention-group chemists", "use the group's id");
 }
 
 // Promise sent-when-due: A message is judged by the rules of the moment at which it is due.

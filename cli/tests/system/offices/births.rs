@@ -25,7 +25,7 @@ pub fn rooms_begin_where_they_are_wanted(cluster: &Cluster) {
 
     cluster.run("alice", BOSTON, &["cluster", "office", "set", "denver", "--alone", "2h", "--beyond", "false"]);
     let acts = cluster.run("alice", BOSTON, &["operator", "acts", "--open"]);
-    let expected = "office denver: 1 shards at home (near), alone for 2h, sign-in for 2h, acks do NOT wait";
+    let expected = "office denver: 1 home shards (near), lease 2h, sign-in for 2h, acks do NOT wait";
     assert!(acts.contains(expected), "{acts}");
     let offices = cluster.run("alice", BOSTON, &["cluster", "offices"]);
     assert!(offices.contains("denver") && !offices.contains("2h"), "one operator sets nothing: {offices}");

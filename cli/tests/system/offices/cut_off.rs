@@ -62,7 +62,8 @@ pub async fn visitors_come(cluster: &Cluster) -> Visitors {
 // Promise offices-talk-on.
 pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     let router = &cluster.ready.routers[BANGALORE];
-    let says_alone = || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office is alone"));
+    let says_alone =
+        || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office has been isolated"));
     eventually("the router says that its office is alone", says_alone).await;
     assert!(ready(&router.metrics));
 
@@ -98,7 +99,7 @@ pub fn a_backup_says_why_it_fails(cluster: &Cluster) {
     backup.args(["backup", "create", "--patience-seconds", "1", "--store"]).arg(store.path());
     let failed = backup.arg("--config").arg(cluster.data().join("dev/worker.toml")).output().unwrap();
     let said = String::from_utf8_lossy(&failed.stderr);
-    assert!(!failed.status.success() && said.contains("can't reach those in bangalore"), "{said}");
+    assert!(!failed.status.success() && said.contains("cannot reach the shards in bangalore"), "{said}");
 }
 
 // Promise brake-stops-spread.

@@ -13,8 +13,8 @@ pub fn all_three_talk_in_one_room(cluster: &Cluster) {
     assert_eq!(sites, ["boston", "denver", "bangalore"]);
     cluster.run("carol", BANGALORE, &["send", cluster.room("general"), "good evening"]);
     assert!(cluster.run("bob", DENVER, &["history", cluster.room("general")]).contains("good evening"));
-    assert!(refusal(cluster, &["cut", "paris"]).contains("there are boston, denver, bangalore"));
-    assert!(refusal(cluster, &["join", "denver"]).contains("not cut off"));
+    assert!(refusal(cluster, &["cut", "paris"]).contains("the offices are boston, denver, bangalore"));
+    assert!(refusal(cluster, &["join", "denver"]).contains("not isolated"));
 }
 
 pub async fn both_sides_talk_on(cluster: &Cluster) {
@@ -34,7 +34,7 @@ pub async fn both_sides_talk_on(cluster: &Cluster) {
 // Promise acked-is-durable.
 pub fn the_join_finds_all_that_was_acked(cluster: &Cluster) {
     let told = cluster.dev(&["join", "bangalore"]);
-    assert!(told.contains("0 lost, 0 doubled, 0 reordered"), "{told}");
+    assert!(told.contains("0 lost, 0 duplicated, 0 reordered"), "{told}");
     // At least the message to the company's room has waited for the line.
     for nothing in [" 0 messages in bangalore", " 0 in boston", " 0 acked since"] {
         assert!(!told.contains(nothing), "{told}");
@@ -42,10 +42,10 @@ pub fn the_join_finds_all_that_was_acked(cluster: &Cluster) {
 }
 
 pub fn a_fire_leaves_nothing(cluster: &Cluster) {
-    assert!(cluster.dev(&["burn", "bangalore"]).contains("hansard cluster rescue bangalore"));
+    assert!(cluster.dev(&["burn", "bangalore"]).contains("hansard cluster failover bangalore"));
     for node in &cluster.ready.nodes {
         assert_eq!(node.data.exists(), node.site != "bangalore");
     }
-    assert!(refusal(cluster, &["restart", "node3"]).contains("burnt"));
-    assert!(refusal(cluster, &["join", "bangalore"]).contains("burnt"));
+    assert!(refusal(cluster, &["restart", "node3"]).contains("destroyed"));
+    assert!(refusal(cluster, &["join", "bangalore"]).contains("destroyed"));
 }

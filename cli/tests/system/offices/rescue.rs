@@ -48,7 +48,7 @@ pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { m
     let room = cluster.room("bangalore");
     let mut asked = Vec::new();
     eventually("the office is missed", || {
-        let args = ["cluster", "rescue", "bangalore", "--gone", "--output", "json"];
+        let args = ["cluster", "failover", "bangalore", "--gone", "--output", "json"];
         let output = cluster.try_run("alice", BOSTON, &args);
         let said = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success() || said.contains("OFFICE_ANSWERS"), "{said}");
@@ -58,7 +58,7 @@ pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { m
     .await;
     let act: Value = serde_json::from_slice(&asked).unwrap();
     let done = cluster.run("operator1", BOSTON, &["operator", "confirm", act["id"].as_str().unwrap()]);
-    assert!(done.contains("give up office bangalore for good"), "{done}");
+    assert!(done.contains("permanently remove office bangalore"), "{done}");
 
     let next = alice.say(room, "we go on").await.seq;
     let Item::Gap(gap) = alice.next_item(room).await else { panic!("the skipped seqs are not told") };

@@ -22,7 +22,7 @@ impl Company {
         until("the office answers for meta", async || {
             let link = self.router.link(&self.router.leader(self.shard).await?.address).await?;
             match link.call(ShardId::META, 0, principal(self.officer), call.clone()).await {
-                Err(why) if why.message.contains("too long to let anybody sign in") => Some(Err(why)),
+                Err(why) if why.message.contains("sign-in is unavailable because this office") => Some(Err(why)),
                 Err(why) if status::is_unknown_outcome(&why) => None,
                 answer => Some(answer.map(drop)),
             }

@@ -88,7 +88,7 @@ fn copy(slots: &[&Slot], beside: &Beside) -> Result<Vec<String>> {
 
 /// Whether it says of every shard that nothing is missing.
 fn is_whole(told: &str) -> bool {
-    let is_shard = |line: &&str| line.starts_with("shard ") || line.starts_with("the cluster's own shard");
+    let is_shard = |line: &&str| line.starts_with("shard ") || line.starts_with("the meta shard");
     told.lines().map(str::trim).filter(is_shard).all(|line| line.ends_with("nothing"))
 }
 
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn one_shard_that_may_lack_something_is_enough() {
-        let whole = "the cluster's own shard  4 of 5  /a  nothing\nshard 0  2 of 3  /b  nothing\nnot here: node1\n";
+        let whole = "the meta shard  4 of 5  /a  nothing\nshard 0  2 of 3  /b  nothing\nnot here: node1\n";
         assert!(is_whole(whole));
         assert!(!is_whole(&format!("{whole}shard 1  1 of 3  /a  perhaps the newest entries\n")));
     }
