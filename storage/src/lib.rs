@@ -58,7 +58,9 @@ pub use offline::{OfflineRows, OfflineStore};
 pub use options::{CheckState, FatalHook, FreshIdentity, OpenEngine, Options, Seams, WriterMode};
 pub use pressure::StorePressure;
 pub use preview::Preview;
-pub use seal::{ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring, SealedWith, keys_needed};
+pub use seal::{
+    BackupKey, ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring, SealedWith, keys_needed,
+};
 pub use seeds::Seeds;
 pub use shard::{Durable, ShardLog, ShardStore};
 pub use snapshot::{

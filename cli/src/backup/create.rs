@@ -15,13 +15,13 @@ use hansard_domain::ShardId;
 use hansard_node::rebuild::takes_backups;
 use hansard_objects::ObjectsError;
 use hansard_record::{Cut, Record, RecordError, ShardRows};
-use hansard_storage::{ChunkHead, LogEntry};
+use hansard_storage::{BackupKey, ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
-use super::erasures;
 use super::manifest::{Manifest, Shard};
 use super::pack::{PackWriter, Part, Throttle};
 use super::repository::Repository;
+use super::{erasures, keys};
 use crate::exit::Failure;
 
 /// How many shards' rows are copied at a time, so that waiting for one does not hold up the others.
@@ -43,6 +43,14 @@ pub(super) struct BackupJob<'a> {
     pub(super) pace: Throttle,
     /// After so long the next backup is a full one.
     pub(super) full_every: Duration,
+}
+
+/// One backup in progress.
+struct BackupRun<'a> {
+    record: &'a Record,
+    repository: &'a Repository,
+    pace: &'a Throttle,
+    key: Option<BackupKey>,
 }
 
 /// From where a new backup must list erasures: up to there, earlier backups have listed them.
@@ -78,12 +86,14 @@ impl BackupJob<'_> {
                 // A damaged one is no reason to take none.
                 Err(error) if !error.is::<ObjectsError>() => {
                     tracing::warn!(error = format!("{error:#}"), "falling back to a full backup");
-                    return self.full(cluster, &ErasureBaseline::Unknown, None).await;
+                    return self.start(None).await?.full(cluster, &ErasureBaseline::Unknown, None).await;
                 }
                 found => found?,
             },
         };
-        let Some(newest) = newest else { return self.full(cluster, &ErasureBaseline::Nothing, None).await };
+        let Some(newest) = newest else {
+            return self.start(None).await?.full(cluster, &ErasureBaseline::Nothing, None).await;
+        };
         if newest.cluster != cluster {
             let what = format!(
                 "{} contains backups of cluster {}, but this is cluster {cluster}",
@@ -93,12 +103,14 @@ impl BackupJob<'_> {
             let advice = "use a separate --store for each cluster; a restored cluster counts as a new one";
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
-        if self.is_before_rescue(&newest).await? {
-            return self.full(cluster, &ErasureBaseline::Unknown, None).await;
+        let run = self.start(newest.cluster_key.as_deref()).await?;
+        if run.is_before_rescue(&newest).await? {
+            return run.full(cluster, &ErasureBaseline::Unknown, None).await;
         }
         let baseline = ErasureBaseline::Until(&newest);
-        if full {
-            return self.full(cluster, &baseline, Some(&newest)).await;
+        // A new cluster key starts a new chain, so that the old key can be retired when the old chains expire.
+        if full || run.cluster_key() != newest.cluster_key {
+            return run.full(cluster, &baseline, Some(&newest)).await;
         }
         if !is_whole {
             // An increment on a chain with a hole could not be restored.
@@ -112,7 +124,7 @@ impl BackupJob<'_> {
                     backup = newest.id,
                     "the latest backup is no longer restorable; falling back to a full backup"
                 );
-                return self.full(cluster, &baseline, None).await;
+                return run.full(cluster, &baseline, None).await;
             }
         }
         let cut = self.record.cut().await?;
@@ -120,12 +132,12 @@ impl BackupJob<'_> {
         // By the nodes' clocks. If they were ahead when the chain began, it ends now.
         let age_us = first.ok().and_then(|first| u64::try_from(cut.at_us - first.until_us).ok());
         if age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every) {
-            return self.full(cluster, &baseline, Some(&newest)).await;
+            return run.full(cluster, &baseline, Some(&newest)).await;
         }
-        match self.increment(&newest, &cut).await {
+        match run.increment(&newest, &cut).await {
             Err(error) if is_purged(&error) => {
                 tracing::info!(%error, "falling back to a full backup");
-                self.full(cluster, &baseline, None).await
+                run.full(cluster, &baseline, None).await
             }
             taken => taken,
         }
@@ -136,6 +148,21 @@ impl BackupJob<'_> {
         // Nodes of earlier releases say what time it is by a backup alone.
         let surely_us = self.record.surely_us().await?.unwrap_or(newest.until_us);
         self.repository.prune(keep, surely_us).await
+    }
+
+    async fn start(&self, previous_key: Option<&str>) -> Result<BackupRun<'_>> {
+        let key = keys::fetch(self.record, previous_key).await?;
+        Ok(BackupRun { record: self.record, repository: self.repository, pace: &self.pace, key })
+    }
+}
+
+impl BackupRun<'_> {
+    fn cluster_key(&self) -> Option<String> {
+        self.key.as_ref().map(|key| key.cluster_key().to_string())
+    }
+
+    fn writer(&self, name: String) -> PackWriter {
+        PackWriter::new(&self.repository.objects, name, self.key.clone())
     }
 
     /// Whether a backup may have entries that a rescue has given up since. No log goes on from those.
@@ -151,6 +178,7 @@ impl BackupJob<'_> {
         }
         let id = self.repository.next_id(Some(&before.chain)).await?;
         let mut manifest = Manifest::new((&before.chain, &id), Some(before.id.clone()), before.cluster.clone(), cut);
+        manifest.cluster_key = self.cluster_key();
         let shards = stream::iter(before.ids()?).map(|shard| {
             let place = format!("{}/{id}", before.chain);
             async move {
@@ -219,6 +247,7 @@ impl BackupJob<'_> {
             bail!(RESCUED);
         }
         let mut manifest = Manifest::new((&id, &id), None, cluster, &cut);
+        manifest.cluster_key = self.cluster_key();
         for mut copying in copied {
             let stand =
                 cut.shards.get(&copying.shard).with_context(|| format!("shard {} no longer exists", copying.shard))?;
@@ -236,7 +265,7 @@ impl BackupJob<'_> {
     }
 
     fn log(&self, place: &str, shard: ShardId) -> PackWriter {
-        PackWriter::new(&self.repository.objects, format!("{place}/{shard}-log"))
+        self.writer(format!("{place}/{shard}-log"))
     }
 
     async fn follow_or_begin_anew(&self, id: &str, copying: &mut ShardCopy) -> Result<()> {
@@ -268,8 +297,7 @@ impl BackupJob<'_> {
     }
 
     async fn rows_once(&self, id: &str, shard: ShardId, (anew, tries): (usize, usize)) -> Result<ShardCopy> {
-        let packing =
-            |what: &str| PackWriter::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
+        let packing = |what: &str| self.writer(format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
         let mark =
@@ -305,7 +333,7 @@ impl BackupJob<'_> {
             if head.number != number {
                 bail!("the rows of shard {shard} arrived out of order");
             }
-            packing.add(&chunk, &self.pace).await?;
+            packing.add(&chunk, self.pace).await?;
             let next = rows.next().await?;
             match next {
                 Some(_) if head.last => bail!("the rows of shard {shard} arrived out of order"),
@@ -336,7 +364,7 @@ impl BackupJob<'_> {
                         copying.index + 1
                     );
                 }
-                copying.log.add(&frame, &self.pace).await?;
+                copying.log.add(&frame, self.pace).await?;
                 copying.index = entry.index;
             }
         }

@@ -27,6 +27,10 @@ pub(super) struct Manifest {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) after: Option<String>,
     pub(super) cluster: String,
+    /// The id of the cluster key that protects this backup's objects, if they are encrypted. The manifest itself is
+    /// not encrypted, because backup jobs must read it without that key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) cluster_key: Option<String>,
     pub(super) level: u64,
     /// All that was acknowledged until then is there, for people to read,
     pub(super) until: String,
@@ -72,6 +76,7 @@ impl Manifest {
             chain: place.0.to_owned(),
             after,
             cluster,
+            cluster_key: None,
             level: cut.level,
             until: format_time(cut.at_us),
             until_us: cut.at_us,

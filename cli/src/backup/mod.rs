@@ -2,6 +2,7 @@
 
 mod create;
 mod erasures;
+mod keys;
 mod manifest;
 mod pack;
 mod recover;
@@ -22,6 +23,7 @@ use hansard_domain::restored;
 use hansard_node::NodeConfig;
 use hansard_node::rebuild::RestoreOptions;
 use hansard_runtime::telemetry;
+use hansard_storage::{KeyFile, KeySource};
 
 use self::create::BackupJob;
 use self::manifest::{format_time, moment};
@@ -43,9 +45,10 @@ pub(crate) enum BackupCommand {
     ///
     /// The first backup is full, and later ones are incremental. Requires a worker certificate.
     ///
-    /// WARNING: backups are not encrypted, even if the cluster is. Restrict access to the backup store.
+    /// Backups are encrypted if the nodes have a cluster key and the feature level is 4 or later. This command does not
+    /// need the key, but a restore does.
     Create(Box<CreateArgs>),
-    /// List the backups in a store.
+    /// List the backups in a store, and the cluster key of each full backup.
     List {
         #[command(flatten)]
         place: StoreArgs,
@@ -63,6 +66,8 @@ pub(crate) enum BackupCommand {
     /// Run this on the first node's machine, with that node's settings and an empty data directory. Start that node.
     /// Then start the other nodes with empty data directories and with the first node in their `seeds`; they receive
     /// their replicas automatically. Finally, restart all routers.
+    ///
+    /// If the backup is encrypted, the node's `cluster_key` file must contain the backup's key.
     Restore(Box<RestoreArgs>),
 }
 
@@ -103,6 +108,9 @@ pub(crate) struct VerifyArgs {
     /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
+    /// The cluster key file. It need not exist unless the backup is encrypted.
+    #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
+    cluster_key: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -193,16 +201,24 @@ async fn list(repository: &Repository, output: Output) -> Result<Exit> {
     for (chain, backups) in &chains {
         for (id, listed) in backups.iter().filter(|(_, listed)| listed.whole) {
             let kind = if id == chain { "full" } else { "increment" };
-            if output == Output::Json {
-                print::line(
-                    &serde_json::json!({"id": id, "kind": kind, "chain": chain, "bytes": listed.bytes}).to_string(),
-                )?;
+            let mut json = serde_json::json!({"id": id, "kind": kind, "chain": chain, "bytes": listed.bytes});
+            let mut key = String::new();
+            // A store can have tens of thousands of incremental backups, so their manifests are not read.
+            if id == chain {
+                key = match repository.read(chain, id).await {
+                    Ok(full) => full.cluster_key.unwrap_or_else(|| "none".to_owned()),
+                    Err(_) => "unknown".to_owned(),
+                };
+                json["key"] = key.as_str().into();
             }
-            rows.push(vec![id.clone(), kind.to_owned(), listed.bytes.to_string()]);
+            if output == Output::Json {
+                print::line(&json.to_string())?;
+            }
+            rows.push(vec![id.clone(), kind.to_owned(), listed.bytes.to_string(), key]);
         }
     }
     if output == Output::Table {
-        render::table(&["backup", "kind", "bytes"], rows)?;
+        render::table(&["backup", "kind", "bytes", "key"], rows)?;
     }
     Ok(Exit::Ok)
 }
@@ -210,8 +226,13 @@ async fn list(repository: &Repository, output: Output) -> Result<Exit> {
 async fn verify(args: VerifyArgs) -> Result<Exit> {
     let repository = Arc::new(Repository::open(&args.place.store)?);
     let target = repository.find(args.id.as_deref(), None).await?;
+    let keys = match args.cluster_key.map(|file| KeyFile(file).keyring()).transpose() {
+        // The supplied drills name a key file whether or not the cluster has one.
+        Err(_) if target.cluster_key.is_none() => None,
+        keys => keys.with_context(|| format!("backup {} is encrypted, so it needs the nodes' key file", target.id))?,
+    };
     let folder = scratch::folder(&args.scratch.unwrap_or_else(std::env::temp_dir))?;
-    let config = NodeConfig::new("verify", "verify", &folder);
+    let config = NodeConfig { keys: keys.map(Arc::new), ..NodeConfig::new("verify", "verify", &folder) };
     let (id, until) = (target.id.clone(), target.until.clone());
     let restored = restore::restore(repository, target, None, &config, None).await;
     // It is empty, unless another drill is at work there.

@@ -3,18 +3,22 @@
 //!
 //! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, integers big-endian. Frames carry checksums of their own; the
 //! manifest has one of the whole.
+//!
+//! Version 2 is encrypted: `HANSARDB ‖ 2 ‖ wrapped key ‖ ciphertext`. Its plaintext is an object of version 1.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use hansard_objects::{Objects, ObjectsError};
+use hansard_storage::{BackupKey, Keyring};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 const MAGIC: &[u8; 8] = b"HANSARDB";
 const VERSION: u8 = 1;
+const ENCRYPTED_VERSION: u8 = 2;
 const HEAD: usize = MAGIC.len() + 1;
 
 /// Bytes of an object, but for the frame that crosses the bound: large enough that a store does little else than write, small enough to
@@ -33,7 +37,7 @@ pub(super) struct Part {
 }
 
 /// The frames of an object, if it is the one that the manifest names.
-pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
+pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
     let damaged = |what: &str| format!("{} is {what}; use another backup, and check the disk or bucket", part.name);
     if bytes.len() as u64 != part.bytes || crc32c::crc32c(bytes) != part.crc32c {
         bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "truncated" }));
@@ -41,9 +45,15 @@ pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
     if bytes.len() < HEAD || &bytes[..MAGIC.len()] != MAGIC {
         bail!(damaged("not a backup file"));
     }
-    if bytes[MAGIC.len()] > VERSION {
+    if bytes[MAGIC.len()] > ENCRYPTED_VERSION {
         bail!("{} was written by a newer release; restore with that release", part.name);
     }
+    let bytes = if bytes[MAGIC.len()] == ENCRYPTED_VERSION {
+        let clear = keys.and_then(|keys| BackupKey::decrypt(keys, &part.name, &bytes[HEAD..]));
+        Bytes::from(clear.with_context(|| damaged("damaged, or encrypted with another key"))?)
+    } else {
+        bytes.clone()
+    };
     let (mut frames, mut at) = (Vec::new(), HEAD);
     while at < bytes.len() {
         let length = bytes.get(at..at + 4).and_then(|length| length.try_into().ok()).map(u32::from_be_bytes);
@@ -91,14 +101,15 @@ impl Throttle {
 pub(super) struct PackWriter {
     objects: Objects,
     name: String,
+    key: Option<BackupKey>,
     parts: Vec<Part>,
     filling: Vec<u8>,
     under_way: Vec<JoinHandle<Result<()>>>,
 }
 
 impl PackWriter {
-    pub(super) fn new(objects: &Objects, name: String) -> Self {
-        Self { objects: objects.clone(), name, parts: Vec::new(), filling: Vec::new(), under_way: Vec::new() }
+    pub(super) fn new(objects: &Objects, name: String, key: Option<BackupKey>) -> Self {
+        Self { objects: objects.clone(), name, key, parts: Vec::new(), filling: Vec::new(), under_way: Vec::new() }
     }
 
     pub(super) async fn add(&mut self, frame: &[u8], pace: &Throttle) -> Result<()> {
@@ -114,8 +125,12 @@ impl PackWriter {
     }
 
     async fn write(&mut self) -> Result<()> {
-        let bytes = Bytes::from(std::mem::take(&mut self.filling));
+        let clear = std::mem::take(&mut self.filling);
         let name = format!("{}-{:06}", self.name, self.parts.len() + 1);
+        let bytes = Bytes::from(match &self.key {
+            Some(key) => [&MAGIC[..], &[ENCRYPTED_VERSION][..], &key.encrypt(&name, &clear)[..]].concat(),
+            None => clear,
+        });
         self.parts.push(Part { name: name.clone(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) });
         if self.under_way.len() >= UNDER_WAY {
             self.under_way.remove(0).await??;
@@ -154,7 +169,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().to_str().unwrap().parse().unwrap();
         let objects = Objects::open(&place, || panic!("no credentials")).unwrap();
-        let mut packing = PackWriter::new(&objects, "b/rows".to_owned());
+        let mut packing = PackWriter::new(&objects, "b/rows".to_owned(), None);
         let frames: Vec<Vec<u8>> = (0..20_u8).map(|n| vec![n; 1 << 20]).collect();
         for frame in &frames {
             packing.add(frame, &Throttle::new(None)).await.unwrap();
@@ -162,11 +177,11 @@ mod tests {
         let parts = packing.finish().await.unwrap();
         let mut found = Vec::new();
         for part in &parts {
-            found.extend(open(part, &objects.read(&part.name).await.unwrap()).unwrap());
+            found.extend(open(part, &objects.read(&part.name).await.unwrap(), None).unwrap());
         }
         assert!(parts.len() == 3 && found == frames);
         let whole = objects.read(&parts[0].name).await.unwrap();
-        let why = |bytes: &[u8]| open(&parts[0], &Bytes::copy_from_slice(bytes)).unwrap_err().to_string();
+        let why = |bytes: &[u8]| open(&parts[0], &Bytes::copy_from_slice(bytes), None).unwrap_err().to_string();
         assert!(why(&whole[1..]).contains("b/rows-000001 is truncated"));
         let mut damaged = whole.to_vec();
         damaged[4_000_000] ^= 1;
@@ -174,10 +189,20 @@ mod tests {
     }
 
     #[test]
+    fn golden_encrypted_object_needs_its_key() {
+        let hex = include_str!("golden/encrypted.hex").trim_end();
+        let bytes = Bytes::from(data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap());
+        let part = Part { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
+        let ring = Keyring::new(hansard_storage::ClusterKey::new([7; 32]));
+        assert_eq!(open(&part, &bytes, Some(&ring)).unwrap(), ["ab"]);
+        assert!(open(&part, &bytes, None).is_err());
+    }
+
+    #[test]
     fn golden() {
         let mut bytes = b"HANSARDB\x01".to_vec();
         bytes.extend_from_slice(b"\0\0\0\x02ab\0\0\0\0");
         let part = Part { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };
-        assert_eq!(open(&part, &bytes.into()).unwrap(), ["ab", ""]);
+        assert_eq!(open(&part, &bytes.into(), None).unwrap(), ["ab", ""]);
     }
 }

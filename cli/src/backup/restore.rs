@@ -11,8 +11,10 @@ use hansard_domain::ShardId;
 use hansard_node::NodeConfig;
 use hansard_node::rebuild::{Rebuild, RestoreOptions};
 use hansard_runtime::OsEntropy;
+use hansard_storage::Keyring;
 use tokio::task::{JoinSet, block_in_place};
 
+use super::keys;
 use super::manifest::Manifest;
 use super::pack::{Part, open};
 use super::repository::Repository;
@@ -42,13 +44,14 @@ pub(super) async fn restore(
     told: Option<RestoreOptions>,
 ) -> Result<Restored> {
     let line = repository.line(target).await?;
+    line.iter().try_for_each(|backup| keys::require(backup, config.keys.as_deref()))?;
     let shards = line[line.len() - 1].ids()?;
     let bytes = line.iter().map(Manifest::bytes).fold(0, u64::saturating_add);
     // In a drill nothing is to be found wrong that is not: it ends where the backup does.
     let line: Arc<[Manifest]> = line.into();
     let rebuild = Arc::new(block_in_place(|| Rebuild::begin(config, bytes, &OsEntropy))?);
     let (done, count) = (AtomicUsize::new(0), shards.len());
-    let made = restore_shards(&repository, &line, &rebuild, shards, moment_us, &done);
+    let made = restore_shards(&repository, &line, &rebuild, config.keys.as_ref(), shards, moment_us, &done);
     let made = with_progress(made, || format!("restored {} of {count} shards", done.load(Ordering::Relaxed))).await;
     let rebuild = Arc::into_inner(rebuild).context("a shard is still being restored")?;
     let entries = match made {
@@ -81,6 +84,7 @@ async fn restore_shards(
     repository: &Arc<Repository>,
     line: &Arc<[Manifest]>,
     rebuild: &Arc<Rebuild>,
+    ring: Option<&Arc<Keyring>>,
     shards: Vec<ShardId>,
     moment_us: Option<i64>,
     done: &AtomicUsize,
@@ -90,7 +94,14 @@ async fn restore_shards(
         while making.len() < AT_ONCE
             && let Some(shard) = waiting.next()
         {
-            making.spawn(restore_shard(repository.clone(), line.clone(), rebuild.clone(), shard, moment_us));
+            making.spawn(restore_shard(
+                repository.clone(),
+                line.clone(),
+                rebuild.clone(),
+                ring.cloned(),
+                shard,
+                moment_us,
+            ));
         }
         match making.join_next().await {
             None => return Ok(entries),
@@ -111,6 +122,7 @@ async fn restore_shard(
     repository: Arc<Repository>,
     line: Arc<[Manifest]>,
     rebuild: Arc<Rebuild>,
+    ring: Option<Arc<Keyring>>,
     shard: ShardId,
     moment_us: Option<i64>,
 ) -> Result<u64> {
@@ -119,7 +131,7 @@ async fn restore_shard(
         bail!("backup {} is damaged: it has no rows for shard {shard}", line[0].id);
     }
     let mut rows = block_in_place(|| rebuild.rows(shard))?;
-    let mut parts = read(&repository, first.rows.clone());
+    let mut parts = read(&repository, ring.clone(), first.rows.clone());
     while let Some(frames) = parts.next().await {
         let frames = frames?;
         block_in_place(|| frames.iter().try_for_each(|chunk| rows.take(chunk)))?;
@@ -127,7 +139,7 @@ async fn restore_shard(
     let mut replay = block_in_place(|| rows.end(moment_us))?;
     loop {
         for manifest in line.iter() {
-            let mut parts = read(&repository, manifest.shard(shard)?.log.clone());
+            let mut parts = read(&repository, ring.clone(), manifest.shard(shard)?.log.clone());
             while let Some(frames) = parts.next().await {
                 let frames = frames?;
                 block_in_place(|| frames.into_iter().try_for_each(|entry| replay.take(entry)))?;
@@ -155,12 +167,13 @@ async fn restore_shard(
 /// The frames of objects, in order, some of them read ahead.
 fn read(
     repository: &Arc<Repository>,
+    ring: Option<Arc<Keyring>>,
     parts: Vec<Part>,
 ) -> impl futures_util::Stream<Item = Result<Vec<bytes::Bytes>>> + Unpin + Send + use<> {
     let repository = repository.clone();
     let read = stream::iter(parts).map(move |part| {
-        let repository = repository.clone();
-        async move { open(&part, &repository.objects.read(&part.name).await?) }
+        let (repository, ring) = (repository.clone(), ring.clone());
+        async move { open(&part, &repository.objects.read(&part.name).await?, ring.as_deref()) }
     });
     Box::pin(read.buffered(AHEAD))
 }

@@ -58,7 +58,8 @@ pub(crate) struct RunArgs {
     /// flag.
     #[arg(long)]
     for_load_tests: bool,
-    /// Encrypt the nodes' data at rest, with a key kept in the data directory. Encryption stays on at later starts.
+    /// Encrypt the nodes' data and their backups. The key is `dev/cluster.key` in the data directory; pass it to
+    /// `backup verify` and `backup restore` with --cluster-key. Encryption stays on at later starts.
     #[arg(long)]
     sealed: bool,
     /// Disable the search index, which uses some CPU for each message.

@@ -29,13 +29,13 @@ pub(crate) enum KeyCommand {
     ///
     /// Copy the file to every node, and pass it with --cluster-key.
     ///
-    /// WARNING: if you lose the file, the nodes' encrypted data cannot be read. Keep a copy made with `hansard key
-    /// escrow`.
+    /// WARNING: if you lose the file, the nodes' data and the backups cannot be read. Keep a copy made with `hansard
+    /// key escrow`.
     Make(FileArgs),
     /// Add a new encryption key to a key file. The older keys remain for decryption.
     ///
     /// Copy the file to all nodes first, then restart them one at a time. Each node re-encrypts its data with the new
-    /// key.
+    /// key. Keep an older key for as long as `hansard backup list` shows it.
     Rotate(FileArgs),
     /// List the keys in key files, and check that all the files match.
     Check(CheckArgs),

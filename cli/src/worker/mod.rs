@@ -45,7 +45,8 @@ pub(crate) enum WorkerCommand {
     Witness(Box<WitnessArgs>),
     /// Take backups on a schedule and delete expired ones.
     ///
-    /// WARNING: backups are not encrypted, even if the cluster is. Restrict access to the backup store.
+    /// Backups are encrypted if the nodes have a cluster key and the feature level is 4 or later. This command does not
+    /// need the key, but a restore does.
     Backup(Box<ScheduleArgs>),
     /// Send e-mail digests of unread messages to inactive users.
     ///

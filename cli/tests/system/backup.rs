@@ -11,7 +11,7 @@ use hansard_client::{
     Client, Item, Start,
     v1::{
         Event, GapReason, GetClusterStatusResponse, ListHistoryRequest, ListHistoryResponse, ListReviewsRequest, Look,
-        NodeState, Role, Visibility,
+        NodeState, Role, SetProfileRequest, Visibility,
     },
 };
 
@@ -40,7 +40,7 @@ note = "Orders go by telephone."
 const BY: [&str; 4] = ["--by", "Ann Smith", "--by", "Bob Jones"];
 
 /// Runs a command; what it says, or its exit code and what went wrong.
-fn run(command: &mut Command) -> Result<String, (i32, String)> {
+pub(crate) fn run(command: &mut Command) -> Result<String, (i32, String)> {
     let output = command.output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     match output.status.success() {
@@ -50,7 +50,7 @@ fn run(command: &mut Command) -> Result<String, (i32, String)> {
 }
 
 /// `hansard backup create`, with the settings that a cluster of `hansard dev` has for workers.
-fn create(cluster: &Cluster, store: &Path) -> String {
+pub(crate) fn create(cluster: &Cluster, store: &Path) -> String {
     let mut command = hansard();
     command.args(["backup", "create", "--store"]).arg(store);
     run(command.arg("--config").arg(cluster.data().join("dev/worker.toml"))).expect("a backup")
@@ -63,7 +63,7 @@ fn cramped() -> Command {
     command
 }
 
-fn restore(store: &Path, node: &Path, more: &[&str]) -> Result<String, (i32, String)> {
+pub(crate) fn restore(store: &Path, node: &Path, more: &[&str]) -> Result<String, (i32, String)> {
     let mut command = cramped();
     command.args(["backup", "restore", "--store"]).arg(store).args(BY).args(more);
     run(command.args(["--name", "node1", "--site", "boston", "--data"]).arg(node))
@@ -74,7 +74,7 @@ fn verify(store: &Path, scratch: &Path) -> Result<String, (i32, String)> {
 }
 
 /// A cluster whose first node is made by this; the others begin with nothing.
-fn start_from(args: &[&str], make: impl FnOnce(&Path)) -> Cluster {
+pub(crate) fn start_from(args: &[&str], make: impl FnOnce(&Path)) -> Cluster {
     Cluster::start_in(hansard(), args, |data| {
         std::fs::create_dir_all(data).unwrap();
         make(&data.join("node1"));
@@ -359,6 +359,8 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     assert_eq!(held(&cluster).await, ["falcon, says Alice", "falcon, says Bob"]);
     for who in ["bob", "dora"] {
         cluster.run(who, 0, &["face", "set", crate::messaging::PICTURE]);
+        let profile = SetProfileRequest { title: Some(format!("Glassblower {who}")), ..Default::default() };
+        client(&cluster, who).await.set_profile(profile).await.expect("a title");
     }
     let first = create(&cluster, &store);
     let ground = ["--ground", "GDPR 17(1)(b)"];
@@ -386,6 +388,8 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     assert_eq!(held(&cluster).await, ["falcon, says Bob"], "a text that was held is gone like others");
     let has_face = |who| !cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains(r#""face":"""#);
     assert_eq!(["bob", "dora"].map(has_face), [true, false]);
+    let has_title = |who| cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains("Glassblower");
+    assert_eq!(["bob", "dora"].map(has_title), [true, false]);
     let kept = history(&alice, &old).await;
     assert!(kept.iter().any(|event| event.text == "not that old"), "its time may have been over by mistake: {kept:?}");
     let worker = cluster.data().join("dev/worker.toml");
@@ -394,6 +398,11 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let lines = std::fs::read_dir(&export).unwrap().map(|file| std::fs::read_to_string(file.unwrap().path()));
     let lines: String = lines.map(Result::unwrap_or_default).collect();
     assert!(lines.contains("lunch") && !lines.contains("diagnosis"), "the text is nowhere");
+    for (title, is_kept) in [("Glassblower bob", true), ("Glassblower dora", false)] {
+        // The profile history has the title as text, and the entry in `meta` has it in hexadecimal.
+        let hex = data_encoding::HEXLOWER.encode(title.as_bytes());
+        assert_eq!([lines.contains(title), lines.contains(&hex)], [is_kept; 2], "{title}");
+    }
 
     let mut command = hansard();
     command.args(["backup", "create", "--store"]).arg(&store).arg("--config").arg(&worker);

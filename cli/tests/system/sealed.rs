@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use hansard_client::v1::Visibility;
+use hansard_storage::{KeyFile, KeySource, Keyring};
 
 use crate::{
+    backup::{create, restore, run, start_from},
     harness::{Cluster, hansard},
     talk::client,
 };
@@ -41,6 +43,10 @@ async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and
     let phrase = cluster.data().join("dev/phrase.txt");
     std::fs::write(&phrase, "correct horse battery staple\n").unwrap();
     let with_phrase = ["--passphrase-file", phrase.to_str().unwrap()];
+    let backups = tempfile::tempdir().unwrap();
+    let (store, old_key) = (backups.path().join("store"), backups.path().join("old.key"));
+    let before_rotation = create(&cluster, &store);
+    std::fs::copy(&key, &old_key).unwrap();
     said(&["rotate", file]);
     said(&[&["escrow", file, copy.to_str().unwrap()], &with_phrase[..]].concat());
     // The processes end, and what they had in memory is on the disk.
@@ -66,4 +72,33 @@ async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and
     said(&[&["restore", copy.to_str().unwrap(), file], &with_phrase[..]].concat());
     cluster.restart();
     assert!(cluster.run("alice", 0, &["history", &room]).contains("the vault opens at noon"));
+
+    create(&cluster, &store);
+    cluster.run("alice", 0, &["send", &room, "the guard leaves at one"]);
+    create(&cluster, &store);
+    cluster.stop();
+    for text in ["the vault opens", "plan of the heist", "the guard leaves"] {
+        assert_eq!(files_with(&store, text), Vec::<PathBuf>::new(), "{text}");
+    }
+    let listed = run(hansard().args(["backup", "list", "--output", "json", "--store"]).arg(&store)).unwrap();
+    let ring = KeyFile(key.clone()).keyring().unwrap();
+    assert!(ring.keys().iter().all(|key| listed.contains(&key.id().to_string())), "one chain per key: {listed}");
+    let verify = |more: &[&str]| {
+        run(hansard().args(["backup", "verify", "--store"]).arg(&store).arg("--scratch").arg(backups.path()).args(more))
+    };
+    verify(&["--cluster-key", file, before_rotation.split(' ').next().unwrap()]).expect("the old key still decrypts");
+    let restored = start_from(&["--nodes", "1", "--routers", "1"], |node| {
+        let old = ["--cluster-key", old_key.to_str().unwrap()];
+        for result in [verify(&[]), verify(&old), restore(&store, node, &[]), restore(&store, node, &old)] {
+            let (code, error) = result.unwrap_err();
+            assert!(code == 1 && error.contains(&format!("cluster key {}", ring.newest().id())), "{error}");
+        }
+        // The newest backup does not need the retired key.
+        let new_key = node.with_file_name("dev").join("cluster.key");
+        std::fs::create_dir_all(new_key.parent().unwrap()).unwrap();
+        std::fs::write(&new_key, Keyring::new(ring.newest().clone()).text()).unwrap();
+        restore(&store, node, &["--cluster-key", new_key.to_str().unwrap()]).expect("restored");
+    });
+    let page = restored.run("alice", 0, &["history", &room, "--after", "0"]);
+    assert!(page.contains("the vault opens at noon") && page.contains("the guard leaves at one"), "{page}");
 }

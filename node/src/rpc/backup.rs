@@ -3,12 +3,13 @@
 use std::{pin::Pin, sync::Arc, time::Duration};
 
 use futures_util::{Stream, stream};
-use hansard_domain::ShardId;
+use hansard_domain::{ShardId, level::ENCRYPTED_BACKUPS};
 use hansard_proto::{
     cluster::v1::{self as wire, backup_service_server::BackupService},
     convert::bytes,
 };
 use hansard_runtime::net::Role;
+use hansard_storage::{BackupKey, KEY_BYTES};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
@@ -66,6 +67,21 @@ impl Backup {
 impl BackupService for Backup {
     type ReadRowsStream = Sent<wire::ReadRowsResponse>;
     type ReadLogStream = Sent<wire::ReadLogResponse>;
+
+    async fn create_backup_key(
+        &self,
+        request: Request<wire::CreateBackupKeyRequest>,
+    ) -> Result<Response<wire::CreateBackupKeyResponse>, Status> {
+        self.admit(&request)?;
+        let member = &self.node.member;
+        let Some(ring) = member.config.keys.as_deref().filter(|_| member.store.level() >= ENCRYPTED_BACKUPS) else {
+            return Ok(Response::new(wire::CreateBackupKeyResponse::default()));
+        };
+        let mut secret = [0; KEY_BYTES];
+        member.seams.entropy.fill(&mut secret);
+        let wrapped = BackupKey::wrap(ring, &secret).into();
+        Ok(Response::new(wire::CreateBackupKeyResponse { secret: secret.to_vec().into(), wrapped }))
+    }
 
     async fn hold_shards(
         &self,

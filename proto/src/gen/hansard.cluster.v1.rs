@@ -11913,6 +11913,39 @@ impl ::prost::Name for ReadLogResponse {
         "/hansard.cluster.v1.ReadLogResponse".into()
     }
 }
+/// See CreateBackupKey.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateBackupKeyRequest {}
+impl ::prost::Name for CreateBackupKeyRequest {
+    const NAME: &'static str = "CreateBackupKeyRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.CreateBackupKeyRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.CreateBackupKeyRequest".into()
+    }
+}
+/// See CreateBackupKey. Both fields are empty if the node has no cluster key, or the feature level is below 4.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateBackupKeyResponse {
+    /// The key, 32 bytes. The caller must not store it.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub secret: ::prost::bytes::Bytes,
+    /// The same key, encrypted with the node's newest cluster key. The caller stores it with the backup.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub wrapped: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for CreateBackupKeyResponse {
+    const NAME: &'static str = "CreateBackupKeyResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.CreateBackupKeyResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.CreateBackupKeyResponse".into()
+    }
+}
 /// Generated client implementations.
 pub mod backup_service_client {
     #![allow(
@@ -12100,6 +12133,36 @@ pub mod backup_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.BackupService", "ReadLog"));
             self.inner.server_streaming(req, path, codec).await
         }
+        /// Generates a random key for one backup. The node does not store it, and never unwraps a key for a caller.
+        pub async fn create_backup_key(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CreateBackupKeyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateBackupKeyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.BackupService/CreateBackupKey",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "hansard.cluster.v1.BackupService",
+                        "CreateBackupKey",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -12155,6 +12218,14 @@ pub mod backup_service_server {
             &self,
             request: tonic::Request<super::ReadLogRequest>,
         ) -> std::result::Result<tonic::Response<Self::ReadLogStream>, tonic::Status>;
+        /// Generates a random key for one backup. The node does not store it, and never unwraps a key for a caller.
+        async fn create_backup_key(
+            &self,
+            request: tonic::Request<super::CreateBackupKeyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateBackupKeyResponse>,
+            tonic::Status,
+        >;
     }
     /// Served by every node. Requires a worker certificate.
     #[derive(Debug)]
@@ -12411,6 +12482,52 @@ pub mod backup_service_server {
                                 max_encoding_message_size,
                             );
                         let res = grpc.server_streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.BackupService/CreateBackupKey" => {
+                    #[allow(non_camel_case_types)]
+                    struct CreateBackupKeySvc<T: BackupService>(pub Arc<T>);
+                    impl<
+                        T: BackupService,
+                    > tonic::server::UnaryService<super::CreateBackupKeyRequest>
+                    for CreateBackupKeySvc<T> {
+                        type Response = super::CreateBackupKeyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CreateBackupKeyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as BackupService>::create_backup_key(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CreateBackupKeySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)

@@ -55,7 +55,7 @@ pub enum KeyError {
     /// It holds too much.
     #[error(
         "the cluster key file has more than {MOST_KEYS} keys: remove the keys that `hansard key check` reports as \
-         unused on every node"
+         unused on every node, and that no backup needs"
     )]
     TooMany,
 }

@@ -10,6 +10,7 @@
 //! The same row is sealed to the same bytes each time (AES-256-GCM-SIV), so no dice are needed. Snapshots leave a node in the clear, over
 //! mutual TLS, and are sealed again where they arrive.
 
+mod backup;
 mod entries;
 mod keys;
 mod note;
@@ -25,6 +26,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use aws_lc_rs::aead::{AES_256_GCM_SIV, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use hansard_domain::Table;
 
+pub use backup::BackupKey;
 pub(crate) use entries::{open_entry, seal_again, seal_entry};
 pub use keys::{ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring};
 pub(crate) use note::FILE;
@@ -91,12 +93,11 @@ impl Sealer {
             note.check(ring)?;
         }
         let Some(ring) = ring else { return Ok(None) };
-        let key = |secret: &[u8]| LessSafeKey::new(UnboundKey::new(&AES_256_GCM_SIV, secret).expect("it has 32 bytes"));
         let mut bare = [false; 256];
         Table::ALL.iter().filter(|table| table.is_bare()).for_each(|table| bare[*table as usize] = true);
         Ok(Some(Arc::new(Self {
             newest: ring.newest().id(),
-            keys: ring.keys().iter().map(|known| (known.id(), key(&known.secret))).collect(),
+            keys: ring.keys().iter().map(|known| (known.id(), cipher(known))).collect(),
             bare,
             active: AtomicBool::new(false),
             note: Mutex::new(note),
@@ -152,23 +153,35 @@ impl Sealer {
 
     /// Seals bytes that stand at a place; elsewhere they can't be opened.
     fn seal(&self, place: &[u8], clear: &[u8]) -> Vec<u8> {
-        let mut out = Vec::with_capacity(HEAD + clear.len() + TAG);
-        out.push(SEALED);
-        out.extend_from_slice(&self.newest.0);
-        out.extend_from_slice(clear);
         // The newest is the first.
-        let sealed = self.keys[0].1.seal_in_place_separate_tag(nonce(place), Aad::from(place), &mut out[HEAD..]);
-        out.extend_from_slice(sealed.expect("the cipher takes so few bytes").as_ref());
-        out
+        encrypt(self.newest, &self.keys[0].1, place, clear)
     }
 
     fn unseal(&self, place: &[u8], sealed: &[u8]) -> Result<Vec<u8>, EngineError> {
         let (_, key) = self.keys.iter().find(|(id, _)| is_of(sealed, *id)).ok_or_else(|| closed("a row"))?;
-        let mut bytes = sealed[HEAD..].to_vec();
-        let len = key.open_in_place(nonce(place), Aad::from(place), &mut bytes).map_err(|_| closed("a row"))?.len();
-        bytes.truncate(len);
-        Ok(bytes)
+        decrypt(key, place, sealed).ok_or_else(|| closed("a row"))
     }
+}
+
+fn cipher(key: &ClusterKey) -> LessSafeKey {
+    LessSafeKey::new(UnboundKey::new(&AES_256_GCM_SIV, &key.secret).expect("it has 32 bytes"))
+}
+
+fn encrypt(id: KeyId, key: &LessSafeKey, place: &[u8], clear: &[u8]) -> Vec<u8> {
+    let mut out = Vec::with_capacity(HEAD + clear.len() + TAG);
+    out.push(SEALED);
+    out.extend_from_slice(&id.0);
+    out.extend_from_slice(clear);
+    let tag = key.seal_in_place_separate_tag(nonce(place), Aad::from(place), &mut out[HEAD..]);
+    out.extend_from_slice(tag.expect("the input is within the cipher's size limit").as_ref());
+    out
+}
+
+fn decrypt(key: &LessSafeKey, place: &[u8], encrypted: &[u8]) -> Option<Vec<u8>> {
+    let mut bytes = encrypted.get(HEAD..)?.to_vec();
+    let len = key.open_in_place(nonce(place), Aad::from(place), &mut bytes).ok()?.len();
+    bytes.truncate(len);
+    Some(bytes)
 }
 
 /// The keys that a data directory needs, by what it says itself; it may be in use.

@@ -23,6 +23,9 @@ use crate::locations::ShardLocations;
 /// Shards stand still for a second at most, so nobody is waited for who says nothing for longer.
 const HOLD: Duration = Duration::from_secs(1);
 
+/// How long to wait for the remaining nodes' keys after a response, so that a failed node barely delays a backup.
+const KEY_GRACE: Duration = Duration::from_secs(1);
+
 /// A stream that is silent for so long is read elsewhere.
 const SILENCE: Duration = Duration::from_secs(20);
 
@@ -55,6 +58,43 @@ type Client = BackupServiceClient<Channel>;
 impl Record {
     fn backup_client(&self, address: &str) -> Result<Client, RecordError> {
         Ok(BackupServiceClient::new(self.shared.channel(address)?).max_decoding_message_size(MESSAGE))
+    }
+
+    /// Returns a new backup key from each reachable node that has a cluster key. All nodes are asked, because they
+    /// differ while a cluster key is being rolled out.
+    ///
+    /// # Errors
+    /// No node responds, or the certificate is refused.
+    pub async fn backup_keys(&self) -> Result<Vec<wire::CreateBackupKeyResponse>, RecordError> {
+        let until = Instant::now() + self.shared.config.patience;
+        loop {
+            let places = self.shared.look().await?;
+            let mut asked: FuturesUnordered<_> = places.addresses().map(|address| self.backup_key(address)).collect();
+            let (mut keys, mut deadline) = (Vec::new(), Instant::now() + ANSWER);
+            while let Ok(Some(response)) = tokio::time::timeout_at(deadline, asked.next()).await {
+                if let Some(key) = response? {
+                    keys.push(key);
+                    deadline = deadline.min(Instant::now() + KEY_GRACE);
+                }
+            }
+            if !keys.is_empty() {
+                keys.retain(|key| !key.wrapped.is_empty());
+                return Ok(keys);
+            }
+            self.shared.pause(until, PAUSE, "no node responded to the request for a backup key").await?;
+        }
+    }
+
+    /// Returns `None` if the node is unavailable.
+    async fn backup_key(&self, address: &str) -> Result<Option<wire::CreateBackupKeyResponse>, RecordError> {
+        let mut client = self.backup_client(address)?;
+        match client.create_backup_key(wire::CreateBackupKeyRequest {}).await {
+            Ok(response) => Ok(Some(response.into_inner())),
+            // Releases before 0.4 do not encrypt backups.
+            Err(status) if status.code() == Code::Unimplemented => Ok(Some(wire::CreateBackupKeyResponse::default())),
+            Err(status) if is_for_now(&status) => Ok(None),
+            Err(status) => Err(refused(address, &status)),
+        }
     }
 
     /// Has all shards stand still together for a moment, some milliseconds beside the way between offices, and says where.
