@@ -29,7 +29,7 @@ impl Issuer {
         let path = key_file.display();
         let pem = std::fs::read(key_file)
             .map_err(|error| ClientError::Invalid(format!("cannot read the issuer's key {path}: {error}")))?;
-        Self::from_pem(&pem, issuer, audience)
+        Self::from_pem(&hansard_text::utf8(pem), issuer, audience)
     }
 
     /// The same, from what such a file holds.

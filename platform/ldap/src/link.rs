@@ -222,7 +222,7 @@ fn tls(config: &Config) -> Result<Arc<ClientConfig>, DirectoryError> {
     if needed {
         let path = config.ca.as_deref().unwrap_or(Path::new(SYSTEM_ROOTS));
         let failed = |why: String| DirectoryError::Roots { path: PathBuf::from(path), why };
-        let pem = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
+        let pem = std::fs::read(path).map(hansard_text::utf8).map_err(|error| failed(error.to_string()))?;
         // Bundles hold some that cannot be read; the others still count.
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         if roots.is_empty() {

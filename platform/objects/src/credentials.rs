@@ -44,7 +44,7 @@ impl Credentials {
     /// It can't be read, or has no keys there.
     pub fn from_file(file: &Path, profile: &str) -> Result<Self, ObjectsError> {
         let shown = file.display();
-        let text = std::fs::read_to_string(file)
+        let text = hansard_text::read(file)
             .map_err(|error| ObjectsError::Credentials(format!("reading credentials from {shown}: {error}")))?;
         let none = || ObjectsError::Credentials(format!("{shown} has no keys under [{profile}]"));
         Self::parse(&text, profile).ok_or_else(none)

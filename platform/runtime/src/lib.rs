@@ -18,13 +18,13 @@ pub mod net;
 pub mod panics;
 pub mod shares;
 pub mod telemetry;
-pub mod text;
 pub mod turnstile;
 
 pub use clock::{Clock, Moment, SystemClock};
 pub use drain::{Drain, DrainTrigger, stop_signal};
 pub use entropy::{Entropy, OsEntropy, SeededEntropy};
 pub use fair::FairQueue;
+pub use hansard_text as text;
 pub use health::{Health, serve_health};
 pub use job::Job;
 pub use metrics::Metrics;

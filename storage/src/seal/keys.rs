@@ -188,13 +188,20 @@ pub struct KeyFile(pub PathBuf);
 impl KeySource for KeyFile {
     fn keyring(&self) -> Result<Keyring, KeyError> {
         let unreadable = |source| KeyError::Unreadable { path: self.0.clone(), source };
-        Keyring::parse(&std::fs::read_to_string(&self.0).map_err(unreadable)?)
+        Keyring::parse(&hansard_text::read(&self.0).map_err(unreadable)?)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn key_file_in_utf16_reaches_the_parser() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, b"\xff\xfe#\0").unwrap();
+        assert!(!matches!(KeyFile(file.path().to_owned()).keyring(), Err(KeyError::Unreadable { .. })));
+    }
 
     #[test]
     fn a_file_is_read_as_it_was_written_also_from_windows() {

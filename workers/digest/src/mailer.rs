@@ -39,7 +39,8 @@ impl Mailer {
                 if let Some(path) = &config.ca {
                     let failed = |why: String| DigestError::Roots { path: path.clone(), why };
                     let pem = std::fs::read(path).map_err(|error| failed(error.to_string()))?;
-                    let root = Certificate::from_pem(&pem).map_err(|error| failed(error.to_string()))?;
+                    let root = Certificate::from_pem(&hansard_runtime::text::utf8(pem))
+                        .map_err(|error| failed(error.to_string()))?;
                     parameters = parameters.certificate_store(CertificateStore::None).add_root_certificate(root);
                 }
                 let parameters = parameters.build().map_err(broken)?;

@@ -5,19 +5,20 @@ use toml::Table;
 use crate::{finding::Finding, tree::Tree};
 
 /// Each crate by the last part of its folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
-const FLOORS: [(&str, &[&str]); 29] = [
+const FLOORS: [(&str, &[&str]); 30] = [
     ("allocator", &[]),
     ("domain", &[]),
     ("failpoint", &[]),
-    ("runtime", &[]),
+    ("text", &[]),
+    ("runtime", &["text"]),
     ("web", &[]),
     ("proto", &["domain"]),
-    ("storage", &["domain", "failpoint"]),
+    ("storage", &["domain", "failpoint", "text"]),
     ("policy", &["dlp", "domain"]),
     ("evidence", &["domain"]),
     ("export", &["domain", "evidence", "proto"]),
-    ("ldap", &[]),
-    ("objects", &[]),
+    ("ldap", &["text"]),
+    ("objects", &["text"]),
     ("antivirus", &[]),
     ("dlp", &[]),
     ("files", &["objects"]),
@@ -29,7 +30,7 @@ const FLOORS: [(&str, &[&str]); 29] = [
         "router",
         &["domain", "export", "files", "identity", "policy", "proto", "router-base", "runtime", "session", "web"],
     ),
-    ("client", &["domain", "evidence", "proto"]),
+    ("client", &["domain", "evidence", "proto", "text"]),
     ("record", &["domain", "proto", "runtime"]),
     ("digest", &["domain", "proto", "record", "runtime"]),
     ("push", &["domain", "proto", "record", "runtime"]),

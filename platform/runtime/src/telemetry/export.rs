@@ -82,5 +82,7 @@ fn read_roots(given: Option<&Path>) -> Result<Vec<u8>, String> {
     let known = || SYSTEM_ROOTS.iter().map(PathBuf::from).find(|path| path.exists());
     let path = given.map(Path::to_owned).or_else(known);
     let path = path.ok_or("no system CA certificates found; set OTEL_EXPORTER_OTLP_CERTIFICATE")?;
-    fs::read(&path).map_err(|error| format!("cannot read the CA certificates in {}: {error}", path.display()))
+    fs::read(&path)
+        .map(hansard_text::utf8)
+        .map_err(|error| format!("cannot read the CA certificates in {}: {error}", path.display()))
 }
