@@ -1,7 +1,6 @@
 //! Verifies the file of `hansard audit proof`, which shows that one entry is in a record that the nodes have signed.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -23,7 +22,7 @@ pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
 /// Checks a proof file. `line` names a file with the entry's line, for proofs that do not hold it.
 pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> Result<Exit> {
     let shown = path.display();
-    let text = fs::read_to_string(path).with_context(|| format!("cannot read {shown}"))?;
+    let text = hansard_runtime::text::read(path).with_context(|| format!("cannot read {shown}"))?;
     let proof = TlogProof::parse(&text).map_err(|error| {
         Failure::usage(format!(
             "{shown} is neither a verifiable directory nor a file from `hansard audit proof` ({error})"
@@ -32,7 +31,7 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
     let extra = proof.extra.clone().unwrap_or_default();
     let (held, keys) = extra.split_once('\n').unwrap_or((&extra, ""));
     let told = match line {
-        Some(line) => fs::read_to_string(line).with_context(|| format!("cannot read {}", line.display()))?,
+        Some(line) => hansard_runtime::text::read(line).with_context(|| format!("cannot read {}", line.display()))?,
         None => held.to_owned(),
     };
     if told.trim().is_empty() {

@@ -160,7 +160,7 @@ fn file(path: &Path, known: &mut TrustedState) -> Result<()> {
     };
     let reading = || format!("cannot read {}", path.display());
     if fs::metadata(path).with_context(reading)?.len() <= MOST {
-        let text = fs::read_to_string(path).with_context(wrong)?;
+        let text = hansard_runtime::text::read(path).with_context(wrong)?.replace("\r\n", "\n");
         if !text.starts_with('{') {
             return known.learn(&text).with_context(wrong);
         }
