@@ -82,8 +82,8 @@ impl<W: Write + Unpin> AsyncWrite for Blocking<W> {
 /// Writes a collection into a folder that `hansard audit verify` checks.
 pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()> {
     let table = |path: &PathBuf| {
-        let reading = || format!("cannot read {} (expected CSV in UTF-8)", path.display());
-        anyhow::Ok((std::fs::read_to_string(path).with_context(reading)?, path.display().to_string()))
+        let reading = || format!("cannot read {}", path.display());
+        anyhow::Ok((hansard_runtime::text::read(path).with_context(reading)?, path.display().to_string()))
     };
     let options = Options {
         look: args.look.look().unwrap_or_default(),

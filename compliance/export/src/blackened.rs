@@ -7,8 +7,9 @@ use std::ops::Range;
 use hansard_domain::file::{files_text, is_name};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, File, FileKey, Header, Kind, RoomId};
+use unicode_normalization::char::{canonical_combining_class, decompose_canonical};
 
-const COLUMNS: [&str; 5] = ["room", "seq", "passage", "file", "ground"];
+use crate::mask_table::{self, Row, SEPARATORS};
 
 /// Bytes of a ground: it stands in names of files, too.
 const LONGEST: usize = 80;
@@ -40,27 +41,15 @@ pub struct Remainder {
 }
 
 impl Blackened {
-    /// Reads the table that somebody has made for these entries, as CSV.
+    /// Reads a mask table in CSV for these entries.
     ///
     /// # Errors
-    /// A row does not speak of them: which, and what to do.
+    /// A row is invalid or does not match the entries. The message says which, and how to correct it.
     pub fn of_text(text: &str, entries: &[&RecordEntry]) -> Result<Self, String> {
-        let mut rows = rows(text)?.into_iter().zip(1..);
-        let (head, _) = rows.next().unwrap_or_default();
-        let known = |name: &String| COLUMNS.contains(&name.as_str());
-        if !head.iter().all(known) || !["room", "seq", "ground"].iter().all(|name| head.iter().any(|is| is == name)) {
-            let what = "room, seq and ground, and passage or file if not all of a message is kept back";
-            return Err(format!("row 1: it names the columns: {what}"));
-        }
         let mut found = Self(BTreeMap::new());
-        for (row, number) in rows.filter(|(row, _)| row.iter().any(|cell| !cell.is_empty())) {
-            let cell = |name: &str| head.iter().position(|is| is == name).and_then(|at| row.get(at));
-            let cell = |name: &str| cell(name).map_or("", String::as_str);
-            let (message, passage) = passage(cell, entries).map_err(|wrong| format!("row {number}: {wrong}"))?;
+        for row in mask_table::parse(text)? {
+            let (message, passage) = passage(&row, entries).map_err(|error| format!("row {}: {error}", row.number))?;
             found.0.entry(message).or_default().push(passage);
-        }
-        if found.0.is_empty() {
-            return Err("row 2: it names no message".to_owned());
         }
         Ok(found)
     }
@@ -76,6 +65,10 @@ impl Blackened {
         for (file, place) in files.iter_mut().zip(1..) {
             black_out(file, place, passages, &mut grounds);
         }
+        // A picture cannot be masked in part, and may show the masked passage.
+        if content.picture.take().is_some() {
+            grounds.extend(passages.iter().map(|passage| passage.ground.clone()));
+        }
         if grounds.is_empty() {
             return None;
         }
@@ -87,12 +80,16 @@ impl Blackened {
 
     /// Where else passages stand that are kept back, in whatever letters: in other messages, or among `names`.
     pub fn elsewhere<'a>(&self, entries: &[&RecordEntry], names: impl Iterator<Item = &'a str>) -> Option<String> {
+        let fold = |text: &str| normalised(&text.to_lowercase()).into_iter().map(|(c, _)| c).collect::<String>();
         let texts = self.0.values().flatten().filter_map(|passage| match &passage.what {
-            Extent::Text(text) => Some(text.to_lowercase()),
+            Extent::Text(text) => Some(fold(text)),
             _ => None,
         });
         let texts: BTreeSet<String> = texts.collect();
-        let has = |said: &str| texts.iter().any(|text| said.to_lowercase().contains(text.as_str()));
+        let has = |said: &str| {
+            let said = fold(said);
+            texts.iter().any(|text| said.contains(text.as_str()))
+        };
         let mut places = Vec::new();
         for entry in entries {
             let left = self.left(entry).map(|left| left.content).or_else(|| said(entry)).unwrap_or_default();
@@ -124,15 +121,14 @@ fn said(entry: &RecordEntry) -> Option<Content> {
 }
 
 /// What a row says, and of which message.
-fn passage<'a>(cell: impl Fn(&str) -> &'a str, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passage), String> {
-    let (room, seq, text, file, ground) =
-        (cell("room").trim(), cell("seq").trim(), cell("passage"), cell("file").trim(), cell("ground").trim());
+fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passage), String> {
+    let Row { room, seq, passage: text, file, ground, .. } = row;
     let place: (RoomId, u64) = match (room.parse(), seq.parse()) {
         (Ok(room), Ok(seq)) => (room, seq),
-        _ => return Err(format!("{room:?} and {seq:?} are no room's id and seq: copy them from the export's lines")),
+        _ => return Err(format!("{room:?} and {seq:?} are not a room id and a seq: copy them from an export")),
     };
     if ground.is_empty() || ground.len() > LONGEST || ground.chars().any(char::is_control) {
-        return Err(format!("say in the column `ground` why it is kept back, in one line of {LONGEST} bytes at most"));
+        return Err(format!("`ground` must give the reason for masking, in one line of at most {LONGEST} bytes"));
     }
     let of = entries.iter().find(|entry| entry.header.room.zip(entry.header.seq) == Some(place));
     let message = of.and_then(|entry| message_of(&entry.header)).ok_or_else(|| {
@@ -140,33 +136,76 @@ fn passage<'a>(cell: impl Fn(&str) -> &'a str, entries: &[&RecordEntry]) -> Resu
     })?;
     let mut versions =
         entries.iter().filter(|entry| message_of(&entry.header) == Some(message)).filter_map(|it| said(it));
-    let what = match (text, file) {
-        ("", "") => Extent::All,
-        (text, "") => {
-            let has = |said: Content| {
-                let files = said.attached();
-                let texts = [&said.text, &said.reason].into_iter().flatten();
-                texts.chain(files.iter().map(|file| &file.name)).any(|said| said.contains(text))
-            };
-            if !versions.any(has) {
-                return Err(format!(
-                    "{text:?} does not stand in message {seq} of room {room}: copy it from `hansard audit versions {room} {seq}`, letter by letter"
-                ));
+    let what =
+        match (text.as_str(), file.as_str()) {
+            ("", "") => Extent::All,
+            (text, "") => {
+                let mut texts: Vec<String> = Vec::new();
+                for version in versions {
+                    texts.extend(version.attached().into_iter().map(|file| file.name));
+                    texts.extend([version.text, version.reason].into_iter().flatten());
+                }
+                if texts.iter().all(|within| occurrences(within, text).is_empty()) {
+                    return Err(format!(
+                        "{text:?} was not found in message {seq} of room {room}: copy it exactly from `hansard audit \
+                     versions {room} {seq}`"
+                    ));
+                }
+                if texts.iter().any(|within| continues_with(within, text, ground)) {
+                    return Err(format!(
+                        "the ground {ground:?} is the text that follows the passage: put the entire passage in double \
+                     quotes, and give another ground"
+                    ));
+                }
+                Extent::Text(text.to_owned())
             }
-            Extent::Text(text.to_owned())
-        }
-        ("", file) => {
-            let place =
-                file.parse().ok().filter(|place| versions.any(|said| (1..=said.attached().len()).contains(place)));
-            Extent::File(
-                place.ok_or_else(|| {
-                    format!("message {seq} of room {room} has no file {file}: say 1 for its first one")
-                })?,
-            )
-        }
-        _ => return Err("it names a passage and a file: give each a row of its own".to_owned()),
+            ("", file) => {
+                let place =
+                    file.parse().ok().filter(|place| versions.any(|said| (1..=said.attached().len()).contains(place)));
+                Extent::File(place.ok_or_else(|| {
+                    format!("message {seq} of room {room} has no file {file}: files are numbered from 1")
+                })?)
+            }
+            _ => {
+                let advice = "use a separate row for each, and put a passage that contains commas in double quotes";
+                return Err(format!("both `passage` and `file` are filled: {advice}"));
+            }
+        };
+    Ok((message, Passage { what, ground: ground.clone() }))
+}
+
+/// Whether `ground` follows `passage` after a separator, which suggests that an unquoted passage was split in two.
+fn continues_with(text: &str, passage: &str, ground: &str) -> bool {
+    let grounds = occurrences(text, ground);
+    occurrences(text, passage).into_iter().any(|found| {
+        let rest = text[found.end..].trim_start_matches(' ').strip_prefix(SEPARATORS);
+        rest.is_some_and(|rest| grounds.iter().any(|next| next.start == text.len() - rest.trim_start().len()))
+    })
+}
+
+/// Converts a text to Unicode NFD with LF line endings. Each character comes with its byte range in the original.
+fn normalised(text: &str) -> Vec<(char, Range<usize>)> {
+    let mut chars: Vec<(char, Range<usize>)> = Vec::new();
+    for (at, c) in text.char_indices().filter(|(at, _)| !text[*at..].starts_with("\r\n")) {
+        decompose_canonical(if c == '\r' { '\n' } else { c }, |part| chars.push((part, at..at + c.len_utf8())));
+    }
+    for cluster in chars.chunk_by_mut(|_, next| canonical_combining_class(next.0) != 0) {
+        cluster.sort_by_key(|(c, _)| canonical_combining_class(*c));
+    }
+    chars
+}
+
+/// The byte ranges at which a passage occurs, regardless of Unicode normalisation and line endings.
+fn occurrences(text: &str, passage: &str) -> Vec<Range<usize>> {
+    let (text, passage) = (normalised(text), normalised(passage));
+    let match_at = |start: usize| {
+        let end = start + passage.len();
+        let found = text.get(start..end).filter(|found| found.iter().zip(&passage).all(|(a, b)| a.0 == b.0))?;
+        let range = found.iter().map(|(_, at)| at.start).min()?..found.iter().map(|(_, at)| at.end).max()?;
+        // A match must not end inside a composed character.
+        text.get(end).is_none_or(|(_, next)| next.start >= range.end).then_some(range)
     };
-    Ok((message, Passage { what, ground: ground.to_owned() }))
+    (0..text.len()).filter_map(match_at).collect()
 }
 
 fn mark(grounds: &BTreeSet<&str>) -> String {
@@ -179,10 +218,7 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
     for Passage { what, ground } in passages {
         let places = match what {
             Extent::All if !text.is_empty() => std::iter::once(0..text.len()).collect(),
-            Extent::Text(part) => {
-                let begins = text.char_indices().filter(|(at, _)| text[*at..].starts_with(part.as_str()));
-                begins.map(|(at, _)| at..at + part.len()).collect()
-            }
+            Extent::Text(part) => occurrences(text, part),
             _ => Vec::new(),
         };
         found.extend(places.into_iter().map(|place| (place, BTreeSet::from([ground.as_str()]))));
@@ -234,38 +270,6 @@ pub fn is_black(file: &File) -> bool {
     file.key == FileKey::default()
 }
 
-/// The cells of a table as spreadsheets write it (RFC 4180), with commas, semicolons or tabs between them.
-fn rows(text: &str) -> Result<Vec<Vec<String>>, String> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let first = text.lines().next().unwrap_or_default();
-    let between = ['\t', ';'].into_iter().find(|between| first.contains(*between)).unwrap_or(',');
-    let (mut rows, mut row, mut cell, mut quoted) = (Vec::new(), Vec::new(), String::new(), false);
-    let mut chars = text.chars().peekable();
-    while let Some(c) = chars.next() {
-        match c {
-            '"' if quoted && chars.next_if_eq(&'"').is_some() => cell.push('"'),
-            '"' if quoted => quoted = false,
-            '"' if cell.is_empty() => quoted = true,
-            c if quoted => cell.push(c),
-            c if c == between => row.push(std::mem::take(&mut cell)),
-            '\r' if chars.peek() == Some(&'\n') => {}
-            '\n' => {
-                row.push(std::mem::take(&mut cell));
-                rows.push(std::mem::take(&mut row));
-            }
-            c => cell.push(c),
-        }
-    }
-    if quoted {
-        return Err(format!("row {}: a quote is not closed", rows.len() + 1));
-    }
-    if !cell.is_empty() || !row.is_empty() {
-        row.push(cell);
-        rows.push(row);
-    }
-    Ok(rows)
-}
-
 #[cfg(test)]
 mod tests {
     use hansard_domain::{Body, ContentState, FileId, PersonId, RequestId, Salt, Sealed, ShardId};
@@ -305,6 +309,29 @@ mod tests {
         Blackened::of_text(rows, &Vec::from_iter(&talk))
     }
 
+    fn masked(content: &Content, passage: &str) -> Content {
+        let message = entry(4, Kind::Message, None, content);
+        let table = format!("room,seq,passage,ground\n{ROOM},4,\"{passage}\",x");
+        Blackened::of_text(&table, &[&message]).unwrap().left(&message).unwrap().content
+    }
+
+    #[test]
+    fn passages_match_in_any_normalisation_and_line_ending() {
+        let content = Content::text("Zo\u{eb}\nLee and Zoe\u{308}\r\nLee");
+        for passage in ["Zo\u{eb}\r\nLee", "Zoe\u{308}\nLee"] {
+            assert_eq!(masked(&content, passage).text.as_deref(), Some("[blackened: x] and [blackened: x]"));
+        }
+        assert!(occurrences("Zo\u{eb}", "Zoe").is_empty());
+    }
+
+    #[test]
+    fn masking_removes_the_picture() {
+        let content = Content { picture: Some("89504e47".to_owned()), ..Content::text("new avatar") };
+        for passage in ["", "avatar"] {
+            assert_eq!(masked(&content, passage).picture, None);
+        }
+    }
+
     #[test]
     fn what_is_kept_back_goes_from_all_versions_and_names_of_files() {
         let talk = talk();
@@ -332,15 +359,16 @@ mod tests {
     #[test]
     fn a_row_that_speaks_of_nothing_says_what_to_do() {
         for (rows, wrong) in [
-            (String::new(), "row 1: it names the columns"),
-            ("room,seq,why\n".to_owned(), "row 1: it names the columns"),
-            ("room,seq,ground\n".to_owned(), "row 2: it names no message"),
-            (format!("room,seq,ground\n{ROOM},4,"), "row 2: say in the column `ground`"),
+            (String::new(), "row 1: the column `room` is missing"),
+            ("room,seq,why\n".to_owned(), "row 1: the column `ground` is missing"),
+            ("room,seq,ground\n".to_owned(), "row 2: the table lists no messages"),
+            (format!("room,seq,ground\n{ROOM},4,"), "row 2: `ground` must give"),
             (format!("room,seq,ground\n{ROOM},four,x"), "row 2: "),
             (format!("room,seq,ground\n\n{ROOM},9,x"), "row 3: the collection has no message 9"),
-            (format!("room,seq,passage,ground\n{ROOM},4,ann lee,x"), "row 2: \"ann lee\" does not stand in message 4"),
+            (format!("room,seq,passage,ground\n{ROOM},4,ann lee,x"), "row 2: \"ann lee\" was not found in message 4"),
             (format!("room,seq,file,ground\n{ROOM},4,3,x"), "row 2: message 4 of room"),
-            (format!("room,seq,file,passage,ground\n{ROOM},4,1,Ann,x"), "row 2: it names a passage and a file"),
+            (format!("room,seq,file,passage,ground\n{ROOM},4,1,Ann,x"), "row 2: both `passage` and `file`"),
+            (format!("room,seq,passage,ground\n{ROOM},4,Ann Lee, then Ann"), "row 2: the ground \"then Ann\" is"),
             (format!("room,seq,passage,ground\n{ROOM},4,\"Ann,x"), "row 2: a quote is not closed"),
         ] {
             let found = read(&rows).err().unwrap_or_default();

@@ -19,6 +19,7 @@ pub mod formats;
 pub mod held_messages;
 pub mod line;
 mod manifest;
+mod mask_table;
 pub mod members;
 pub mod people;
 pub mod production;

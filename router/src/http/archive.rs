@@ -11,6 +11,7 @@ use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
+use data_encoding::BASE64;
 use hansard_export::collection::{self, Cluster, Options, Written};
 use hansard_export::formats::Format;
 use hansard_export::production::{self, Numbers};
@@ -25,6 +26,7 @@ use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault, field, wrong_answer};
 use hansard_runtime::net::PeerInfo;
+use hansard_runtime::text;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prost::{Message, Name};
 use serde::Deserialize;
@@ -67,6 +69,8 @@ struct ArchiveRequest {
     first_number: Option<u32>,
     without_notes: bool,
     blacken: Option<String>,
+    /// The mask table as it was saved, in Base64. An alternative to `blacken` that leaves decoding to the router.
+    mask_file: Option<String>,
 }
 
 /// The exporter's access to the cluster from inside this router, on behalf of one auditor.
@@ -136,8 +140,19 @@ fn options(body: &[u8]) -> Result<Options, Fault> {
         files: asked.files,
         numbers: prefix.map(|prefix| Numbers { prefix, first: asked.first_number.unwrap_or(1).into() }),
         notes: !asked.without_notes,
-        blacken: asked.blacken.map(|table| (table, "the mask table".to_owned())),
+        blacken: mask_table(asked.blacken, asked.mask_file)?.map(|table| (table, "the mask table".to_owned())),
     })
+}
+
+/// Returns the text of the mask table, which a request gives either as text or as a file.
+fn mask_table(table: Option<String>, file: Option<String>) -> Result<Option<String>, Fault> {
+    let Some(file) = file else { return Ok(table) };
+    let invalid = |why: &str| field(reason::INVALID_ARGUMENT, "maskFile", format!("cannot read the mask table: {why}"));
+    if table.is_some() {
+        return Err(invalid("set only one of `blacken` and `maskFile`"));
+    }
+    let bytes = BASE64.decode(file.as_bytes()).map_err(|_| invalid("`maskFile` must be Base64"))?;
+    text::read_from(bytes.as_slice()).map(Some).map_err(|error| invalid(&error.to_string()))
 }
 
 async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> Result<(Vec<u8>, Written), Fault> {
@@ -217,6 +232,14 @@ impl Cluster for Within<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn uploaded_mask_table_is_decoded_like_a_local_file() {
+        let read = |table: Option<String>, file: &[u8]| mask_table(table, Some(BASE64.encode(file))).ok();
+        assert_eq!(read(None, b"\xff\xfeZ\0o\0\xeb\0"), Some(Some("Zo\u{eb}".to_owned())));
+        assert_eq!(read(None, b"Zo\xeb"), None);
+        assert_eq!(read(Some("one table".to_owned()), b"another"), None);
+    }
 
     #[test]
     fn an_archive_is_called_what_its_collection_is_as_far_as_that_is_a_name_on_any_computer() {

@@ -64,6 +64,12 @@ function commandOf(look: LookJson, collection: string, options: Options, table: 
   return `hansard audit export ${said.join(' ')}`;
 }
 
+/** The router decodes the file, because `File.text` reads only UTF-8 and silently replaces other bytes. */
+async function base64Of(file: File): Promise<string> {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''));
+}
+
 async function saveArchive(wanted: object): Promise<Saved> {
   const headers = { authorization: `Bearer ${await accessToken()}`, 'content-type': 'application/json' };
   const answer = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(wanted) });
@@ -90,7 +96,7 @@ export function HandOver({ look, name }: { look: LookJson; name: string }): VNod
     setSaved(undefined);
     setBusy(true);
     try {
-      setSaved(await saveArchive({ ...look, collection: name, ...options, blacken: await table?.text() }));
+      setSaved(await saveArchive({ ...look, collection: name, ...options, maskFile: table && (await base64Of(table)) }));
     } catch (error) {
       setFault(messageOf(error));
     }
@@ -135,7 +141,7 @@ export function HandOver({ look, name }: { look: LookJson; name: string }): VNod
         </label>
         <label class="whole">
           {t('hand-over-blacken')}
-          <input type="file" accept=".csv,text/csv" onChange={event => setTable(event.currentTarget.files?.[0])} />
+          <input type="file" accept=".csv,.tsv,.txt" onChange={event => setTable(event.currentTarget.files?.[0])} />
           <small>{t('hand-over-blacken-text')}</small>
         </label>
         <div class="beside whole">
