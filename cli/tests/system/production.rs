@@ -77,7 +77,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     };
     let mistyped = export(&format!("{room},{offer},never said,,privilege\r\n"));
     assert_eq!(mistyped.status.code(), Some(3), "{}", said(&mistyped));
-    assert!(said(&mistyped).contains("row 2: \"never said\" does not stand in message"), "{}", said(&mistyped));
+    assert!(said(&mistyped).contains("row 2: \"never said\" was not found in message"), "{}", said(&mistyped));
     assert!(!folder.exists(), "nothing was written");
 
     let rows = format!("{room},{offer},{secret},,privilege\r\n{room},{files},,1,third person\r\n");
@@ -162,7 +162,7 @@ async fn a_routers_archive_holds_what_the_command_writes_with_the_names_of_then(
     };
     assert_eq!(ask(&reader, None).code, 404, "he has no such collection");
     assert_eq!(ask(&auditor, Some("room,seq")).code, 400);
-    assert!(fs::read_to_string(&archive).unwrap().contains("row 1: it names the columns"));
+    assert!(fs::read_to_string(&archive).unwrap().contains("row 1: the column `ground` is missing"));
     let answer = ask(&auditor, None);
     assert_eq!((answer.code, answer.header("hansard-files-left-out")), (200, vec!["0"]), "{answer:?}");
     let unpacked = Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&archive).arg(place.path()).output();
