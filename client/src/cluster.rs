@@ -104,6 +104,7 @@ impl Client {
     }
 
     /// Ends a token, or all tokens of a person issued until now, the whole of this second included.
+    /// If a second operator must approve, it fails with `SECOND_PERSON`, and the `act` metadata names the request.
     pub async fn revoke(&self, target: Target) -> Result<RevokeTokenResponse, ClientError> {
         let request = RevokeTokenRequest { request_id: self.request_id().to_string(), target: Some(target) };
         self.call("hansard.v1.ClusterService/RevokeToken", &request, Some(&request.request_id)).await

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
+use hansard_client::ClientError;
 use hansard_client::v1::{RevokedToken, revoke_token_request::Target};
 use hansard_proto::convert::timestamp;
 
@@ -172,18 +173,23 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
             return Err(Failure::usage("specify what to revoke with --id or --person").into());
         }
     };
-    let act = client.revoke(target).await?.act;
-    if act.is_empty() {
-        warn_of_unreached(&client).await;
-    } else {
-        eprintln!(
-            "Nothing is revoked yet. This user is an operator whose tokens were already revoked within the last day, \
-             so a second operator must run: hansard operator approve {act}"
-        );
+    let result = client.revoke(target).await;
+    let pending = match &result {
+        // Routers of 0.3.0 report a pending revocation in a successful response.
+        Ok(response) => Some(response.act.clone()).filter(|act| !act.is_empty()),
+        Err(ClientError::Refused(detail)) => detail.metadata.get("act").cloned(),
+        Err(_) => None,
+    };
+    if let (Some(act), Output::Json) = (&pending, &args.connect.output) {
+        print::line(&serde_json::json!({"act": act}).to_string())?;
     }
+    result?;
+    if let Some(act) = pending {
+        let text = format!("nothing is revoked yet: a second operator must run: hansard operator approve {act}");
+        return Err(Failure::refused(text).into());
+    }
+    warn_of_unreached(&client).await;
     match args.connect.output {
-        Output::Json if !act.is_empty() => print::line(&serde_json::json!({"act": act}).to_string()),
-        Output::Table if !act.is_empty() => Ok(()),
         Output::Table => print::line(&format!("revoked {said}")),
         Output::Json => print::line("{}"),
     }

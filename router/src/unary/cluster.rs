@@ -218,8 +218,20 @@ pub(super) async fn revoke_token(cx: &Cx<'_>, asked: v1::RevokeTokenRequest) -> 
             "specify what to revoke: `token_id` (the token's `jti`), `token` (with its `expires`), or `person`",
         )),
     };
-    let act = operate(cx, &asked.request_id, what).await?;
-    Ok(v1::RevokeTokenResponse { act: if act == 0 { String::new() } else { act.to_string() } })
+    revocation_result(operate(cx, &asked.request_id, what).await?)
+}
+
+/// A pending revocation must be an error: programs written for 0.2.0 take any response to mean that it took effect.
+fn revocation_result(approval_request: u64) -> Result<v1::RevokeTokenResponse, Fault> {
+    if approval_request == 0 {
+        return Ok(v1::RevokeTokenResponse::default());
+    }
+    let text = format!(
+        "nothing is revoked yet: this user has a privileged role, and their tokens were already revoked within the \
+         last day, so a second operator must run: hansard operator approve {approval_request}"
+    );
+    let metadata = [("act", approval_request.to_string())];
+    Err(Fault::There(errors::with_metadata(Code::FailedPrecondition, Refusal::SecondPerson.reason(), text, metadata)))
 }
 
 /// Runs an operator's command. Returns the number of the act that awaits a second person, or 0 if there is none.
@@ -310,4 +322,16 @@ fn shown_cut(office: CutOffice) -> v1::CutOffice {
 fn shown_replica(replica: &ReplicaProgress) -> v1::Replica {
     let ReplicaProgress { node, applied_index, lacks } = *replica;
     v1::Replica { node, applied_index, lacks }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pending_revocation_fails_and_names_the_approval_request() {
+        assert!(revocation_result(0).is_ok());
+        let info = errors::info_of(&revocation_result(7).unwrap_err().into_status()).unwrap();
+        assert_eq!((info.reason.as_str(), info.metadata["act"].as_str()), ("SECOND_PERSON", "7"));
+    }
 }
