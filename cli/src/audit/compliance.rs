@@ -1,5 +1,6 @@
 //! Runs the `hansard audit` commands that go through a router: cases, scopes, reading, holds, erasure and the notice.
 
+use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use anyhow::Result;
@@ -165,6 +166,9 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 done.act = done.act.or(next.act);
                 done.next_seq = next.next_seq;
             }
+            // For the sake of older programs, the server repeats the other two lists in `held_seqs`.
+            let retained: BTreeSet<u64> = done.early_seqs.iter().chain(&done.locked_seqs).copied().collect();
+            done.held_seqs.retain(|seq| !retained.contains(seq));
             Show::new(&client, &with.options).erased(&done)?;
             if !(done.held_seqs.is_empty() && done.early_seqs.is_empty() && done.locked_seqs.is_empty()) {
                 return Ok(Exit::Refused);

@@ -392,6 +392,16 @@ async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
     cluster.run("alice", 0, &erase);
     assert_eq!(fay.history(&orders, 0, 0, 10).await.expect("a page").gaps[0].reason(), GapReason::Erased);
     by_two(&cluster, &["audit", "retention", "at-least", "1h", "--room", &room, "--strict"]);
+    let seqs = vec![fay.send(&room, "must be kept").await.expect("sent").seq];
+    let ground = "GDPR 17(1)(b)".to_owned();
+    let request = hansard_client::v1::EraseMessagesRequest {
+        room: room.clone(),
+        seqs: seqs.clone(),
+        ground,
+        ..Default::default()
+    };
+    let kept = client(&cluster, "alice").await.erase_messages(request).await.expect("a response");
+    assert_eq!((&kept.locked_seqs, &kept.held_seqs), (&seqs, &seqs), "programs of 0.2.0 read only `held_seqs`");
     let clear = cluster.try_run("alice", 0, &["audit", "retention", "at-least", "none", "--room", &room]);
     assert!(String::from_utf8_lossy(&clear.stderr).contains("KEPT_BY_LAW"), "{clear:?}");
     let last = fay.send(&room, "an order").await.expect("sent").seq.to_string();

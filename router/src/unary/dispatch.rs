@@ -183,7 +183,7 @@ handlers! {
     LiftHoldRequest => audit::lift_hold,
     SetRetentionRequest => retention::set_retention,
     SetLeastTimeRequest => retention::set_least_time,
-    EraseMessagesRequest => audit::erase_messages,
+    EraseMessagesRequest => erasure::erase_messages,
     ErasePersonRequest => erasure::step,
     ListQuarantineRequest => quarantine::list,
     ReleaseFileRequest => quarantine::release,

@@ -58,6 +58,18 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
     Ok(v1::ErasePersonResponse { room: room.to_string(), done: Some(done), next_page_token, face_held: false })
 }
 
+/// Serves `EraseMessages`. Programs written for 0.2.0 take an empty `held_seqs` to mean that everything was erased, so
+/// it also lists the messages that remain for other reasons. `ErasePerson` is newer, and keeps the lists separate.
+pub(super) async fn erase_messages(
+    cx: &Cx<'_>,
+    asked: v1::EraseMessagesRequest,
+) -> Result<v1::EraseMessagesResponse, Fault> {
+    let mut done = audit::erase_messages(cx, asked).await?;
+    done.held_seqs.extend(done.early_seqs.iter().chain(&done.locked_seqs));
+    done.held_seqs.sort_unstable();
+    Ok(done)
+}
+
 /// The next room in which the person has done something, and the place just before it.
 async fn next_room(
     cx: &Cx<'_>,
