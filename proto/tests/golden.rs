@@ -3,6 +3,8 @@
 
 // Promise rolling-upgrades.
 
+mod released_traits;
+
 use std::{fmt::Debug, fs, path::Path};
 
 use hansard_proto::{any, json, reason, rpc, status, v1};
