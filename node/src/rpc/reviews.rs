@@ -74,6 +74,7 @@ pub(super) async fn decide(
         3 => (Decision::Seen, "has seen"),
         _ => return Err(invalid("unknown decision")),
     };
+    // This text is part of the request's fingerprint. Rewording it would break retries across an upgrade.
     let look = AuditAction::Look { case, reason, room: Some(room), what: format!("{said} {item} of the review queue") };
     let reaches = audit::reaches(node, principal, request, look, Grant::Reviews).await?;
     let (who, note, meta) = (principal.person, wanted.reason.clone(), replica(node)?.rows());
