@@ -67,6 +67,16 @@ pub(super) fn seqs(seqs: &[u64]) -> String {
     seqs.iter().map(name).collect::<Vec<_>>().join(", ")
 }
 
+/// Formats an entry for auditors, who can see the text of a deleted message.
+fn entry_line(event: &Event, state: ContentState, sender: &str, person: &str) -> String {
+    let line = |event: &Event| render::event_at(event, render::zoned_time, sender, person);
+    if state != ContentState::Redacted || event.text.is_empty() {
+        return line(event);
+    }
+    // Here `changed_by_seq` is the deletion, which must not be shown as an edit.
+    format!("{} (deleted)", line(&Event { changed_by_seq: 0, ..event.clone() }))
+}
+
 impl<'a> Show<'a> {
     pub(super) fn new(client: &'a Client, options: &ConnectArgs) -> Self {
         Self { client, json: options.output == Output::Json }
@@ -193,13 +203,12 @@ impl<'a> Show<'a> {
         names.learn_events(self.client, &events).await;
         for (entry, event) in entries.iter().zip(&events) {
             let (sender, person) = (names.show(&event.sender), names.show(&event.person));
-            let line = render::event_at(event, render::zoned_time, sender, person);
-            let hidden = entry.state() == ContentState::Redacted && !event.text.is_empty();
+            let line = entry_line(event, entry.state(), sender, person);
             let released = match event.released_by.as_str() {
                 "" => String::new(),
                 reviewer => format!(" (released by {})", render::printable(names.show(reviewer))),
             };
-            print::line(&format!("{line}{released}{}", if hidden { " (deleted)" } else { "" }))?;
+            print::line(&format!("{line}{released}"))?;
         }
         Ok(())
     }
@@ -400,4 +409,16 @@ pub(super) fn notice(options: &ConnectArgs, notice: Option<Notice>, accepted: Op
     };
     print::line(&format!("notice {}, published {}{state}", notice.version, time(notice.published.as_ref())))?;
     notice.text.lines().try_for_each(|line| print::line(&render::printable(line)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn deleted_message_is_not_labelled_as_edited() {
+        let event = Event { kind: "message".into(), text: "sell".into(), changed_by_seq: 5, ..Event::default() };
+        assert!(entry_line(&event, ContentState::Redacted, "ann", "").ends_with("sell (deleted)"));
+        assert!(entry_line(&event, ContentState::Edited, "ann", "").ends_with("sell (edited in 5)"));
+    }
 }
