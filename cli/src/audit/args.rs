@@ -143,8 +143,8 @@ pub(crate) enum Case {
     Close {
         /// The case number.
         number: String,
-        /// The case title.
-        title: String,
+        /// A new title [default: the current title].
+        title: Option<String>,
     },
     /// List cases. Auditors see only their own cases.
     List,

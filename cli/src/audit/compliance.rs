@@ -16,7 +16,7 @@ use super::args::{Case, ComplianceCommand, ExtentArgs, Hold, Notice, Officer, Sc
 use super::show::{self, Show};
 use super::{collect, confirmations, cuts, exports, forget, quarantine, queue, retention};
 use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::exit::Exit;
+use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::person_id;
 
@@ -64,7 +64,11 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
             let cases = match with.what.command {
                 Case::List => pages!(client.cases(ListCasesRequest {}).cases),
                 Case::Open { number, title } => save_case(&client, number, title, false).await?,
-                Case::Close { number, title } => save_case(&client, number, title, true).await?,
+                Case::Close { number, title: Some(title) } => save_case(&client, number, title, true).await?,
+                Case::Close { number, title: None } => {
+                    let title = case_title(&client, &number).await?;
+                    save_case(&client, number, title, true).await?
+                }
             };
             Show::new(&client, &with.options).cases(cases).await?;
         }
@@ -181,6 +185,12 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
         ComplianceCommand::Notice(with) => notice(&with.options, &with.repeat, with.what.command).await?,
     }
     Ok(Exit::Ok)
+}
+
+async fn case_title(client: &Client, number: &str) -> Result<String> {
+    let cases: Vec<hansard_client::v1::Case> = pages!(client.cases(ListCasesRequest {}).cases);
+    let unknown = || Failure::refused(format!("case {number} was not found; see `hansard audit case list`"));
+    Ok(cases.into_iter().find(|case| case.number == number).ok_or_else(unknown)?.title)
 }
 
 async fn save_case(

@@ -67,7 +67,7 @@ async fn the_log_of_a_case_says_who_agreed_and_who_ended_what() {
     let hold: Value = serde_json::from_str(&cluster.run("alice", 0, &place)).unwrap();
     let hold = hold["id"].as_str().expect("an id");
     by_two(cluster, &["audit", "hold", "lift", hold]);
-    cluster.run("alice", 0, &["audit", "case", "close", &case, "A leak"]);
+    assert!(cluster.run("alice", 0, &["audit", "case", "close", &case]).contains("A leak"));
 
     let log = log(cluster, &case);
     let kinds: Vec<_> = log.iter().map(|deed| deed["kind"].as_str().unwrap_or_default()).collect();
