@@ -153,6 +153,14 @@ impl Export<'_> {
             visit: &mut visit,
         })?;
         self.report.entries += checked.entries;
+        if is_ledger && self.manifest.collection.is_some() {
+            let exported: u64 = self.manifest.shards.values().map(|part| part.lines).sum();
+            self.report.signed.push(format!(
+                "the collection has {exported} entries; the total also counts {} cluster entries that prove which \
+                 nodes may sign",
+                checked.entries
+            ));
+        }
         self.report.losses.extend(checked.losses.iter().cloned());
         self.report.until_us = self.report.until_us.max(checked.last_us);
         self.report.signed.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));

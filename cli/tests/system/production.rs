@@ -105,6 +105,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     let told = said(&verified);
     assert!(verified.status.success() && told.contains("these entries have masked passages"), "{told}");
     assert!(told.contains(&format!("seq {offer} of room {room}: privilege")), "{told}");
+    assert!(told.contains("entries; the total also counts"), "{told}");
     let draft = fs::read_to_string(&certificate).unwrap();
     for known in ["902(13)", env!("CARGO_PKG_VERSION"), "SHA256SUMS", "+", "masked", "Signature: ____"] {
         assert!(draft.contains(known), "{known}: {draft}");
