@@ -133,6 +133,7 @@ spec:
                 - verify
                 - --store=$(STORE)
                 - --scratch=/scratch
+                - --cluster-key=/etc/hansard/key/cluster.key
               env:
                 - name: STORE
                   valueFrom:
@@ -155,10 +156,17 @@ spec:
                   drop: [ALL]
               volumeMounts:
                 - {name: scratch, mountPath: /scratch}
+                - {name: cluster-key, mountPath: /etc/hansard/key, readOnly: true}
           volumes:
             # Room for the whole state of the cluster: patch in a volume where nodes' own disks have none to spare.
             - name: scratch
               emptyDir: {}
+            # Needed only for encrypted backups.
+            - name: cluster-key
+              secret:
+                secretName: hansard-cluster-key
+                defaultMode: 0440
+                optional: true
 ---
 # Workers speak to nodes, and to the bucket, wherever it is.
 apiVersion: networking.k8s.io/v1
