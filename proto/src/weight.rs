@@ -81,6 +81,8 @@ pub fn answer_kib(call: &Call) -> u32 {
         // Answers of a few rows at most.
         Call::Propose(_)
         | Call::Claim(_)
+        | Call::ReuseRoom(_)
+        | Call::FindOutcome(_)
         | Call::EnterBranch(_)
         | Call::Ping(_)
         | Call::ReportRefusals(_)

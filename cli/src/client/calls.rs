@@ -50,6 +50,9 @@ pub(crate) async fn run(args: &CallArgs) -> Result<()> {
         }
         CallCommand::Join { room, seq } => {
             let joined = client.join_call(&room_id(&client, room).await?, *seq).await?;
+            if joined.url.is_empty() {
+                eprintln!("note: your first attempt was recorded, but the call has since been deleted");
+            }
             if args.options.output == Output::Json { render::message(&joined) } else { print::line(&joined.url) }
         }
     }

@@ -260,7 +260,13 @@ async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operat
     writer.args(["--smtp-url", &mail, "--smtp-plaintext", "--mail-from", "chat@example.com", "--public-url", &site]);
     let _writer = Writer(writer.args(["--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null()).spawn().unwrap());
 
-    let reset = |name: &str| cluster.try_run("alice", 0, &["people", "reset", name, "--url", &site]);
+    // Alice's SCIM token chose the address, so only another operator can have a link sent to it.
+    let otto = crate::caller::Caller::operator(&cluster, "otto");
+    let reset = |name: &str| {
+        let mut command = hansard();
+        command.env("HANSARD_ROUTER", &otto.router.grpc).env("HANSARD_TOKEN", &otto.token);
+        command.args(["people", "reset", name, "--url", &site]).output().unwrap()
+    };
     let refused = |name: &str| {
         let output = reset(name);
         assert!(!output.status.success() && output.stdout.is_empty(), "the operator gets no link: {output:?}");

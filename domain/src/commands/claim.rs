@@ -23,6 +23,12 @@ pub(super) fn with_slot(stage: &mut Stage<'_>, allowed: &Allowed<'_>, slot: u16)
     claim(stage, allowed, Kind::RoomCreated.number(), Some(slot))
 }
 
+/// Stores only the request's deduplication row, which contains the room's id.
+pub(super) fn reuse_room(allowed: &Allowed<'_>) -> Done {
+    let Command { salt, content, .. } = allowed.command;
+    Done::New(allowed.committed(0, false), Fingerprint::Salted(*salt, salt.commit(&content.bytes)))
+}
+
 fn claim(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16, slot: Option<u16>) -> Result<Done, ReadFailed> {
     let Command { actor, stamp_us, .. } = *allowed.command;
     // Each creation of a room begins here, in the one shard that all ids of the person are taken in.

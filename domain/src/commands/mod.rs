@@ -150,7 +150,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Archive { .. }, _) => Ok(room_settings::archive(stage, allowed, room, true)),
         (Action::Unarchive { .. }, _) => Ok(room_settings::archive(stage, allowed, room, false)),
         (Action::MakePrivate { .. }, _) => Ok(room_settings::make_private(stage, allowed, room)),
-        (Action::ShareHistory { .. }, _) => Ok(room_settings::share_history(stage, allowed, room, actor)),
+        (Action::ShareHistory { .. }, _) => room_settings::share_history(stage, allowed, room, actor),
         (Action::UnshareHistory { .. }, _) => Ok(room_settings::unshare_history(stage, allowed, room)),
         (Action::RestrictPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, true)),
         (Action::OpenPosting { .. }, _) => Ok(room_settings::restrict_posting(stage, allowed, room, false)),
@@ -191,6 +191,7 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
     match allowed.command.action {
         Action::Claim { method } => claim::apply(stage, allowed, method),
         Action::ClaimSlot { slot } => claim::with_slot(stage, allowed, slot),
+        Action::ReuseRoom { .. } => Ok(claim::reuse_room(allowed)),
         Action::Defer { .. } => defer::keep(stage, allowed),
         Action::PassOn { index } => defer::pass_on(stage, allowed, index),
         Action::NoteRevokedSpoke { person } => Ok(defer::note_spoke(stage, allowed, person)),

@@ -2,8 +2,11 @@
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;
+use crate::level::GOVERNED_CONTENT;
+use crate::limits::MAX_PAGE;
 use crate::model::room::{Role, Visibility};
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
 pub(super) fn rename(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, actor: MemberAt) -> Done {
@@ -40,10 +43,31 @@ pub(super) fn make_private(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: Roo
 }
 
 /// An owner shares no more than they see, or one who came late could have the past read out to them.
-pub(super) fn share_history(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, actor: MemberAt) -> Done {
-    let from = stage.member(actor).and_then(|member| member.intervals.last()).map(|seen| seen.from);
+/// Messages of a former group DM are never shared, because their authors knew that new members could not read them.
+pub(super) fn share_history(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    at: RoomAt,
+    actor: MemberAt,
+) -> Result<Done, ReadFailed> {
+    let earliest = if allowed.command.level >= GOVERNED_CONTENT { room_since(stage, at)? } else { 0 };
+    let from = stage.member(actor).and_then(|member| member.intervals.last()).map(|seen| seen.from.max(earliest));
     stage.room_mut(at).settings.shared_from = from;
-    add_entry(stage, allowed, Kind::HistoryShared, at, Draft { target: from, ..Draft::default() })
+    Ok(add_entry(stage, allowed, Kind::HistoryShared, at, Draft { target: from, ..Draft::default() }))
+}
+
+/// The seq from which a conversation is known not to be a group DM. It follows the renames back to the first one. If
+/// that chain is too long, or includes a rename from feature level 3, the result is a later seq, so less is shared.
+fn room_since(stage: &Stage<'_>, at: RoomAt) -> Result<u64, ReadFailed> {
+    if stage.event(at, 1)?.is_none_or(|first| first.visibility != Some(Visibility::Group)) {
+        return Ok(1);
+    }
+    let mut seq = stage.room(at).map_or(1, |room| room.settings.name_seq.unwrap_or(room.head + 1));
+    for _ in 0..MAX_PAGE {
+        let Some(replaced @ 2..) = stage.event(at, seq)?.and_then(|row| row.target) else { break };
+        seq = replaced;
+    }
+    Ok(seq)
 }
 
 pub(super) fn unshare_history(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) -> Done {
@@ -54,6 +78,7 @@ pub(super) fn unshare_history(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::read::audit::any_direct;
     use crate::read::{RoomFilter, list_rooms, room_view};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
     use crate::{Action, Command, Content, PersonId, Refusal, RuleId};
@@ -81,6 +106,26 @@ mod tests {
         let room = room_view(&world.rows, BOB, ROOM).unwrap().unwrap();
         assert_eq!((room.name.as_str(), room.role, room.group), ("launch", Some(Role::Owner), None));
         assert!(world.act_third(ANN, invite(CID)).is_ok());
+    }
+
+    #[test]
+    fn messages_of_a_group_dm_stay_direct_and_unshared_after_it_is_named() {
+        for (level, first_shared) in [(3, 1), (4, 3)] {
+            let mut world = World::empty();
+            let is_direct = |world: &World, seqs: &[u64]| any_direct(&world.rows, ROOM, seqs).unwrap();
+            world.act_third(ANN, Action::CreateRoom { room: ROOM, visibility: Visibility::Group, peer: None }).unwrap();
+            assert_eq!(world.say(ANN, "in the group DM"), Ok(2));
+            assert!(is_direct(&world, &[2]));
+            for name in ["first", "second"] {
+                world.run_at(level, ANN, Action::Rename { room: ROOM }, &named(name)).unwrap();
+                world.say(ANN, "in the room").unwrap();
+            }
+            assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 2 }, &Content::text("edited")), Ok(7));
+            assert_eq!([[4, 2], [4, 6], [4, 7]].map(|seqs| is_direct(&world, &seqs)), [true, false, true]);
+            world.run_at(level, ANN, Action::ShareHistory { room: ROOM }, &Content::default()).unwrap();
+            world.act_third(ANN, invite(BOB)).unwrap();
+            assert_eq!(world.seqs(BOB)[0], first_shared);
+        }
     }
 
     #[test]

@@ -6,7 +6,7 @@ mod takes;
 
 use self::numbers::{
     CLAIM_REMINDER, FOLLOW_THREAD, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW,
-    SAVE, UNSAVE,
+    REUSE_ROOM, SAVE, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
@@ -304,6 +304,11 @@ actions! {
         /// Where the room begins. It is not compared when the request is repeated.
         slot: u16,
     } makes SlotClaimed, takes Takes::ANYTHING, since 3;
+    /// Binds a request id to an existing group DM, so that a retry does not create another one.
+    ReuseRoom {
+        /// The group DM.
+        existing: RoomId,
+    } makes nothing as REUSE_ROOM, takes Takes::ANYTHING, since 4;
     /// Keeps a command for `meta`, which is its content, while the office is cut off.
     Defer {
         /// The kind of entry that it is to make there.

@@ -25,6 +25,7 @@ pub mod quarantine;
 pub mod reactions;
 pub mod reactors;
 pub mod replay;
+pub mod retries;
 pub mod reviews;
 pub mod room_files;
 pub mod rooms;

@@ -81,7 +81,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         return Err(Refusal::LevelTooLow);
     }
     match *action {
-        Action::Claim { .. } | Action::ClaimSlot { .. } => Ok(RuleId::PeopleClaim),
+        Action::Claim { .. } | Action::ClaimSlot { .. } | Action::ReuseRoom { .. } => Ok(RuleId::PeopleClaim),
         Action::Defer { .. } | Action::PassOn { .. } | Action::NoteRevokedSpoke { .. } => {
             Ok(RuleId::ClusterKeepsItself)
         }

@@ -4,7 +4,7 @@
 use std::{sync::Arc, time::Duration};
 
 use hansard_domain::{
-    PersonId, Refusal, RequestId, RoomId, Visibility,
+    PersonId, Refusal, RequestId, RoomId,
     limits::MAX_COLLECTED_AT_ONCE,
     meta::accounts::audit::{self, AuditAction, Grant, Reach},
     read,
@@ -99,8 +99,9 @@ pub(super) async fn export(
     // If no scope covers a direct conversation, the answer must not even reveal that it exists.
     let now_us = node.member.seams.clock.now_us();
     let seen = known_reaches(node, principal.person, &wanted.case, now_us, Grant::Reading).await?;
+    let seqs = wanted.seqs.clone();
     let look = move |rows: &ShardRows| {
-        let is_direct = read::room_state(rows, room)?.is_some_and(|room| room.visibility == Visibility::Direct);
+        let is_direct = read::audit::any_direct(rows, room, &seqs)?;
         Ok((is_direct, is_direct && read::audit::speaks_of(rows, room, &seen)?))
     };
     let (is_direct, direct) = shard.read(look).await.map_err(reply::reading)?;
@@ -127,7 +128,7 @@ fn direct_refused(why: Status) -> Status {
     if !status::has_reason(&why, reason) {
         return why;
     }
-    let text = "your scopes in this case do not allow exporting direct messages: a records officer can request one that \
-         does with `hansard audit scope give --exports-direct`";
+    let text = "your scopes in this case do not allow exporting direct messages or group DMs: a records officer can \
+         request one that does with `hansard audit scope give --exports-direct`";
     status::new(Code::PermissionDenied, reason, text)
 }

@@ -296,6 +296,8 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
     check_shown(node, shard, principal, call).await?;
     match call {
         Call::Claim(wanted) => claims::claim(node, shard, principal, wanted).await,
+        Call::ReuseRoom(wanted) => claims::reuse_room(node, shard, principal, wanted).await,
+        Call::FindOutcome(wanted) => claims::find_outcome(shard, principal, wanted).await,
         Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
         Call::ReadHistory(wanted) => history(node, shard, principal, wanted).await.map(Outcome::History),
         Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),

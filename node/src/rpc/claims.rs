@@ -1,14 +1,22 @@
-//! Claims a request id in its person's home shard, and with it the slot of a new room.
+//! Claims a request id in its person's home shard, and with it the slot of a new room. Finds the outcomes of earlier
+//! attempts.
 
-use hansard_domain::{Action, Outcome as Answer, level::OFFICES};
+use hansard_domain::{
+    Action, Outcome as Answer,
+    level::{GOVERNED_CONTENT, OFFICES},
+    read,
+};
 use hansard_proto::{
     cluster::v1::{self as wire, node_reply::Outcome},
-    convert::id_of_bytes,
+    convert::{self, id_of_bytes, optional_id_of_bytes},
     rpc::Status,
     status,
 };
 
-use super::calls::{Principal, proposed};
+use super::{
+    calls::{Principal, proposed},
+    reply,
+};
 use crate::{
     error::invalid,
     shard::{ProposeRequest, ShardHandle},
@@ -37,4 +45,44 @@ pub(super) async fn claim(
         ));
     }
     proposed(node, answer, shard.uncopied().any())
+}
+
+pub(super) async fn reuse_room(
+    node: &Node,
+    shard: &ShardHandle,
+    principal: Principal,
+    wanted: &wire::ReuseRoom,
+) -> Result<Outcome, Status> {
+    let Principal { person: actor, operator, .. } = principal;
+    let (request, found) =
+        (id_of_bytes("request_id", &wanted.request_id)?, optional_id_of_bytes("room", &wanted.room)?);
+    let chosen = shard.read(move |rows| read::retries::reused_room(rows, actor, request, found)).await;
+    let chosen = chosen.map_err(reply::reading)?;
+    if let Some(existing) = chosen
+        && node.member.view().is_some_and(|view| view.level() >= GOVERNED_CONTENT)
+    {
+        let (action, content) = (Action::ReuseRoom { existing }, wanted.content.clone());
+        proposed(node, shard.submit(ProposeRequest { request, actor, operator, action, content }).await, false)?;
+    }
+    Ok(Outcome::ReusedRoom(chosen.map(convert::bytes).unwrap_or_default()))
+}
+
+pub(super) async fn find_outcome(
+    shard: &ShardHandle,
+    principal: Principal,
+    wanted: &wire::FindOutcome,
+) -> Result<Outcome, Status> {
+    let retry = ProposeRequest {
+        request: id_of_bytes("request_id", &wanted.request_id)?,
+        actor: principal.person,
+        operator: principal.operator,
+        action: Action::decode(&wanted.action).map_err(|_| invalid("invalid action"))?,
+        content: wanted.content.clone(),
+    };
+    Ok(match shard.find_outcome(&retry, wanted.generated_link).await.map_err(reply::proposing)? {
+        Some(first) => {
+            Outcome::Proposed(wire::Proposed { provisional: shard.uncopied().any(), ..convert::proposed(first)? })
+        }
+        None => Outcome::Done(wire::Done::default()),
+    })
 }

@@ -191,11 +191,26 @@ impl ShardHandle {
         if error != ProposeError::LeaseOver {
             return Err(error);
         }
+        self.find_outcome(request, false).await?.ok_or(error)
+    }
+
+    /// The outcome of an earlier attempt of a request. See [`read::retries::started_call`] for `generated_link`.
+    pub(crate) async fn find_outcome(
+        &self,
+        request: &ProposeRequest,
+        generated_link: bool,
+    ) -> Result<Option<Outcome>, ProposeError> {
         self.read_index().await.map_err(|_| ProposeError::NotLeader { leader: None })?;
-        let first = read::first_answer(&self.rows(), &unstamped(request)).map_err(unreadable)?;
+        let first = match generated_link {
+            true => read::retries::started_call(&self.rows(), &unstamped(request)).map_err(unreadable)?,
+            false => read::first_answer(&self.rows(), &unstamped(request)).map_err(unreadable)?,
+        };
         // That an id is used for something else is a new refusal, which could not be recorded.
-        let first = first.filter(|first| *first != Outcome::Refused(Refusal::RequestReused)).ok_or(error)?;
-        self.copied().await.map(|()| first)
+        let first = first.filter(|first| *first != Outcome::Refused(Refusal::RequestReused));
+        if first.is_some() {
+            self.copied().await?;
+        }
+        Ok(first)
     }
 }
 

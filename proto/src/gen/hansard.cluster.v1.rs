@@ -3713,7 +3713,7 @@ pub struct NodeCall {
     /// The request.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162, 220, 221"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -3869,6 +3869,12 @@ pub mod node_call {
         /// Any node: replies immediately, so that the router can measure the round trip.
         #[prost(message, tag = "162")]
         Ping(super::Done),
+        /// The caller's home shard: decides once per request id whether an existing group DM is returned.
+        #[prost(message, tag = "220")]
+        ReuseRoom(super::ReuseRoom),
+        /// A room's shard: returns the outcome of an earlier attempt, or `done` if there is none. Proposes nothing.
+        #[prost(message, tag = "221")]
+        FindOutcome(super::FindOutcome),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -3890,7 +3896,7 @@ pub struct NodeReply {
     /// The outcome. The comments name the calls that each variant replies to.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 160, 161"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 160, 161, 220"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -4029,6 +4035,9 @@ pub mod node_reply {
         /// To `enter_branch`: the branch's id.
         #[prost(bytes, tag = "161")]
         Branch(::prost::bytes::Bytes),
+        /// To `reuse_room`: the group DM's id. Empty if the request creates a group DM.
+        #[prost(bytes, tag = "220")]
+        ReusedRoom(::prost::bytes::Bytes),
     }
 }
 impl ::prost::Name for NodeReply {
@@ -4110,6 +4119,55 @@ impl ::prost::Name for Claim {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Claim".into()
+    }
+}
+/// See NodeCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReuseRoom {
+    /// The request id.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub request_id: ::prost::bytes::Bytes,
+    /// The content that a retry must match, in domain encoding.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub content: ::prost::bytes::Bytes,
+    /// The group DM that currently has the requested members, if any.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub room: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for ReuseRoom {
+    const NAME: &'static str = "ReuseRoom";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReuseRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReuseRoom".into()
+    }
+}
+/// See NodeCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FindOutcome {
+    /// The request id.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub request_id: ::prost::bytes::Bytes,
+    /// The action, in domain encoding.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub action: ::prost::bytes::Bytes,
+    /// The content, in domain encoding.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub content: ::prost::bytes::Bytes,
+    /// True if the request starts a call with a generated link. The content's text is then only the meeting's name.
+    #[prost(bool, tag = "4")]
+    pub generated_link: bool,
+}
+impl ::prost::Name for FindOutcome {
+    const NAME: &'static str = "FindOutcome";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.FindOutcome".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.FindOutcome".into()
     }
 }
 /// See NodeCall.

@@ -5254,7 +5254,8 @@ pub struct JoinCallResponse {
     /// The `call_joined` entry.
     #[prost(message, optional, tag = "1")]
     pub commit: ::core::option::Option<Commit>,
-    /// The URL to open. It may contain a token that is personal to the caller.
+    /// The URL to open. It may contain a token that is personal to the caller. Empty if this is a retry and the call has
+    /// been deleted since the first attempt.
     #[prost(string, tag = "2")]
     pub url: ::prost::alloc::string::String,
 }
@@ -17511,7 +17512,8 @@ pub struct EraseMessagesResponse {
     /// The number of messages that are now erased, together with their edits. With `person`, it covers only this batch.
     #[prost(uint64, tag = "1")]
     pub erased: u64,
-    /// The messages that were not erased because of a legal hold.
+    /// The messages that were not erased because of a legal hold. EraseMessages, unlike ErasePerson, also repeats
+    /// `early_seqs` and `locked_seqs` here, so that this list is empty only if everything was erased.
     #[prost(uint64, repeated, tag = "2")]
     pub held_seqs: ::prost::alloc::vec::Vec<u64>,
     /// With `person`: the `after_seq` for the next call, or 0 if the erasure is complete.
@@ -24161,8 +24163,8 @@ impl ::prost::Name for RevokedToken {
 /// See RevokeToken.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RevokeTokenResponse {
-    /// The number of the pending approval request; empty if the revocation took effect. An operator can revoke another
-    /// operator's tokens once a day without approval.
+    /// The number of the pending approval request. Only routers of 0.3.0 set it. Later routers fail with SECOND_PERSON
+    /// instead, and put the number in the `act` metadata.
     #[prost(string, tag = "1")]
     pub act: ::prost::alloc::string::String,
 }

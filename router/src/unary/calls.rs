@@ -4,8 +4,13 @@ use std::future::{Ready, ready};
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_CALL_LINK_BYTES;
-use hansard_domain::{Action, Content, Refusal, RoomId};
-use hansard_proto::{fields, status, v1};
+use hansard_domain::{Action, Content, Refusal, RequestId, RoomId};
+use hansard_proto::cluster::v1::FindOutcome;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::{convert, fields, status, v1};
+use hansard_router_base::config::CallConfig;
+use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
 use hansard_router_base::requests::proposal::Proposal;
@@ -32,16 +37,36 @@ pub(super) fn settings(
 
 pub(super) async fn start(cx: &Cx<'_>, asked: v1::StartCallRequest) -> Result<v1::StartCallResponse, Fault> {
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    // A repeated request must name the same meeting, and no request the meeting of another room.
+    let (ids, own_link) = ([room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()], asked.link.trim());
+    if own_link.len() > MAX_CALL_LINK_BYTES {
+        return Err(too_long(reason::TEXT_TOO_LONG, "link", own_link.len(), MAX_CALL_LINK_BYTES, "bytes"));
+    }
+    let message = |text: String| invitation(request, room, text, asked.confirmed);
+    let started = async { cx.commit(message(allowed_link(cx, room, own_link, &ids).await?)).await };
+    let commit = match started.await {
+        Err(fault) if matches!(fault, Fault::Here(_)) || fault.has_reason(Refusal::RequestReused.reason()) => {
+            let text = if own_link.is_empty() { CallConfig::meeting_name(&ids) } else { own_link.to_owned() };
+            Some(first_commit(cx, message(text), own_link.is_empty()).await?.ok_or(fault)?)
+        }
+        commit => commit?,
+    };
+    Ok(v1::StartCallResponse { commit })
+}
+
+fn invitation(request: RequestId, room: RoomId, link: String, confirmed: bool) -> Proposal {
+    let content = Content { call: Some(String::new()), confirmed: confirmed.then(String::new), ..Content::text(link) };
+    Proposal { request, room, action: Action::SendMessage { room }, content: content.encode() }
+}
+
+/// The link for a new call, if the settings and the room's members currently allow one.
+async fn allowed_link(cx: &Cx<'_>, room: RoomId, own_link: &str, ids: &[&[u8; 16]]) -> Result<String, Fault> {
     let calls = &cx.edge.calls;
     if calls.url.is_none() && calls.link_hosts.is_empty() {
         return Err(barred("calls are not set up: ask an operator to set call_url or call_link_hosts"));
     }
-    let link = match asked.link.trim() {
-        // A repeated request must name the same meeting, and no request the meeting of another room.
-        "" => calls.new_link(&[room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()]),
-        link if link.len() > MAX_CALL_LINK_BYTES => {
-            return Err(too_long(reason::TEXT_TOO_LONG, "link", link.len(), MAX_CALL_LINK_BYTES, "bytes"));
-        }
+    let link = match own_link {
+        "" => calls.new_link(ids),
         link => calls.takes_own_link(link).then(|| link.to_owned()),
     };
     let link = link.ok_or_else(|| {
@@ -52,30 +77,53 @@ pub(super) async fn start(cx: &Cx<'_>, asked: v1::StartCallRequest) -> Result<v1
         field(reason::INVALID_ARGUMENT, "link", wanted)
     })?;
     refuse_outsiders(cx, room).await?;
-    let content =
-        Content { call: Some(String::new()), confirmed: asked.confirmed.then(String::new), ..Content::text(link) };
-    let proposal = Proposal { request, room, action: Action::SendMessage { room }, content: content.encode() };
-    Ok(v1::StartCallResponse { commit: cx.commit(proposal).await? })
+    Ok(link)
+}
+
+/// The commit of an earlier attempt. The router must not refuse a request that is already in the audit log.
+async fn first_commit(cx: &Cx<'_>, retry: Proposal, generated_link: bool) -> Result<Option<v1::Commit>, Fault> {
+    let (request_id, action) = (convert::bytes(retry.request), retry.action.encode().into());
+    let call = Call::FindOutcome(FindOutcome { request_id, action, content: retry.content, generated_link });
+    match cx.ask(Target::Room(retry.room), call).await {
+        Ok(Outcome::Proposed(first)) => Ok(Some(v1::Commit {
+            room: retry.room.to_string(),
+            seq: first.seq,
+            time: Some(convert::timestamp(first.time_us)),
+            provisional: first.provisional,
+        })),
+        // Nodes before 0.4 do not know this call, and report it as invalid.
+        Err(fault) if !fault.has_reason(reason::INVALID_ARGUMENT) => Err(fault),
+        _ => Ok(None),
+    }
 }
 
 pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::JoinCallResponse, Fault> {
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
     let (target, calls) = (fields::seq("seq", asked.seq)?, &cx.edge.calls);
     let read = v1::ListThreadRequest { room: asked.room, root_seq: target, page_size: 1, ..Default::default() };
-    let message = Box::pin(read.serve(cx)).await?.events.pop().filter(|message| message.call);
-    let link = message.ok_or_else(|| Fault::Here(status::from_refusal(Refusal::NoCall)))?.text;
+    let (link, mut allowed) = match Box::pin(read.serve(cx)).await.map(|mut page| page.events.pop()) {
+        Ok(Some(message)) if message.call => (message.text, Ok(())),
+        Ok(_) => (String::new(), Err(Fault::Here(status::from_refusal(Refusal::NoCall)))),
+        Err(Fault::There(why)) if status::refusal_of(&why).is_some() => (String::new(), Err(Fault::There(why))),
+        Err(fault) => return Err(fault),
+    };
     let meeting = calls.meeting_of(&link);
-    if meeting.is_none() && !calls.takes_own_link(&link) {
-        return Err(barred("your company no longer uses this call's provider: start a new call"));
+    if allowed.is_ok() {
+        allowed = match meeting.is_some() || calls.takes_own_link(&link) {
+            true => refuse_outsiders(cx, room).await,
+            false => Err(barred("your company no longer uses this call's provider: start a new call")),
+        };
     }
-    refuse_outsiders(cx, room).await?;
     // All that can fail is done before the commit, so that a refusal means that nothing was recorded.
     let signed = match meeting.filter(|_| !calls.jitsi_secret.0.is_empty()) {
         Some(meeting) => Some((meeting, own_name(cx).await?)),
         None => None,
     };
-    let commit =
-        cx.commit(Proposal { request, room, action: Action::JoinCall { room, target }, content: Bytes::new() }).await?;
+    let proposal = Proposal { request, room, action: Action::JoinCall { room, target }, content: Bytes::new() };
+    let commit = match allowed {
+        Ok(()) => cx.commit(proposal).await?,
+        Err(fault) => Some(first_commit(cx, proposal, false).await?.ok_or(fault)?),
+    };
     // A token runs from its entry's time, or a former member could repeat an old request for a new token.
     let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(wrong_answer)?.seconds;
     let url = match signed {

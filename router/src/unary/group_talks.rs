@@ -6,11 +6,16 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_GROUP_TALK, MAX_PAGE};
 use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, RoomId, Visibility};
+use hansard_proto::cluster::v1::ReuseRoom;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::{fields, status, v1};
+use hansard_router_base::directory::Target;
 use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::requests::proposal::Proposal;
 
 use super::{Cx, Serve, rooms};
@@ -29,20 +34,35 @@ pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result
         );
         return Err(field(reason::INVALID_ARGUMENT, "people", wanted));
     }
-    let ids: Vec<String> = people.iter().map(ToString::to_string).collect();
-    if let Some(room) = find(cx, &ids).await? {
-        return Ok(v1::OpenGroupTalkResponse { room: Some(room), left_out: Vec::new() });
+    match Box::pin(reuse_or_create(cx, request, &people)).await {
+        // A concurrent attempt may have chosen another room. The second pass finds its choice.
+        Err(fault) if fault.has_reason(Refusal::RequestReused.reason()) => {
+            Box::pin(reuse_or_create(cx, request, &people)).await
+        }
+        opened => opened,
     }
-    for person in &people {
+}
+
+async fn reuse_or_create(
+    cx: &Cx<'_>,
+    request: RequestId,
+    people: &BTreeSet<PersonId>,
+) -> Result<v1::OpenGroupTalkResponse, Fault> {
+    let ids: Vec<String> = people.iter().map(ToString::to_string).collect();
+    let claimed = Content::text(ids.concat());
+    let found = find(cx, &ids).await?.map(|room| fields::room(&room.id)).transpose()?;
+    if let Some(room) = reused_room(cx, request, &claimed, found).await? {
+        return Ok(v1::OpenGroupTalkResponse { room: view(cx, room).await?, left_out: Vec::new() });
+    }
+    for person in people {
         rooms::exists(cx, *person).await?;
     }
-    let claimed = Content::text(ids.concat());
     let room = rooms::claim_and_create(cx, request, "", Visibility::Group, claimed, &Content::default()).await?;
     let mut refused = Vec::new();
-    for person in people {
+    for &person in people {
         refused.extend(invite(cx, request, room, person).await?.map(|why| (person, why)));
     }
-    if !is_for_notes && refused.len() == ids.len() {
+    if !people.is_empty() && refused.len() == ids.len() {
         // A talk with nobody would only stand in the caller's list.
         cx.commit(step(request, cx.who.person, room, Action::Leave { room })).await?;
         return Err(Fault::There(refused.swap_remove(0).1));
@@ -52,7 +72,35 @@ pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result
         reason: status::reason_of(&why).unwrap_or_default(),
         message: why.message,
     });
-    Ok(v1::OpenGroupTalkResponse { room: rooms::view(cx, room).await?, left_out: left_out.collect() })
+    Ok(v1::OpenGroupTalkResponse { room: view(cx, room).await?, left_out: left_out.collect() })
+}
+
+/// The existing group DM to return, if any. The first attempt of a request decides, because members can change.
+async fn reused_room(
+    cx: &Cx<'_>,
+    request: RequestId,
+    claimed: &Content,
+    found: Option<RoomId>,
+) -> Result<Option<RoomId>, Fault> {
+    let room = found.map(bytes).unwrap_or_default();
+    let call = Call::ReuseRoom(ReuseRoom { request_id: bytes(request), content: claimed.encode(), room });
+    match cx.ask(Target::Home(cx.who.person), call).await {
+        Ok(Outcome::ReusedRoom(room)) => Ok(RoomId::from_slice(&room).ok()),
+        Ok(_) => Err(wrong_answer()),
+        // Nodes before 0.4 do not know this call.
+        Err(fault) if fault.has_reason(reason::INVALID_ARGUMENT) => Ok(found),
+        Err(fault) => Err(fault),
+    }
+}
+
+/// A caller who has left since the first attempt gets only the room's id.
+async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
+    match rooms::view(cx, room).await {
+        Err(fault) if fault.has_reason(Refusal::RoomUnknown.reason()) => {
+            Ok(Some(v1::Room { id: room.to_string(), ..Default::default() }))
+        }
+        view => view,
+    }
 }
 
 /// The caller's talk with just these people, whose ids ascend.

@@ -60,15 +60,21 @@ async fn only_members_get_into_a_call_and_each_is_on_the_record() {
     ben.refused(&format!("call start own --link {link}"), "*.zoom.example");
     ben.refused(&format!("call join own {}", ben.seq(&format!("send own {link}"))), "NO_CALL");
 
+    let commit = ben.json(&repeated)[0]["commit"].clone();
     ann.run(&format!("redact ops {seq}"));
+    assert_eq!(ben.json(&repeated)[0]["commit"], commit);
+    assert_eq!(ben.run(&repeated), "", "a deleted link is not served");
     ann.refused(&join, "NO_CALL");
     let join = format!("call join ops {}", ann.seq("call start ops --link https://us.zoom.example/j/1?pwd=a"));
-    assert_eq!(ann.run(&join), "https://us.zoom.example/j/1?pwd=a");
+    let repeated = format!("{join} --request-id {}", request_id());
+    assert_eq!(ann.run(&repeated), "https://us.zoom.example/j/1?pwd=a");
 
     ann.run("room invite ops cid");
     Caller::new(&cluster, "alice")
         .ok("AccountService/SetPersonZone", json!({"person": cid.api.id, "zone": "ZONE_OUTSIDE"}));
     eventually("the room has an outsider", || ann.json("room list")[0]["outside"] == true).await;
+    assert_eq!(ann.seq(&start), seq);
+    assert_eq!(ann.run(&repeated), "https://us.zoom.example/j/1?pwd=a");
     for line in ["call start ops", &join] {
         ann.refused(line, "external users");
     }

@@ -1,13 +1,15 @@
 //! Group talks, and rooms that are renamed, archived, made private and share their history.
 
 use super::newcomers;
+use crate::harness::request_id;
 
 // Promise members-only.
 #[test]
 fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
     let [ann, ben, cid, dan, others @ .., eighth] = newcomers(["ann", "ben", "cid", "dan", "eva", "fay", "gus", "hal"]);
     let talk = ann.run(&format!("dm {ben} {cid}"));
-    assert_eq!(cid.run(&format!("dm {ben} {ann}")), talk);
+    let reopen = format!("dm {ben} {ann} --request-id {}", request_id());
+    assert_eq!(cid.run(&reopen), talk);
     ann.run(&format!("send {cid},{ben} 'a gift for Dan'"));
     ben.sees("room list", &[&format!("{ann},{cid}"), "group"], &["owner"]);
     ben.sees(&format!("history {ann},{cid}"), &["a gift for Dan"], &[]);
@@ -18,6 +20,7 @@ fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
     cid.run(&format!("send {talk} welcome"));
     dan.sees(&format!("history {talk}"), &["welcome"], &["gift"]);
     assert_ne!(ann.run(&format!("dm {ben} {cid}")), talk, "the three are not alone there any more");
+    assert_eq!(cid.run(&reopen), talk, "a retry returns the first result");
     for other in others {
         dan.run(&format!("room invite {talk} {other}"));
     }
@@ -26,10 +29,10 @@ fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
     dan.run(&format!("room rename {talk} party"));
     dan.sees("room list", &["party", "private", "owner"], &["group"]);
     ann.refused("room rename party mine", "NOT_ALLOWED");
-    // Nobody shares more than they see.
+    // Messages of the former group DM are not shared.
     dan.run("room share-history party");
     dan.run(&format!("room invite party {eighth}"));
-    eighth.sees("history party", &["welcome", "renamed the room to party"], &["gift"]);
+    eighth.sees("history party", &["renamed the room to party"], &["gift", "welcome"]);
 }
 
 // Promise roles-are-enforced.

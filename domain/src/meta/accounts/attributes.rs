@@ -130,7 +130,7 @@ attributes! {
     /// Since when the account has its e-mail address, seconds since 1970; not said if it is older than the third
     /// feature level.
     EmailSince = 70, Form::Number;
-    /// Who put the e-mail address into the account of somebody who had come in before, if it was not that person.
+    /// Who set the e-mail address, if not the user. Before feature level 4, new accounts are not covered.
     EmailBy = 71, Form::Id;
     /// A directory's token has made the account, and nobody has come in by it yet: the key of the one subject that
     /// leads to it.

@@ -11,7 +11,7 @@ use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_
 use super::{Checked, Cx, acts, audit, directory, push, two_person};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
+use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::people as revocations;
 use crate::rules::rule_id::RuleId;
@@ -361,6 +361,11 @@ pub(super) fn accept(
             let account = account.with(Attribute::Ends, said(Attribute::Ends));
             if let Err(refusal) = people::make(cx, person, OWN_ISSUER, &invitation.to_string(), &account)? {
                 return Ok(Err(refusal));
+            }
+            if cx.level >= GOVERNED_CONTENT && account.has(Attribute::Email) {
+                // The inviter chose the address, and must not be able to send a reset link to it.
+                let (inviter, made) = (acts::voice(cx.stage, found.person)?, people::account(cx.stage, person)?);
+                directory::amend(cx, person, made, &Attributes::default().with(Attribute::EmailBy, inviter.as_bytes()));
             }
             person
         }

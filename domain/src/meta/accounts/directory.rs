@@ -11,7 +11,7 @@ use super::{Checked, Cx, acts, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
+use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
 use crate::rules::rule_id::RuleId;
@@ -45,7 +45,7 @@ pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), 
 }
 
 /// Changes what no directory is shown. The revision stays, or the version that the directory has read would be stale.
-fn amend(cx: &mut Cx<'_, '_>, person: PersonId, known: Account, changes: &Attributes) {
+pub(super) fn amend(cx: &mut Cx<'_, '_>, person: PersonId, known: Account, changes: &Attributes) {
     let amended = Account { attributes: known.attributes.changed(changes), ..known };
     cx.stage.put(Table::Account, person.as_bytes(), Some(amended.encode()));
 }
@@ -66,16 +66,19 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
     if credentials::has_power(cx, person, &known.attributes)? {
         return Ok(Err(Refusal::IsOperator));
     }
-    if known.attributes.has(Attribute::Awaited) {
-        cx.stage.put(Table::Subject, known.attributes.get(Attribute::Awaited), None);
-        amend(cx, person, known, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
-        return Ok(Ok(()));
-    }
-    let open = check_sign_ins_open(cx)?;
-    if open.is_ok() {
+    let is_awaited = known.attributes.has(Attribute::Awaited);
+    // A user can receive messages before the first sign-in, so a new account needs the approval too.
+    if !is_awaited || cx.level >= GOVERNED_CONTENT {
+        if let Err(refusal) = check_sign_ins_open(cx)? {
+            return Ok(Err(refusal));
+        }
         audit::note(cx, Kind::SubjectLinked);
     }
-    Ok(open)
+    if is_awaited {
+        cx.stage.put(Table::Subject, known.attributes.get(Attribute::Awaited), None);
+        amend(cx, person, known, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
+    }
+    Ok(Ok(()))
 }
 
 /// Whether a change of an account keeps nobody out whom one operator alone can't: by switching them off, or by taking

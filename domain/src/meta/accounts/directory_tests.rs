@@ -2,7 +2,7 @@
 
 use super::audit::{AuditAction, Extent, Grant};
 use super::directory::SIGN_INS_OPEN_US;
-use super::tests::{ANN, BEN, CID, OLGA, World};
+use super::tests::{ANN, BEN, CID, OLGA, World, invitation};
 use super::two_person_tests::two_operators;
 use super::*;
 use crate::base::ids::ScopeId;
@@ -125,4 +125,47 @@ fn no_link_for_a_password_goes_to_an_address_that_the_asker_has_put_there() {
     world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
     let mail = AccountAction::MailReset { act: 2, hash: [1; 32] };
     assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, mail), Refusal::SecondPerson);
+}
+
+// Promise two-person-rule.
+#[test]
+fn redirecting_an_account_needs_approval_before_its_first_sign_in_too() {
+    let mut world = with_directory();
+    world.level = 4;
+    world.ok(BOT, DIRECTORY, make(NEW, "first", Attributes::default().with(Attribute::UserName, "new")));
+    assert_eq!(world.refused(BOT, DIRECTORY, link(NEW, "second")), Refusal::SecondPerson);
+    world.ok(BOT, DIRECTORY, AccountAction::AskAct(Deed::ChangeSignIns(BOT)));
+    world.ok(OLGA, OPERATE, AccountAction::ConfirmAct(2));
+    world.ok(BOT, DIRECTORY, link(NEW, "second"));
+    assert_eq!(["first", "second"].map(|subject| comes_by(&world, subject)), [None, Some(NEW)]);
+}
+
+// Promise two-person-rule.
+#[test]
+fn the_creator_of_an_account_cannot_send_a_reset_link_to_its_first_address() {
+    for (level, is_invited) in [(3, false), (4, false), (4, true)] {
+        let mut world = with_directory();
+        world.level = level;
+        let attributes = Attributes::default().with(Attribute::UserName, "new");
+        if is_invited {
+            let mut invite = invitation([5; 32], BEN, false);
+            if let AccountAction::MakeCredential { attributes, .. } = &mut invite {
+                attributes.set(Attribute::Email, "ben@example.com");
+            }
+            world.ok(BEN, OPERATE, invite);
+            let (invitation, data) = (id_of_hash(&[5; 32]), "hash".into());
+            world.ok(
+                NEW,
+                RuleId::InvitedEnter,
+                AccountAction::AcceptInvitation { invitation, person: NEW, attributes, data },
+            );
+        } else {
+            world.ok(BOT, DIRECTORY, make(NEW, "new", attributes.with(Attribute::Email, "ben@example.com")));
+        }
+        world.level = 4;
+        world.now_us += EMAIL_SETTLED_S * 1_000_000;
+        world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::ResetPassword(NEW)));
+        let mail = AccountAction::MailReset { act: 2, hash: [1; 32] };
+        assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, mail), Refusal::SecondPerson);
+    }
 }

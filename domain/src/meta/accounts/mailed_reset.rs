@@ -10,7 +10,7 @@ use super::{Checked, Cx, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
+use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
 use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US};
 use crate::store::rows::{Table, expect_intact};
 
@@ -46,7 +46,10 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
     }
     // Whoever has put an address there may be the one who reads it.
     let by_asker = known.attributes.id(Attribute::EmailBy) == Some(acts::voice(cx.stage, act.asked_by)?);
-    if by_asker || !is_settled(cx, &known.attributes, known.created_us) {
+    // Earlier levels did not record whose SCIM token chose the address of a new account.
+    let by_unknown = known.attributes.has(Attribute::Awaited) && !known.attributes.has(Attribute::EmailBy);
+    if by_asker || (by_unknown && cx.level >= GOVERNED_CONTENT) || !is_settled(cx, &known.attributes, known.created_us)
+    {
         return Ok(Err(Refusal::SecondPerson));
     }
     if let Err(refusal) = check_guest(cx, guest)? {

@@ -128,6 +128,9 @@ pub(super) fn make(
     if known.is_none() && directory::is_token(cx)? {
         first.set(Attribute::Awaited, subject_key(issuer, subject));
     }
+    if cx.level >= GOVERNED_CONTENT && first.has(Attribute::Email) {
+        first = first.changed(&email_by(cx, id, &first)?);
+    }
     put(cx, id, &nothing, &first)?;
     if attributes.has(Attribute::Inactive) {
         return people::revoke(cx.stage, cx.view, id, 0, cx.time_us);
@@ -229,7 +232,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
 /// What is noted of who gives somebody another e-mail address.
 fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, ReadFailed> {
     let by = acts::voice(cx.stage, cx.actor)?;
-    let by_other = by != person && !before.has(Attribute::Awaited);
+    let by_other = by != person && (cx.level >= GOVERNED_CONTENT || !before.has(Attribute::Awaited));
     Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
 }
 

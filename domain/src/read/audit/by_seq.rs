@@ -7,6 +7,7 @@ use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::lookup::events;
 use crate::lookup::record::RecordEntry;
 use crate::meta::accounts::audit::{LookedFor, Reach};
+use crate::model::room::Visibility;
 use crate::store::rows::Rows;
 
 /// Those of a room's entries that the reaches show, each as it was written. An edit is an entry of its own.
@@ -64,6 +65,29 @@ pub fn speaks_of<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<b
     Ok(crate::read::room(rows, room)?.is_some() && !views(rows, room, reaches)?.is_empty())
 }
 
+/// Whether any of these entries belongs to a direct message or a group DM. Converting a group DM to a room does not
+/// change that for its earlier messages, or for later edits of them.
+pub fn any_direct<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<bool, R::Error> {
+    let Some(state) = crate::read::room(rows, room)? else { return Ok(false) };
+    if matches!(state.visibility, Visibility::Direct | Visibility::Group) {
+        return Ok(true);
+    }
+    if events::event(rows, room, 1)?.is_none_or(|first| first.visibility != Some(Visibility::Group)) {
+        return Ok(false);
+    }
+    let mut oldest = state.head;
+    for seq in seqs {
+        let Some(row) = events::event(rows, room, *seq)? else { continue };
+        oldest = oldest.min(row.target.filter(|_| row.kind.tells_of_target()).unwrap_or(*seq));
+    }
+    let mut is_group = true;
+    events::visit(rows, room, (1, oldest), false, &mut |_, row| {
+        is_group = row.visibility != Some(Visibility::Private);
+        is_group
+    })?;
+    Ok(is_group)
+}
+
 /// Whether some messages of a room, or all of a person's there, are looked for in a case about `who`, or were written
 /// by them or in a talk of theirs and are looked for in any.
 pub fn is_own_case<R: Rows>(
@@ -74,7 +98,8 @@ pub fn is_own_case<R: Rows>(
     (seqs, of): (&[u64], Option<PersonId>),
 ) -> Result<bool, R::Error> {
     let (own, all) = (views(rows, room, &found.own)?, views(rows, room, &found.all)?);
-    let talk = crate::read::room(rows, room)?.is_some_and(|room| room.peer(who).is_some());
+    let talk = crate::read::member(rows, room, who)?.is_some()
+        && any_direct(rows, room, if of.is_some() { &[1] } else { seqs })?;
     if of.is_some() {
         return Ok(!own.is_empty() || (!all.is_empty() && (talk || of == Some(who))));
     }

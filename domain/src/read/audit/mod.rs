@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-pub use by_seq::{is_own_case, recorded, speaks_of, written};
+pub use by_seq::{any_direct, is_own_case, recorded, speaks_of, written};
 
 use super::rooms::{RoomView, group_of, name_at};
 use crate::audit_log::event::{ContentState, EventRow};

@@ -73,10 +73,13 @@ impl CallConfig {
 
     /// The link of the meeting whose name these ids give.
     pub fn new_link(&self, ids: &[&[u8; 16]]) -> Option<String> {
+        Some(self.url.as_ref()?.replace(PLACEHOLDER, &Self::meeting_name(ids)))
+    }
+
+    /// The meeting name that these ids give. It does not depend on the settings.
+    pub fn meeting_name(ids: &[&[u8; 16]]) -> String {
         let hash = ids.iter().fold(Sha256::new_with_prefix("hansard meeting"), Digest::chain_update).finalize();
-        let name: String =
-            hash[..NAME_LETTERS].iter().map(|byte| char::from(LETTERS[usize::from(byte & 15)])).collect();
-        Some(self.url.as_ref()?.replace(PLACEHOLDER, &name))
+        hash[..NAME_LETTERS].iter().map(|byte| char::from(LETTERS[usize::from(byte & 15)])).collect()
     }
 
     /// What Jitsi calls the meeting, which is the last part of the path, if the link is one of [`Self::new_link`].

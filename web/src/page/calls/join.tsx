@@ -17,7 +17,8 @@ export async function join({ room, seq }: { room?: string; seq?: string }): Prom
   incomingCall.value = undefined;
   try {
     const { url = '' } = await request<JoinCallResponseJson>('MessageService/JoinCall', { room, seq });
-    const tab = window.open(url);
+    // A retry has no URL if the call was deleted after the first attempt.
+    const tab = url ? window.open(url) : null;
     if (tab) tab.opener = null;
     else blockedUrl.value = url;
   } catch (error) {
