@@ -123,6 +123,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::ContactEnd
         | Table::Reminder
         | Table::Timer
+        | Table::ScheduleToken
+        | Table::EverRevoked
         | Table::ContentKey => bytes.to_vec(),
         Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::rescue::row(table, bytes)?,
         Table::Stopped => meta::brake::Stop::decode(bytes)?.encode(),

@@ -48,7 +48,7 @@ pub const LEVELS: &[Level] = &[
     },
     Level {
         release: Release { major: 0, minor: 4 },
-        brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; profile histories; erasure of profiles, room names and topics",
+        brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics",
     },
     // The next level goes here. What it brings says `since 5` in its table, or asks for the level in force.
 ];
@@ -131,6 +131,9 @@ pub const GOVERNED_CONTENT: u64 = 4;
 
 /// The first level at which backups are encrypted. Until then, the previous release must be able to restore them.
 pub const ENCRYPTED_BACKUPS: u64 = 4;
+
+/// The first level at which revoking a token stops the messages that were scheduled with it.
+pub const SCHEDULE_TOKENS: u64 = 4;
 
 /// The newest level that this program can serve.
 pub const NEWEST: u64 = LEVELS.len() as u64;

@@ -41,7 +41,7 @@ pub use audit_log::record::Header;
 pub use base::bug::Bug;
 pub use base::ids::{
     ClusterId, CollectionId, CredentialId, ErasureId, FileId, GroupId, HoldId, IdError, NodeId, PersonId, RequestId,
-    RoomId, ScopeId, ShardId,
+    RoomId, ScopeId, ShardId, TokenHash,
 };
 pub use base::kind::Kind;
 pub use base::refusal::{Refusal, RefusalKind};

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use futures_util::stream::{self, FuturesUnordered, StreamExt, TryStreamExt};
 use hansard_domain::meta::deferred::LOCKED_OUT;
+use hansard_domain::meta::{revoked_token, was_revoked};
 use hansard_domain::read::scheduled::{Sending, due_timers, sending};
-use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer};
+use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer, TokenHash};
 use hansard_proto::cluster::v1::{OwnNews, Signal, own_news::What};
 use hansard_proto::{convert::bytes, v1::OwnState};
 use tokio::time::MissedTickBehavior;
@@ -81,13 +82,18 @@ async fn fire(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<()
 
 /// Sends a message as if its author did so now: past revocations, the brake and the rule book.
 async fn send(node: &Node, shard: &ShardHandle, message: Sending) -> Result<Outcome, ProposeError> {
-    let Sending { author, written_us, request, action, content } = message;
+    let Sending { author, written_us, token, request, action, content } = message;
     let view = node.member.view().ok_or(ProposeError::NotLeader { leader: None })?;
     let (revoked, deferred) = (view.epoch_of(author), node.deferrals.waiting().epoch_of(author));
     if deferred == LOCKED_OUT || shard.people().has_gone(author).map_err(unreadable)? {
         return Ok(Outcome::Refused(Refusal::PersonInactive));
     }
     if deferred > revoked.epoch || written_us / 1_000_000 < revoked.not_before_s {
+        return Ok(Outcome::Refused(Refusal::ScheduleRevoked));
+    }
+    if let Some(token) = token
+        && is_revoked(node, token)?
+    {
         return Ok(Outcome::Refused(Refusal::ScheduleRevoked));
     }
     let Some(content) = content else { return Ok(Outcome::Refused(Refusal::ScheduleErased)) };
@@ -97,6 +103,16 @@ async fn send(node: &Node, shard: &ShardHandle, message: Sending) -> Result<Outc
         Some(held) => held.submit(shard, request).await,
         None => shard.submit(request).await,
     }
+}
+
+/// Whether a token was revoked in `meta`, or in this office while it is isolated.
+fn is_revoked(node: &Node, token: TokenHash) -> Result<bool, ProposeError> {
+    let deferred = node.deferrals.waiting();
+    if deferred.commands.iter().any(|command| revoked_token(command.request, &command.action) == Some(token)) {
+        return Ok(true);
+    }
+    let meta = node.member.host.meta().ok_or(ProposeError::NotLeader { leader: None })?;
+    was_revoked(&meta.rows(), token).map_err(unreadable)
 }
 
 /// Has a person's devices read something of theirs anew.

@@ -33,6 +33,8 @@ pub(super) async fn list(options: &ConnectArgs, MessageArgs { look, room, seq }:
     let row = |one: &Acknowledgement, names: &NameCache| {
         let (confirmed, entry) = match one.time {
             Some(at) => (time(Some(&at)) + if is_late(at) { ", late" } else { "" }, one.seq.to_string()),
+            None if one.left.is_some() => (format!("no, left {}", time(one.left.as_ref())), String::new()),
+            None if one.deactivated => ("no, deactivated".to_owned(), String::new()),
             None => ("not yet".to_owned(), String::new()),
         };
         vec![names.show(&one.person).to_owned(), confirmed, entry, one.person.clone()]

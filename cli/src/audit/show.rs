@@ -77,6 +77,22 @@ fn entry_line(event: &Event, state: ContentState, sender: &str, person: &str) ->
     format!("{} (deleted)", line(&Event { changed_by_seq: 0, ..event.clone() }))
 }
 
+/// The author of an entry's text. A name or topic that the cluster repeated has no sender.
+fn author(event: &Event) -> &str {
+    if event.sender.is_empty() && matches!(&*event.kind, "renamed" | "topic") { &event.person } else { &event.sender }
+}
+
+/// All that a user wrote in an entry.
+fn written(event: &Event) -> String {
+    let texts = [&event.text, &event.name, &event.topic, &event.reason, &event.reaction];
+    texts.into_iter().map(String::as_str).filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" · ")
+}
+
+/// Puts the entry's kind before a text that is not a message.
+fn labelled(event: &Event, text: String) -> String {
+    if event.text.is_empty() { format!("[{}] {text}", event.kind) } else { text }
+}
+
 impl<'a> Show<'a> {
     pub(super) fn new(client: &'a Client, options: &ConnectArgs) -> Self {
         Self { client, json: options.output == Output::Json }
@@ -226,11 +242,14 @@ impl<'a> Show<'a> {
         let event = |of: &CollectedMessage| of.entry.as_ref().and_then(|entry| entry.event.clone());
         let row = |of: &CollectedMessage, names: &NameCache| {
             let place = of.place.clone().unwrap_or_default();
-            let said = event(of).map_or_else(|| "(not in your scopes, or erased)".to_owned(), |event| event.text);
-            let sender = event(of).map_or_else(String::new, |event| names.show(&event.sender).to_owned());
+            let said = event(of).map_or_else(
+                || "(not in your scopes, or erased)".to_owned(),
+                |event| labelled(&event, written(&event)),
+            );
+            let sender = event(of).map_or_else(String::new, |event| names.show(author(&event)).to_owned());
             vec![place.room, place.seq.to_string(), sender, said, of.tags.join(", "), of.note.clone()]
         };
-        let sender = |of: &CollectedMessage| event(of).into_iter().map(|event| event.sender).collect();
+        let sender = |of: &CollectedMessage| event(of).into_iter().map(|event| author(&event).to_owned()).collect();
         self.list(messages, &["room", "seq", "from", "text", "tags", "note"], sender, row).await
     }
 
@@ -240,19 +259,26 @@ impl<'a> Show<'a> {
         let row = |hit: &RecordHit, names: &NameCache| {
             let event = event(hit);
             let text = match hit.excerpt.is_empty() {
-                true => event.text,
+                true => written(&event),
                 false => hit.excerpt.iter().map(|piece| &*piece.text).collect(),
             };
+            let text = labelled(&event, text);
             let state = match hit.entry.as_ref().map(TalkEntry::state) {
                 _ if event.kind == "scheduled" => "scheduled",
                 Some(ContentState::Edited) => "edited",
                 Some(ContentState::Redacted) => "deleted",
                 _ => "",
             };
-            let (at, sender) = (time(event.time.as_ref()), names.show(&event.sender).to_owned());
+            let (at, sender) = (time(event.time.as_ref()), names.show(author(&event)).to_owned());
             vec![event.room, event.seq.to_string(), at, sender, text, state.to_owned()]
         };
-        self.list(hits, &["room", "seq", "time", "from", "text", "later"], |hit| vec![event(hit).sender], row).await
+        self.list(
+            hits,
+            &["room", "seq", "time", "from", "text", "later"],
+            |hit| vec![author(&event(hit)).to_owned()],
+            row,
+        )
+        .await
     }
 
     pub(super) async fn deeds(&self, mut deeds: Vec<RecordDeed>) -> Result<()> {

@@ -136,12 +136,17 @@ async fn who(client: &Client, output: Output, room: &str, seq: u64, only_missing
     let mut names = NameCache::default();
     names.learn(client, people.iter().map(|one| one.person.as_str())).await;
     people.sort_by_cached_key(|one| (one.seq, names.show(&one.person).to_owned()));
-    let rows = people.iter().map(|one| vec![names.show(&one.person).to_owned(), confirmed(one.time)]);
+    let rows = people.iter().map(|one| vec![names.show(&one.person).to_owned(), confirmed(one)]);
     render::table(&["person", "confirmed"], rows)
 }
 
-fn confirmed(time: Option<Timestamp>) -> String {
-    time.map_or_else(|| "not yet".to_owned(), |time| render::local_time(time.seconds))
+fn confirmed(one: &Acknowledgement) -> String {
+    match (one.time, one.left) {
+        (Some(time), _) => render::local_time(time.seconds),
+        (None, Some(left)) => format!("no, left {}", render::local_time(left.seconds)),
+        (None, None) if one.deactivated => "no, deactivated".to_owned(),
+        (None, None) => "not yet".to_owned(),
+    }
 }
 
 async fn list(client: &Client, output: Output, room: &str) -> Result<()> {

@@ -142,6 +142,12 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("remind", Action::Remind { room: ROOM, target: 5 }, none(), target(ACTOR)),
         ("end reminding", Action::EndReminding { room: ROOM, target: 5, anybody: true }, none(), target(ACTOR)),
         ("schedule", Action::Schedule { room: ROOM, target: 0 }, due(Content::text("x")), nothing),
+        (
+            "schedule with token",
+            Action::ScheduleWithToken { room: ROOM, target: 0, token: hansard_domain::TokenHash::of("t") },
+            due(Content::text("x")),
+            nothing,
+        ),
         ("cancel scheduled", Action::CancelScheduled { room: ROOM, seq: 5 }, none(), nothing),
         ("settle", Action::SettleScheduled { room: ROOM, person: OTHER, seq: 5, refusal: 0 }, none(), nothing),
     ]

@@ -77,6 +77,10 @@ id!(
     RequestId
 );
 id!(
+    /// A hash of a token's id, which is its `jti` or the id of its credential.
+    TokenHash
+);
+id!(
     /// A cluster.
     ClusterId
 );
@@ -355,7 +359,29 @@ fn parse_hex(text: &str) -> Result<[u8; 16], IdError> {
 /// to be new without a read only while none is above them.
 const SCHEDULED_PREFIX: &[u8; 8] = b"\0\0\0later";
 
+/// The prefix of the request id with which a router ends a browser session at sign-out.
+const SIGN_OUT_PREFIX: &[u8; 8] = b"\0signout";
+
+impl TokenHash {
+    /// Hashes a token's id.
+    pub fn of(token_id: &str) -> Self {
+        let hash: [u8; 32] = Sha256::digest(token_id).into();
+        Self(*hash.first_chunk().expect("a hash has 32 bytes"))
+    }
+}
+
 impl RequestId {
+    /// Marks a random id as that of a sign-out, which leaves the session's scheduled messages pending.
+    pub fn of_sign_out(mut random: [u8; 16]) -> Self {
+        random[..8].copy_from_slice(SIGN_OUT_PREFIX);
+        Self(random)
+    }
+
+    /// Whether this id comes from [`RequestId::of_sign_out`].
+    pub fn is_sign_out(&self) -> bool {
+        self.0.starts_with(SIGN_OUT_PREFIX)
+    }
+
     /// The id by which every leader sends the message that this entry has scheduled, so that it is sent once.
     pub fn of_scheduled(seq: u64) -> Self {
         let mut id = [0; 16];

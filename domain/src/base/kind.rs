@@ -269,6 +269,8 @@ kinds! {
     Restated = 213, "restated";
     /// The content of the target, a refusal or a claim of feature level 1, was erased.
     EntryErased = 214, "entry_erased";
+    /// A message is scheduled with a token that can be revoked. Its entry is `scheduled`.
+    ScheduledWithToken = 230, "scheduled_with_token";
     /// The push worker has another key, or posts to other push services.
     PushSenderSet = 200, "push_sender_set";
     /// A browser gets pushes from now on.

@@ -277,7 +277,7 @@ refusals! {
     /// A scheduled text is gone.
     ScheduleErased = 178, "SCHEDULE_ERASED", FailedPrecondition, "the text was erased, or its retention period ended, before the scheduled time: write the message again";
     /// Whoever had a revoked token may have scheduled it.
-    ScheduleRevoked = 179, "SCHEDULE_REVOKED", FailedPrecondition, "your sessions were revoked after this message was scheduled: if you wrote it, schedule it again";
+    ScheduleRevoked = 179, "SCHEDULE_REVOKED", FailedPrecondition, "the session or token that scheduled this message was revoked: if you wrote it, schedule it again";
     /// The lost office may have sent or cancelled it.
     ScheduleUnconfirmed = 204, "SCHEDULE_UNCONFIRMED", FailedPrecondition, "this message may have been sent or cancelled before the room's home office was lost: confirm it if you still want to send it";
     /// Each request for confirmations leads to e-mails, so they are bounded.

@@ -166,7 +166,7 @@ fn about(seq: u64) -> Draft {
 mod tests {
     use super::*;
     use crate::meta::accounts::audit::Reach;
-    use crate::read::acknowledgements::{audited, to_remind, unacknowledged};
+    use crate::read::acknowledgements::{answers, audited, to_remind, unacknowledged};
     use crate::read::{saved::saved, scheduled::due_timers};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
     use crate::{Action, Command, Content, PersonId, Role};
@@ -190,7 +190,8 @@ mod tests {
         if due_timers(&world.rows, stamp_us, 9).unwrap().is_empty() {
             return Vec::new();
         }
-        let people: Vec<_> = to_remind(&world.rows, (ROOM, 4), None, 9).unwrap().items.iter().map(|it| it.0).collect();
+        let people: Vec<_> =
+            to_remind(&world.rows, (ROOM, 4), None, 9).unwrap().items.iter().map(|it| it.person).collect();
         let remind = command(90, PersonId::SYSTEM, Action::Remind { room: ROOM, target: 4 }, &Content::default());
         world.apply(vec![Command { stamp_us, mentioned: people.clone(), ..remind }]);
         world.act_third(PersonId::SYSTEM, Action::EndReminding { room: ROOM, target: 4, anybody: true }).unwrap();
@@ -250,8 +251,28 @@ mod tests {
         world.act_third(CID, CONFIRM).unwrap();
         for (until_us, expected) in [(end_us, vec![BOB]), (i64::MAX, vec![BOB, CID])] {
             let reach = Reach { until_us, ..Reach::default() };
-            let (answers, _) = audited(&world.rows, &[reach], (ROOM, 4), None, 9).unwrap().unwrap();
-            assert_eq!(answers.items.iter().map(|it| it.0).collect::<Vec<_>>(), expected);
+            let (page, _) = audited(&world.rows, &[reach], (ROOM, 4), None, 9).unwrap().unwrap();
+            assert_eq!(page.items.iter().map(|it| it.person).collect::<Vec<_>>(), expected);
         }
+    }
+
+    // Promise confirmed-is-proved.
+    #[test]
+    fn a_member_who_leaves_after_the_request_stays_listed_without_reminders() {
+        let mut world = world();
+        assert_eq!(world.say(ANN, "another policy"), Ok(6));
+        assert_eq!(world.act_third(BOB, Action::Leave { room: ROOM }), Ok(7));
+        let due = Content { due: Some("9".into()), ..Content::default() };
+        world.run_at(3, ANN, Action::AskAcknowledgement { room: ROOM, target: 6 }, &due).unwrap();
+        let until_us = world.pass_hours(1);
+        assert_eq!(world.act_third(ANN, Action::Remove { room: ROOM, person: CID }), Ok(9));
+        for (seq, expected) in [(4, vec![(BOB, 7), (CID, 9)]), (6, vec![(CID, 9)])] {
+            let page = answers(&world.rows, ANN, (ROOM, seq), None, 9).unwrap().unwrap();
+            assert_eq!(page.items.iter().map(|it| (it.person, it.left.unwrap().0)).collect::<Vec<_>>(), expected);
+            assert_eq!(to_remind(&world.rows, (ROOM, seq), None, 9).unwrap().items, []);
+        }
+        let reach = Reach { until_us, ..Reach::default() };
+        let (page, _) = audited(&world.rows, &[reach], (ROOM, 4), None, 9).unwrap().unwrap();
+        assert_eq!(page.items.iter().map(|it| it.person).collect::<Vec<_>>(), [BOB]);
     }
 }

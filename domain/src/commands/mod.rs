@@ -162,7 +162,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::EndReminding { target, anybody, .. }, _) => {
             acknowledge::end_reminding(stage, allowed, room, target, anybody)
         }
-        (Action::Schedule { target, .. }, _) => schedule::add(stage, allowed, room, target),
+        (Action::Schedule { target, .. } | Action::ScheduleWithToken { target, .. }, _) => {
+            schedule::add(stage, allowed, room, target)
+        }
         (Action::CancelScheduled { seq, .. }, _) => schedule::cancel(stage, allowed, room, seq),
         (Action::SettleScheduled { person, seq, refusal, .. }, _) => {
             schedule::settle(stage, allowed, (person, room), seq, refusal)

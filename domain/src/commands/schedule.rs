@@ -10,6 +10,7 @@ use crate::limits::MAX_SCHEDULED;
 use crate::model::row::Row;
 use crate::model::schedule::Schedule;
 use crate::model::timer::{Task, Timer};
+use crate::proposal::command::Action;
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
@@ -25,6 +26,9 @@ pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, ta
     let done = add_entry(stage, allowed, Kind::Scheduled, room, draft);
     let (seq, written_us) = (stage.room_mut(room).head, stage.warm.head.last_us);
     list.set(stage, seq, Some(Schedule { seq, written_us, due_us: allowed.due_us(), refusal: 0 }));
+    if let Action::ScheduleWithToken { token, .. } = allowed.command.action {
+        stage.put(Table::ScheduleToken, &keys::event(room.id(), seq), Some(token.as_bytes().to_vec()));
+    }
     Ok(done)
 }
 
@@ -46,6 +50,7 @@ pub(super) fn cancel(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt,
         return Ok(Done::Refused(Refusal::NotScheduled));
     }
     list.set(stage, seq, None);
+    forget_token(stage, room, seq)?;
     Ok(record(stage, allowed, Kind::ScheduleCancelled, room, seq))
 }
 
@@ -58,6 +63,7 @@ pub(super) fn settle(
 ) -> Result<Done, ReadFailed> {
     let (list, no_entry) = (ScheduleList::load(stage, author, room)?, Done::Already(allowed.committed(seq, false)));
     let Some(waiting) = list.get(seq).filter(|schedule| schedule.refusal == 0) else { return Ok(no_entry) };
+    forget_token(stage, room, seq)?;
     match list.final_outcome(stage, seq, Refusal::from_number(refusal).unwrap_or(Refusal::NotScheduled))? {
         Outcome::Committed { .. } => {
             list.set(stage, seq, None);
@@ -68,6 +74,15 @@ pub(super) fn settle(
             Ok(record(stage, allowed, Kind::ScheduleFailed, room, seq))
         }
     }
+}
+
+/// Removes the token of a message that is no longer pending. Earlier feature levels must not write to this table.
+fn forget_token(stage: &mut Stage<'_>, room: RoomAt, seq: u64) -> Result<(), ReadFailed> {
+    let key = keys::event(room.id(), seq);
+    if stage.get(Table::ScheduleToken, &key)?.is_some() {
+        stage.put(Table::ScheduleToken, &key, None);
+    }
+    Ok(())
 }
 
 /// Records that a message stays unsent. In a room that is closed for good, its last entry says so for all of them.
@@ -134,9 +149,9 @@ mod tests {
     use super::*;
     use crate::meta::accounts::audit::Reach;
     use crate::read::scheduled::{due_timers, scheduled, sending};
-    use crate::read::{audit, feed, keeping};
+    use crate::read::{audit, feed, keeping, reviews};
     use crate::testkit::{ANN, BOB, ROOM, World, command};
-    use crate::{Action, Command, Content, Gap, GapReason, Role};
+    use crate::{Command, Content, Gap, GapReason, Review, Role, RuleId, TokenHash};
 
     const CANCEL: Action = Action::CancelScheduled { room: ROOM, seq: 3 };
 
@@ -200,5 +215,38 @@ mod tests {
         assert_eq!(send(&mut refused), Outcome::Refused(Refusal::ScheduleRevoked));
         let kept = scheduled(&refused.rows, ANN, None, 9).unwrap().items.remove(0);
         assert!(kept.schedule.refusal == Refusal::ScheduleRevoked.number() && kept.entry.is_some());
+    }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn a_released_message_is_erased_with_its_scheduled_text() {
+        let (mut world, text) = (world(), Content::text("good morning"));
+        let message = |drawn, content: &Content, review| Command {
+            level: 3,
+            review: Some(Box::new(review)),
+            ..command(drawn, ANN, Action::SendMessage { room: ROOM }, content)
+        };
+        let (request, rule) = (RequestId::of_scheduled(3), RuleId::ContentIsHeld.number());
+        world.apply(vec![Command { request, rule, ..message(90, &text, Review::Found("greetings".into())) }]);
+        let (item, held) = reviews(&world.rows, false, 0, 9, |_| true).unwrap().0.remove(0);
+        let released = Content { written: Some(held.written_us.to_string()), reviewer: Some(BOB.to_string()), ..text };
+        world.apply(vec![message(91, &released, Review::Release { item, by: BOB, note: String::new() })]);
+        assert_eq!(keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[4]).unwrap().seqs, [3, 4]);
+    }
+
+    // Promise retries-are-safe.
+    #[test]
+    fn a_retry_with_another_token_gets_the_first_answer_and_keeps_the_first_token() {
+        let mut world = World::with_bob(Role::Member);
+        let content = Content { due: Some("9".into()), ..Content::text("good morning") };
+        let with = |id| Action::ScheduleWithToken { room: ROOM, target: 0, token: TokenHash::of(id) };
+        for action in [with("first"), with("renewed"), Action::Schedule { room: ROOM, target: 0 }] {
+            let outcome = world.apply(vec![Command { level: 4, ..command(80, ANN, action, &content) }])[0];
+            assert!(matches!(outcome, Outcome::Committed { seq: 3, .. }), "{outcome:?}");
+        }
+        let token = |world: &World| sending(&world.rows, ROOM, 3).unwrap().unwrap().token;
+        assert_eq!(token(&world), Some(TokenHash::of("first")));
+        settle(&mut world, Refusal::ScheduleRevoked);
+        assert_eq!(token(&world), None);
     }
 }

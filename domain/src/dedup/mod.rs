@@ -124,8 +124,11 @@ impl DedupRow {
 }
 
 /// The action by which a request is known when it comes again. A room's slot is no part of that: each router would
-/// choose another, or none.
-pub(crate) const fn asked(action: &Action) -> &Action {
-    const ROOM: &Action = &Action::Claim { method: Kind::RoomCreated.number() };
-    if matches!(action, Action::ClaimSlot { .. }) { ROOM } else { action }
+/// choose another, or none. Neither is the token, which a client may renew between attempts.
+pub(crate) const fn asked(action: &Action) -> Action {
+    match *action {
+        Action::ClaimSlot { .. } => Action::Claim { method: Kind::RoomCreated.number() },
+        Action::ScheduleWithToken { room, target, .. } => Action::Schedule { room, target },
+        other => other,
+    }
 }

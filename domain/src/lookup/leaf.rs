@@ -41,6 +41,21 @@ pub fn leaf<R: Rows>(rows: &R, shard: ShardId, index: u64) -> Result<Option<Leaf
     })
 }
 
+/// The entry with exactly this time among the first `size` entries. Times increase strictly within an audit log.
+pub(crate) fn at_time<R: Rows>(rows: &R, shard: ShardId, size: u64, time_us: i64) -> Result<Option<Leaf>, R::Error> {
+    let (mut low, mut high) = (0, size);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        let Some(found) = leaf(rows, shard, middle)? else { return Ok(None) };
+        match found.header.time_us.cmp(&time_us) {
+            std::cmp::Ordering::Equal => return Ok(Some(found)),
+            std::cmp::Ordering::Less => low = middle + 1,
+            std::cmp::Ordering::Greater => high = middle,
+        }
+    }
+    Ok(None)
+}
+
 /// Where the entry at `index` is, if there is one.
 fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error> {
     let mut found = None;

@@ -9,14 +9,14 @@ use super::outcome::MetaOutcome;
 use super::rescue::{self, RescueAction};
 use super::rows::{ClusterRow, encode_cluster};
 use super::view::MetaView;
-use super::{accounts, book, brake, nodes, orders, people, places, restore};
+use super::{accounts, book, brake, nodes, orders, people, places, restore, revocation};
 use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Sealed;
 use crate::dedup::{DedupRow, Fingerprint};
-use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, LOAD_TESTS, OFFICES, SECOND_PEOPLE};
+use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, LOAD_TESTS, OFFICES, SCHEDULE_TOKENS, SECOND_PEOPLE};
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
 use crate::stage::Stage;
@@ -137,6 +137,12 @@ pub(super) fn effect(
         MetaAction::Rescue(action) => rescue::apply(stage, view, action),
         MetaAction::NoteTime(_) => unreachable!("that makes no entry"),
     };
+    if result.is_ok()
+        && command.level >= SCHEDULE_TOKENS
+        && let Some(token) = revocation::revoked_token(command.request, &command.action)
+    {
+        stage.put(Table::EverRevoked, token.as_bytes(), Some(vec![1]));
+    }
     let changes_view = match &command.action {
         MetaAction::EnrollPerson { .. } | MetaAction::Book(_) | MetaAction::Brake(_) => false,
         MetaAction::Account(action) => action.may_revoke() || (command.level >= SECOND_PEOPLE && action.gives_owner()),

@@ -33,7 +33,7 @@ pub use orders::{Order, Orders, Shift};
 pub use outcome::MetaOutcome;
 pub use read::{PersonView, find_person, list_people, person};
 pub use replay::Replay;
-pub use revocation::not_before;
+pub use revocation::{not_before, revoked_token, was_revoked};
 pub use state::{Meta, MetaApplied};
 pub use view::{MetaView, MovedRoom, Node, NodeInfo, NodeKey, NodeState, NoticeHead, PersonEpoch, ShardPlace};
 

@@ -1,11 +1,12 @@
-//! The time from which a person's tokens are valid again after a revocation.
+//! Revocations: when a user's tokens are valid again, and which single tokens were revoked.
 
+use super::accounts::AccountAction;
 use super::command::MetaAction;
 use crate::audit_log::head::Head;
-use crate::base::ids::{PersonId, RequestId, ShardId};
+use crate::base::ids::{PersonId, RequestId, ShardId, TokenHash};
 use crate::crypto::sealed::Body;
 use crate::dedup::DedupRow;
-use crate::lookup::leaf::{Leaf, leaf};
+use crate::lookup::leaf::{Leaf, at_time};
 use crate::proposal::outcome::Outcome;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -32,7 +33,7 @@ fn first_said<R: Rows>(rows: &R, size: u64, actor: PersonId, request: RequestId)
     let Outcome::Committed { time_us, .. } = expect_intact(DedupRow::decode(&row), Table::Dedup).outcome else {
         return Ok(None);
     };
-    let Some(Leaf { header, body: Body::Kept { content, .. } }) = at_time(rows, size, time_us)? else {
+    let Some(Leaf { header, body: Body::Kept { content, .. } }) = at_time(rows, ShardId::META, size, time_us)? else {
         return Ok(None);
     };
     Ok(match MetaAction::from_content(header.kind, &content.open()) {
@@ -41,17 +42,18 @@ fn first_said<R: Rows>(rows: &R, size: u64, actor: PersonId, request: RequestId)
     })
 }
 
-/// The entry of that time: times increase in a record.
-fn at_time<R: Rows>(rows: &R, size: u64, time_us: i64) -> Result<Option<Leaf>, R::Error> {
-    let (mut low, mut high) = (0, size);
-    while low < high {
-        let middle = low + (high - low) / 2;
-        let Some(found) = leaf(rows, ShardId::META, middle)? else { return Ok(None) };
-        match found.header.time_us.cmp(&time_us) {
-            std::cmp::Ordering::Equal => return Ok(Some(found)),
-            std::cmp::Ordering::Less => low = middle + 1,
-            std::cmp::Ordering::Greater => high = middle,
+/// The token whose scheduled messages an action stops. Signing out of a browser stops none.
+pub fn revoked_token(request: RequestId, action: &MetaAction) -> Option<TokenHash> {
+    match action {
+        MetaAction::RevokeToken { token, .. } => Some(TokenHash::of(token)),
+        MetaAction::Account(AccountAction::EndCredential(id)) if !request.is_sign_out() => {
+            Some(TokenHash::of(&id.to_string()))
         }
+        _ => None,
     }
-    Ok(None)
+}
+
+/// Whether a token was revoked at feature level 4 or later. This outlasts the token, as its scheduled messages do.
+pub fn was_revoked<R: Rows>(rows: &R, token: TokenHash) -> Result<bool, R::Error> {
+    Ok(rows.get(Table::EverRevoked, token.as_bytes())?.is_some())
 }

@@ -297,3 +297,29 @@ fn a_node_says_what_it_signs_with_and_the_next_key_is_signed_with_the_one_before
     let crate::crypto::sealed::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
     assert_eq!(MetaAction::of_entry(entry.header.kind, &content.open()), Ok(set(2, Some(7))));
 }
+
+// Promise sent-when-due.
+#[test]
+fn a_revocation_outlasts_its_token_from_level_4() {
+    for level in [3, 4] {
+        let mut world = World::founded();
+        for (request, token) in [(7, "old"), (8, "new")] {
+            let action = MetaAction::RevokeToken { token: token.into(), expires_s: 1_600_000_000 };
+            let (request, stamp_us) = (RequestId::from_bytes([request; 16]), 1_700_000_001_000_000);
+            let command =
+                MetaCommand { request, actor: OPERATOR, stamp_us, level, rule: 17, salt: Salt([9; 32]), action };
+            let Ok(applied) = world.meta.apply(&world.rows, &[&MetaBatch { commands: vec![command] }]);
+            world.rows.commit(&applied.changes);
+        }
+        let revoked = ["old", "other"].map(|token| was_revoked(&world.rows, crate::TokenHash::of(token)));
+        assert_eq!(revoked, [Ok(level == 4), Ok(false)]);
+    }
+}
+
+#[test]
+fn ending_a_credential_stops_scheduled_messages_except_at_sign_out() {
+    let id = crate::CredentialId::from_bytes([3; 16]);
+    let end = MetaAction::Account(accounts::AccountAction::EndCredential(id));
+    assert_eq!(revoked_token(RequestId::from_bytes([1; 16]), &end), Some(crate::TokenHash::of(&id.to_string())));
+    assert_eq!(revoked_token(RequestId::of_sign_out([1; 16]), &end), None);
+}

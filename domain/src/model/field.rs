@@ -1,6 +1,6 @@
 //! The types that the fields of actions can have, each with its encoding and an example for tests.
 
-use crate::base::ids::{ErasureId, GroupId, HoldId, PersonId, RoomId, ScopeId, ShardId};
+use crate::base::ids::{ErasureId, GroupId, HoldId, PersonId, RoomId, ScopeId, ShardId, TokenHash};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_EXTENT_IDS, MAX_NOTES_BYTES};
 use crate::model::room::{Notify, Role, Visibility};
@@ -42,6 +42,7 @@ fields! {
     ScopeId: Self::from_bytes([6; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
     HoldId: Self::from_bytes([7; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
     ErasureId: Self::from_bytes([8; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
+    TokenHash: Self::from_bytes([9; 16]), |id, out| out.put_array(id.as_bytes()), |r| r.array().map(Self::from_bytes);
     Role: Self::Guest, |role, out| out.put_u8(role.number()), |r| Self::from_number(r.u8()?).ok_or(r.malformed());
     Visibility: Self::Private, |seen, out| out.put_u8(seen.number()),
         |r| Self::from_number(r.u8()?).ok_or(r.malformed());

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::golden::{golden, rows_of};
 use crate::read::{present, room_state};
 use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
-use crate::{Action, Batch, Command, Content, Outcome, PersonId, RequestId, Role, Visibility};
+use crate::{Action, Batch, Command, Content, Outcome, PersonId, RequestId, Role, TokenHash, Visibility};
 
 /// Commands that are all committed in this order, but for the last.
 fn story() -> Vec<Command> {
@@ -81,7 +81,11 @@ proptest! {
             let Command { request, stamp_us, .. } = command(number, ANN, story[step].action, &Content::default());
             let request = if (4..=6).contains(&id) { RequestId::of_scheduled(id) } else { request };
             let actor = [ANN, BOB, CID].get(actor).copied().unwrap_or(story[step].actor);
-            commands.push(Command { request, actor, stamp_us, ..story[step].clone() });
+            let (level, action) = match story[step].action {
+                Action::Schedule { room, target } if id >= 12 => (4, Action::ScheduleWithToken { room, target, token: TokenHash::of("t") }),
+                action => (3, action),
+            };
+            commands.push(Command { request, actor, stamp_us, level, action, ..story[step].clone() });
         }
         let (mut together, mut singly) = (World::empty(), World::empty());
         let outcomes: Vec<_> = commands.iter().flat_map(|command| singly.apply(vec![command.clone()])).collect();

@@ -13,7 +13,7 @@ use self::takes::{
     DUE, EDITED, ERASED, EXPIRED, LOSS, MAYBE_REASON, MESSAGE, NAME, NAME_AND_BRANCH, NAME_AND_ORIGIN, NAME_AND_TOPIC,
     NAME_OR_TOPIC, NEW_NAME, NOTHING, PROFILE_CHANGE, REACTION, REASON, SCHEDULED, TOPIC, UNSAID, VERDICT,
 };
-use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::base::ids::{PersonId, RoomId, ShardId, TokenHash};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader};
 use crate::model::content::{Takes, Value};
@@ -169,6 +169,14 @@ actions! {
         /// The seq of the message that it is to reply to; 0 for none.
         target: u64,
     } makes Scheduled, takes SCHEDULED, since 3;
+
+    /// Like [`Action::Schedule`], but revoking the token stops the message.
+    ScheduleWithToken(room) {
+        /// The seq of the message to reply to; 0 for none.
+        target: u64,
+        /// The caller's token. It is not compared when the request is repeated.
+        token: TokenHash,
+    } makes ScheduledWithToken, takes SCHEDULED, since 4;
 
     /// Takes an own scheduled message back.
     CancelScheduled(room) {

@@ -35,8 +35,23 @@ pub struct RequestView {
     pub own: Option<Acknowledgement>,
 }
 
-/// People who were asked, each with their answer if they have given it.
-pub type Answers = Scan<(PersonId, Option<Acknowledgement>), PersonId>;
+/// A user who was asked to confirm a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Recipient {
+    /// The user.
+    pub person: PersonId,
+    /// When confirmation was first requested, microseconds UTC.
+    pub asked_us: i64,
+    /// The confirmation, if there is one.
+    pub answer: Option<Acknowledgement>,
+    /// The seq and time of the entry that ended the membership of a user who had not confirmed.
+    pub left: Option<(u64, i64)>,
+    /// The user was deactivated without having confirmed. The caller sets this from `meta`.
+    pub deactivated: bool,
+}
+
+/// A page of the users who were asked.
+pub type Answers = Scan<Recipient, PersonId>;
 
 /// A room's requests about messages below `before`, newest first.
 pub fn requests<R: Rows>(
@@ -110,7 +125,8 @@ pub fn answers<R: Rows>(
 /// Answers as an auditor sees them, and until when they were asked for if the entry that says so is in scope.
 pub type AuditedAnswers = (Answers, Option<i64>);
 
-/// The answers whose entries the reaches show. Who has not answered is told only to those who see the room as it is now.
+/// The answers whose entries the reaches show. A missing answer is shown only if they cover the room up to the
+/// present, or up to the end of that user's membership.
 pub fn audited<R: Rows>(
     rows: &R,
     reaches: &[Reach],
@@ -126,12 +142,19 @@ pub fn audited<R: Rows>(
     let in_time = |request: &AckRequest| views.iter().any(|(_, reach)| reach.has_time(request.asked_us));
     let Some(request) = request(rows, room, seq)?.filter(in_time) else { return Ok(Err(Refusal::NotAsked)) };
     let (all, mut items) = (asked(rows, (room, seq), message.actor, after, limit)?, Vec::new());
-    for (person, answer) in all.items {
-        let is_shown = match answer {
+    let covers_until = |(last, time_us): (u64, i64)| {
+        views.iter().any(|(sights, reach)| {
+            reach.has_time(request.asked_us)
+                && reach.has_time(time_us)
+                && sights.iter().any(|sight| sight.covers_all(seq, last))
+        })
+    };
+    for recipient in all.items {
+        let is_shown = match recipient.answer {
             Some(answer) => shown(answer.seq)?.is_some(),
-            None => show_present(&views, seq),
+            None => show_present(&views, seq) || recipient.left.is_some_and(covers_until),
         };
-        items.extend(is_shown.then_some((person, answer)));
+        items.extend(is_shown.then_some(recipient));
     }
     Ok(Ok((Scan { items, next: all.next }, shown(request.asked_seq)?.map(|_| request.due_us))))
 }
@@ -147,11 +170,12 @@ pub fn to_remind<R: Rows>(
     let message = super::event(rows, room, seq)?.filter(|row| is_open && !row.state.is_hidden());
     let Some(message) = message else { return Ok(Scan::default()) };
     let mut page = asked(rows, (room, seq), message.actor, after, limit)?;
-    page.items.retain(|(_, answer)| answer.is_none());
+    page.items.retain(|recipient| recipient.answer.is_none() && recipient.left.is_none());
     Ok(page)
 }
 
-/// Among the next `limit` who were ever members: those who have confirmed the message, and those who see it now.
+/// Among the next `limit` who were ever members: those who have confirmed the message, and those who can see it
+/// and have been members at any time since the request.
 fn asked<R: Rows>(
     rows: &R,
     (room, seq): (RoomId, u64),
@@ -159,15 +183,22 @@ fn asked<R: Rows>(
     after: Option<PersonId>,
     limit: usize,
 ) -> Result<Answers, R::Error> {
+    let Some(AckRequest { asked_us, .. }) = request(rows, room, seq)? else { return Ok(Scan::default()) };
     let after = after.as_ref().map(PersonId::as_bytes);
     let ever = super::ids_after(rows, Table::Member, room.as_bytes(), after, limit.clamp(1, MAX_PAGE))?;
     let next = ever.items.last().filter(|_| ever.more).copied().map(PersonId::from_bytes);
     let mut items = Vec::new();
     for person in ever.items.into_iter().map(PersonId::from_bytes).filter(|person| *person != author) {
         let answer = answer(rows, room, seq, person)?;
-        if answer.is_some() || super::member(rows, room, person)?.is_some_and(|it| it.is_current() && it.sees(seq)) {
-            items.push((person, answer));
+        let mut left = None;
+        if answer.is_none() {
+            let Some(member) = super::member(rows, room, person)?.filter(|member| member.sees(seq)) else { continue };
+            if let Some(last) = member.intervals.last().and_then(|interval| interval.to) {
+                let Some(end) = super::event(rows, room, last)?.filter(|end| end.time_us > asked_us) else { continue };
+                left = Some((last, end.time_us));
+            }
         }
+        items.push(Recipient { person, asked_us, answer, left, deactivated: false });
     }
     Ok(Scan { items, next })
 }

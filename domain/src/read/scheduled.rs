@@ -2,8 +2,9 @@
 
 use super::newest_first;
 use crate::audit_log::event::EventRow;
-use crate::base::ids::{PersonId, RequestId, RoomId};
+use crate::base::ids::{PersonId, RequestId, RoomId, ShardId, TokenHash};
 use crate::base::kind::Kind;
+use crate::lookup::leaf::at_time;
 use crate::lookup::listing::Listing;
 use crate::model::content::Content;
 use crate::model::entry::Entry;
@@ -63,6 +64,8 @@ pub struct Sending {
     pub author: PersonId,
     /// When, microseconds UTC.
     pub written_us: i64,
+    /// The token with which it was scheduled, if that was recorded.
+    pub token: Option<TokenHash>,
     /// The same for every try.
     pub request: RequestId,
     /// A message or a reply.
@@ -73,12 +76,14 @@ pub struct Sending {
 
 /// The request for the message that was scheduled by this entry.
 pub fn sending<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Sending>, R::Error> {
+    let token = rows.get(Table::ScheduleToken, &keys::event(room, seq))?;
     Ok(super::event(rows, room, seq)?.map(|row| {
         let content =
             Content::decode(&row.unconcealed(seq, false).content).ok().filter(|content| content.text.is_some());
         Sending {
             author: row.actor,
             written_us: row.time_us,
+            token: token.and_then(|token| TokenHash::from_slice(&token).ok()),
             request: RequestId::of_scheduled(seq),
             action: row.target.map_or(Action::SendMessage { room }, |target| Action::Reply { room, target }),
             content: content.map(|content| Content { due: None, ..content }),
@@ -92,7 +97,17 @@ pub(super) fn first_version<R: Rows>(
     room: RoomId,
     message: &EventRow,
 ) -> Result<Option<(u64, EventRow)>, R::Error> {
-    let Some(seq) = message.request.scheduled_seq() else { return Ok(None) };
+    let Some(seq) = original_request(rows, message)?.scheduled_seq() else { return Ok(None) };
     let row = super::event(rows, room, seq)?.filter(|row| row.kind == Kind::Scheduled && row.actor == message.actor);
     Ok(row.map(|row| (seq, row)))
+}
+
+/// The request with which the author sent a message. A released message has the reviewer's request instead, but its
+/// `written` value is the time of the entry that held it.
+fn original_request<R: Rows>(rows: &R, message: &EventRow) -> Result<RequestId, R::Error> {
+    let written = super::labels::content(message).written.and_then(|time_us| time_us.parse().ok());
+    let Some(written_us) = written else { return Ok(message.request) };
+    // The shard id only fills a header field that is not read here.
+    let held = at_time(rows, ShardId::default(), message.index, written_us)?;
+    Ok(held.filter(|held| held.header.kind == Kind::ContentFound).map_or(message.request, |held| held.header.request))
 }

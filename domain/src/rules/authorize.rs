@@ -177,7 +177,9 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
     let (room, member) = inside(facts)?;
     match *action {
         _ if room.settings.archived && !room_settings::passes_archive(action) => Err(Refusal::RoomArchived),
-        Action::SendMessage { .. } | Action::Schedule { target: 0, .. } => room_settings::post(room, member),
+        Action::SendMessage { .. }
+        | Action::Schedule { target: 0, .. }
+        | Action::ScheduleWithToken { target: 0, .. } => room_settings::post(room, member),
         Action::JoinCall { target, .. } => message(member, target, facts).map(|_| RuleId::MembersJoinCalls),
         Action::AskAcknowledgement { .. } | Action::RemindNow { .. } if member.role == Role::Guest => {
             Err(Refusal::NotAllowed)
@@ -189,7 +191,7 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
             true => Err(Refusal::NotAsked),
             false => Ok(RuleId::MembersAcknowledge),
         },
-        Action::Reply { target, .. } | Action::Schedule { target, .. } => {
+        Action::Reply { target, .. } | Action::Schedule { target, .. } | Action::ScheduleWithToken { target, .. } => {
             said(member, target, facts).map(|_| RuleId::MembersSpeak)
         }
         Action::Pin { target, .. } | Action::Unpin { target, .. } => pin(member, target, facts),

@@ -244,6 +244,10 @@ tables! {
     PushSender = 120,
     /// meta: person -> their browsers that get pushes.
     PushSubscriptions = 121,
+    /// room, seq of a pending scheduled message -> hash of the id of the token that scheduled it.
+    ScheduleToken = 130,
+    /// meta: hash of a revoked token's id -> nothing. Unlike a row of `Revoked`, it stays after the token expires.
+    EverRevoked = 131,
     /// meta: shard -> how often it was rescued, and whether it still waits for voters.
     RescueCount = 136,
 }

@@ -123,8 +123,14 @@ impl ShardHandle {
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
-    pub async fn submit(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
+    pub async fn submit(&self, mut request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
+        // Routers do not know the feature level, so they always name the token.
+        if let Action::ScheduleWithToken { room, target, .. } = request.action
+            && self.level() < request.action.level()
+        {
+            request.action = Action::Schedule { room, target };
+        }
         if let Err(error) = self.guard.admits() {
             return self.first_answer_or(&request, error).await;
         }

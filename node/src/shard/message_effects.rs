@@ -22,7 +22,9 @@ impl ShardHandle {
         facts: &LoadedFacts,
     ) -> Result<bool, StoreError> {
         let Some(room) = item.action.place() else { return Ok(true) };
-        if content.mentions_somebody() && !matches!(item.action, Action::Schedule { .. }) {
+        if content.mentions_somebody()
+            && !matches!(item.action, Action::Schedule { .. } | Action::ScheduleWithToken { .. })
+        {
             item.mentioned = self.people().mentioned(rows, room, content)?;
         }
         let said = matches!(item.action, Action::SendMessage { .. } | Action::Reply { .. });

@@ -86,15 +86,24 @@ impl People {
         Ok(person(&meta, somebody)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
     }
 
-    /// Leaves out of those who have not confirmed a message the ones who never will: bots, and people who have gone.
+    /// Among the users who have not confirmed a message, drops bots and users who were deactivated before the request,
+    /// and marks those who were deactivated after it.
     pub(crate) fn drop_unaskable(&self, answers: &mut Answers) -> Result<(), StoreError> {
         let Some(meta) = self.meta()? else { return Ok(()) };
-        let is_exempt =
-            |view: PersonView| [Attribute::Bot, Attribute::Inactive].iter().any(|it| view.account.attributes.has(*it));
-        for (somebody, answer) in std::mem::take(&mut answers.items) {
-            if answer.is_some() || !person(&meta, somebody)?.is_some_and(is_exempt) {
-                answers.items.push((somebody, answer));
+        // The time of a deactivation is not stored, but it changes the account and revokes its tokens.
+        let deactivated_by_us =
+            |view: &PersonView| view.account.changed_us.min(view.epoch.not_before_s.saturating_mul(1_000_000));
+        for mut recipient in std::mem::take(&mut answers.items) {
+            if recipient.answer.is_none()
+                && let Some(view) = person(&meta, recipient.person)?
+            {
+                recipient.deactivated = view.account.attributes.has(Attribute::Inactive);
+                let was_inactive = recipient.deactivated && deactivated_by_us(&view) < recipient.asked_us;
+                if was_inactive || view.account.attributes.has(Attribute::Bot) {
+                    continue;
+                }
             }
+            answers.items.push(recipient);
         }
         Ok(())
     }

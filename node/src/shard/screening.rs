@@ -51,7 +51,7 @@ impl ShardHandle {
             };
             // Whoever schedules a message is asked or refused at once. Reviewers get it when it is sent.
             let is_due = |answer: &ContentAction| match answer {
-                _ if !matches!(item.action, Action::Schedule { .. }) => true,
+                _ if !matches!(item.action, Action::Schedule { .. } | Action::ScheduleWithToken { .. }) => true,
                 ContentAction::Log | ContentAction::Hold => false,
                 ContentAction::Ask => content.confirmed.is_none(),
                 ContentAction::Refuse => true,

@@ -33,7 +33,8 @@ impl ShardHandle {
             let page = self.read_applied(move |rows| to_remind(rows, (room, seq), after, MAX_MENTIONED)).await;
             let mut page = page.map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })?;
             self.people().drop_unaskable(&mut page).map_err(unreadable)?;
-            let people = page.items.iter().map(|(person, _)| *person);
+            page.items.retain(|recipient| !recipient.deactivated);
+            let people = page.items.iter().map(|recipient| recipient.person);
             if !page.items.is_empty() {
                 let mentioned = people.clone().collect();
                 self.put(Permitted { mentioned, ..own(Action::Remind { room, target: seq }) }).await?;

@@ -4988,7 +4988,8 @@ impl ::prost::Name for ListAcknowledgementsRequest {
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListAcknowledgementsResponse {
     /// A page of users, ordered by id: those who have confirmed, and members who can see the message but have not
-    /// confirmed. The author, bots and deactivated users are not asked to confirm.
+    /// confirmed. The author, bots and deactivated users are not asked to confirm. Users who left, were removed or were
+    /// deactivated after the request stay in the list.
     #[prost(message, repeated, tag = "1")]
     pub people: ::prost::alloc::vec::Vec<Acknowledgement>,
     /// The token for the next page. Empty on the last page.
@@ -5098,6 +5099,12 @@ pub struct Acknowledgement {
     /// The seq of the confirmation entry; 0 if there is none.
     #[prost(uint64, tag = "3")]
     pub seq: u64,
+    /// When the user left or was removed from the room without having confirmed. Absent otherwise.
+    #[prost(message, optional, tag = "4")]
+    pub left: ::core::option::Option<::prost_types::Timestamp>,
+    /// True if the user was deactivated without having confirmed.
+    #[prost(bool, tag = "5")]
+    pub deactivated: bool,
 }
 impl ::prost::Name for Acknowledgement {
     const NAME: &'static str = "Acknowledgement";

@@ -266,6 +266,9 @@ pub(super) async fn end_credential(
     let request = fields::request(&asked.request_id)?;
     let id: Result<CredentialId, _> = asked.id.parse();
     let id = id.map_err(|error| field(reason::BAD_ID, "id", format!("`id` is {error}")))?;
+    if request.is_sign_out() {
+        return Err(field(reason::BAD_ID, "request_id", "`request_id` is reserved: use a random id"));
+    }
     cx.change(request, &AccountAction::EndCredential(id)).await?;
     Ok(v1::EndCredentialResponse {})
 }

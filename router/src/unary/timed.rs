@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_DAYS_AHEAD;
-use hansard_domain::{Action, Content};
+use hansard_domain::{Action, Content, TokenHash};
 use hansard_proto::{audit_fields, fields, v1};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field};
@@ -21,6 +21,15 @@ pub(super) async fn schedule(
     let content = Content { confirmed: asked.confirmed.then(String::new), due, ..content }.encode();
     let action = |room| Action::Schedule { room, target: asked.thread_seq };
     let proposal = change(&asked.request_id, &asked.room, action, content)?;
+    if let Some(token) = cx.who.token_id.as_deref().map(TokenHash::of) {
+        let action = Action::ScheduleWithToken { room: proposal.room, target: asked.thread_seq, token };
+        let with_token = Proposal { action, content: proposal.content.clone(), ..proposal };
+        match commit(cx, with_token, v1::OwnState::Scheduled).await {
+            // A node of an earlier release cannot decode this action.
+            Err(fault) if fault.has_reason(reason::INVALID_ARGUMENT) => {}
+            result => return Ok(v1::ScheduleMessageResponse { commit: result? }),
+        }
+    }
     Ok(v1::ScheduleMessageResponse { commit: commit(cx, proposal, v1::OwnState::Scheduled).await? })
 }
 

@@ -9,6 +9,9 @@ use tantivy::schema::{BytesOptions, Field, IndexRecordOption, NumericOptions, Sc
 /// The name by which the index finds how texts are cut.
 pub(crate) const CUTTER: &str = "hansard";
 
+/// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
+pub(crate) const COVERAGE: u32 = 2;
+
 /// Names of the fields that are read by column.
 pub(crate) const ROOM: &str = "room";
 pub(crate) const SEQ: &str = "seq";
@@ -30,8 +33,8 @@ pub(crate) struct Fields {
     pub(crate) has_file: Field,
     /// The message's seq.
     pub(crate) seq: Field,
-    /// The seq of the edit that this text is from; none for the message's first text. A scheduled text has its own
-    /// seq here, which tells it from all that was said.
+    /// The seq of the edit that this text is from; none for the message's first text. A text that only auditors
+    /// may find has its own seq here.
     pub(crate) edit: Field,
     /// When the message was said, microseconds UTC.
     pub(crate) time: Field,
@@ -81,7 +84,7 @@ pub(crate) struct Original {
     pub(crate) has_file: bool,
 }
 
-/// A text that was said or scheduled, or that an edit put in its place.
+/// One version of a message, or another text that a user wrote in a room: a name, topic, reaction or reason.
 pub(crate) struct TextVersion {
     pub(crate) room: RoomId,
     /// The message.
@@ -91,7 +94,7 @@ pub(crate) struct TextVersion {
     /// When the entry was made, microseconds UTC.
     pub(crate) time_us: i64,
     sender: PersonId,
-    is_scheduled: bool,
+    is_audit_only: bool,
     content: Content,
 }
 
@@ -102,25 +105,33 @@ impl TextVersion {
         let (room, own) = (header.room?, header.seq?);
         let (seq, edit) = match header.kind {
             Kind::Edit => (header.target?, Some(own)),
-            Kind::Scheduled => (own, None),
-            kind if kind.is_message() => (own, None),
+            // The cluster chooses the name of a profile history.
+            Kind::RoomCreated if room == RoomId::of_profile(header.actor) => return None,
+            Kind::Closed | Kind::OwnerNamed => (own, None),
+            kind if kind.is_erasable() => (own, None),
             _ => return None,
         };
-        let content = Content::decode(&entry.content()?).ok().filter(|content| content.text.is_some())?;
+        let content = Content::decode(&entry.content()?).ok()?;
+        // A name or topic that the cluster repeats keeps its author.
+        let is_repeated = header.kind.is_label() && header.actor == PersonId::SYSTEM;
+        let sender = header.person.filter(|_| is_repeated).unwrap_or(header.actor);
+        if content.text.is_none() && (sender == PersonId::SYSTEM || content.typed().all(str::is_empty)) {
+            return None;
+        }
         Some(Self {
             room,
             seq,
             edit,
             time_us: header.time_us,
-            sender: header.actor,
-            is_scheduled: header.kind == Kind::Scheduled,
+            sender,
+            is_audit_only: edit.is_none() && !header.kind.is_message(),
             content,
         })
     }
 
     /// Bytes of its text.
     pub(crate) fn weight(&self) -> usize {
-        self.content.text.as_ref().map_or(0, String::len)
+        self.content.typed().map(str::len).sum()
     }
 
     /// What its own entry tells.
@@ -131,7 +142,9 @@ impl TextVersion {
     /// As the index takes it.
     pub(crate) fn document(&self, fields: &Fields, original: Original) -> TantivyDocument {
         let mut document = TantivyDocument::new();
-        document.add_text(fields.text, self.content.text.as_deref().unwrap_or_default());
+        for text in self.content.typed() {
+            document.add_text(fields.text, text);
+        }
         for file in self.content.attached() {
             document.add_text(fields.text, &file.name);
         }
@@ -147,7 +160,7 @@ impl TextVersion {
             document.add_bytes(fields.mention, PersonId::SYSTEM.as_bytes());
         }
         document.add_u64(fields.seq, self.seq);
-        if let Some(edit) = self.edit.or(self.is_scheduled.then_some(self.seq)) {
+        if let Some(edit) = self.edit.or(self.is_audit_only.then_some(self.seq)) {
             document.add_u64(fields.edit, edit);
         }
         document.add_i64(fields.time, original.time_us);

@@ -122,7 +122,7 @@ impl Index {
             from_us: wanted.from_us,
             until_us: wanted.until_us,
             best_first: wanted.best_first,
-            with_scheduled: wanted.with_scheduled,
+            is_audit: wanted.is_audit,
             after: wanted.after,
             limit,
         };
@@ -138,7 +138,7 @@ impl Index {
             from_us: 0,
             until_us: i64::MAX,
             best_first: false,
-            with_scheduled: false,
+            is_audit: false,
             after: None,
             limit: 1,
         };
@@ -189,7 +189,7 @@ struct HitCollector {
     from_us: i64,
     until_us: i64,
     best_first: bool,
-    with_scheduled: bool,
+    is_audit: bool,
     after: Option<SortKey>,
     limit: usize,
 }
@@ -207,7 +207,7 @@ struct SegmentHitCollector {
     from_us: i64,
     until_us: i64,
     best_first: bool,
-    with_scheduled: bool,
+    is_audit: bool,
     after: Option<SortKey>,
     limit: usize,
     /// The lowest of those that are kept comes first.
@@ -240,7 +240,7 @@ impl Collector for HitCollector {
             from_us: self.from_us,
             until_us: self.until_us,
             best_first: self.best_first,
-            with_scheduled: self.with_scheduled,
+            is_audit: self.is_audit,
             after: self.after,
             limit: self.limit,
             first: BinaryHeap::new(),
@@ -304,8 +304,8 @@ impl SegmentCollector for SegmentHitCollector {
         }
         let Some(room) = self.rooms.get(number).copied() else { return };
         let edit = edit();
-        // The record would withhold a scheduled text, but the position of the next page could tell that it is there.
-        if edit == seq && !self.with_scheduled {
+        // Nodes would withhold a text that is only for auditors, but the position of the next page could reveal it.
+        if edit == seq && !self.is_audit {
             return;
         }
         let half = room.as_bytes().first_chunk().expect("an id has 16 bytes");

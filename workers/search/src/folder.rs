@@ -9,7 +9,7 @@ use std::path::Path;
 use hansard_domain::ShardId;
 use tantivy::directory::MmapDirectory;
 
-use crate::documents::{CUTTER, Fields};
+use crate::documents::{COVERAGE, CUTTER, Fields};
 use crate::error::SearchError;
 use crate::tokenizer::{VERSION, WordTokenizer};
 
@@ -25,14 +25,14 @@ pub(crate) type NextIndexes = BTreeMap<ShardId, u64>;
 /// What stands in an index with its commits, so that both are written at once.
 pub(crate) fn payload(cluster: &str, next: &NextIndexes) -> String {
     let shards = next.iter().map(|(shard, next)| format!("\n{shard} {next}"));
-    format!("{VERSION} {cluster}{}", shards.collect::<String>())
+    format!("{VERSION}.{COVERAGE} {cluster}{}", shards.collect::<String>())
 }
 
 fn read_payload(payload: &str, cluster: &str) -> Result<NextIndexes, String> {
     let (head, shards) = payload.split_once('\n').unwrap_or((payload, ""));
     let (version, of) = head.split_once(' ').unwrap_or_default();
-    if version != VERSION.to_string() {
-        return Err("the index was built by a release with a different tokeniser".to_owned());
+    if version != format!("{VERSION}.{COVERAGE}") {
+        return Err("the index was built by a release with different indexing rules".to_owned());
     }
     if of != cluster {
         return Err(format!("the index belongs to another cluster, {of}"));
@@ -108,6 +108,7 @@ mod tests {
         for (text, cluster) in [(&*text, "c2"), ("0 c1", "c1"), ("", "c1"), (&format!("{text}\nx"), "c1")] {
             assert!(read_payload(text, cluster).is_err(), "{text:?}");
         }
+        assert!(read_payload(&format!("{VERSION} c1"), "c1").is_err(), "an index of only messages is rebuilt");
         let folder = tempfile::tempdir().unwrap();
         let held = open(folder.path(), "c1").unwrap();
         assert!(matches!(open(folder.path(), "c1"), Err(SearchError::Locked(_))));

@@ -38,8 +38,8 @@ pub struct SearchQuery {
     /// Said before this time.
     pub(crate) until_us: i64,
     pub(crate) best_first: bool,
-    /// Scheduled texts are found too, which is for auditors alone.
-    pub(crate) with_scheduled: bool,
+    /// An auditor also finds scheduled texts, room names, topics, reactions and reasons.
+    pub(crate) is_audit: bool,
     pub(crate) limit: usize,
     /// Where the page before ended.
     pub(crate) after: Option<SortKey>,
@@ -89,7 +89,7 @@ impl SearchQuery {
             from_us: search.from_us,
             until_us: if search.until_us == 0 { i64::MAX } else { search.until_us },
             best_first: search.best_first,
-            with_scheduled: false,
+            is_audit: false,
             limit: if search.limit == 0 { DEFAULT_FOUND } else { (search.limit as usize).min(MAX_FOUND) },
             after,
         })

@@ -129,7 +129,7 @@ impl SearchHandler for SearchService {
     ) -> Result<wire::Found, Status> {
         let looking = looking.as_ref();
         let mut wanted = SearchQuery::read(&search)?;
-        wanted.with_scheduled = looking.is_some();
+        wanted.is_audit = looking.is_some();
         let rooms: Vec<RoomId> =
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
         // Before the index is asked: what came in between is there as well, and more is not promised.
@@ -178,7 +178,8 @@ fn place(found: &Hit, looking: Option<&wire::Looking>) -> u64 {
 }
 
 fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) -> wire::FoundMessage {
-    let text = Content::decode(&entry.content).ok().and_then(|content| content.text).unwrap_or_default();
+    let content = Content::decode(&entry.content).unwrap_or_default();
+    let text = content.typed().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" · ");
     let excerpt = excerpt(&text, &places(&text, &wanted.phrases));
     wire::FoundMessage { room: bytes(room), entry: Some(entry.clone()), excerpt, state }
 }

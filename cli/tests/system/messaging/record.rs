@@ -128,12 +128,21 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     erin.sees(&search, &[], &["wine"]);
     erin.sees(&format!("audit read {room} {LOOK}"), &["no gifts", "home address"], &["wine"]);
 
+    let topic = ann.api.ok("RoomService/SetRoomTopic", serde_json::json!({"room": room, "topic": "opera tickets"}));
+    let (topic, search) = (text(&topic["commit"]["seq"]), format!("audit search opera {LOOK}"));
+    eventually("the topic is found", || dana.run(&search).contains("[topic] opera tickets")).await;
+    ben.sees("search opera", &[], &["tickets"]);
+
     let folder = cluster.data().join("collection");
     dana.run("audit collection make gifts --case c1");
-    dana.run(&format!("audit collection add gifts {room} {rule} {yes} {scheduled} {LOOK}"));
+    dana.run(&format!("audit collection add gifts {room} {rule} {yes} {scheduled} {topic} {LOOK}"));
     dana.run(&format!("audit export --collection gifts --folder '{}' --format html {LOOK}", folder.display()));
     verify(&folder);
-    assert_has(&page(&folder, &room), &["a case of wine", &format!("[confirmed having read message {rule}]")], &[]);
+    assert_has(
+        &page(&folder, &room),
+        &["a case of wine", "opera tickets", &format!("[confirmed having read message {rule}]")],
+        &[],
+    );
 
     for who in [&ben, &cid] {
         who.run(&format!("face set '{PICTURE}'"));
@@ -155,4 +164,7 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     let present =
         ["a case of wine", "erased for good by", "[scheduled at", "asked to confirm", "confirmed having read"];
     assert_has(&page(&exported(&cluster, "all", &[]), &room), &present, &["home address", "phone number"]);
+
+    alice.api.ok("OperatorService/CutPerson", serde_json::json!({"person": cid.api.id, "reason": "left the company"}));
+    dana.sees(&confirmations, &["no, deactivated"], &["not yet"]);
 }

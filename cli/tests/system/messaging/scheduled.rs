@@ -5,7 +5,7 @@ use hansard_client::v1::GapReason;
 use serde_json::json;
 
 use super::{User, newcomers};
-use crate::caller::text;
+use crate::caller::{Caller, text};
 use crate::harness::{Cluster, Item, Over, Person, eventually, shared};
 
 // Promise sent-when-due.
@@ -84,4 +84,21 @@ async fn each_is_sent_once_and_never_early_though_nodes_are_killed_and_restarted
     assert_eq!(sent.iter().map(|event| text(&event["text"])).collect::<Vec<_>>(), times);
     let micros = |time| chrono::DateTime::parse_from_rfc3339(&text(time)).unwrap().timestamp_micros();
     assert!(sent.iter().all(|event| micros(&event["time"]) >= micros(&event["text"])), "{sent:?}");
+}
+
+// Promise sent-when-due.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn revoking_a_token_stops_only_the_messages_scheduled_with_it() {
+    let [ann] = newcomers(["ann"]);
+    let (room, operator) = (ann.room("ops", &[]), Caller::new(shared(), "alice"));
+    let stolen = Caller::new(shared(), &ann.name);
+    let claims = data_encoding::BASE64URL_NOPAD.decode(stolen.token.split('.').nth(1).unwrap().as_bytes()).unwrap();
+    let claims: serde_json::Value = serde_json::from_slice(&claims).unwrap();
+    let time = (Utc::now() + Duration::seconds(4)).to_rfc3339();
+    stolen.ok("MessageService/ScheduleMessage", json!({"room": room, "text": "forged", "sendAt": time}));
+    operator.ok("ClusterService/RevokeToken", json!({"tokenId": claims["jti"]}));
+    ann.api.ok("MessageService/ScheduleMessage", json!({"room": room, "text": "genuine", "sendAt": time}));
+    eventually("the later message is sent", || ann.api.reads(&room, "genuine")).await;
+    assert!(!ann.api.reads(&room, "forged"));
+    assert!(ann.json("scheduled").iter().any(|message| message["refusal"] == "SCHEDULE_REVOKED"));
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use hansard_domain::Role;
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Kind, Role};
 use hansard_proto::convert::timestamp;
 use hansard_proto::v1::{self, Look};
 
@@ -27,7 +27,7 @@ pub(super) async fn readers<C: Cluster>(
     let mut rooms: BTreeMap<String, Vec<Spell>> = BTreeMap::new();
     let mut last: BTreeMap<String, u64> = BTreeMap::new();
     for header in entries.iter().map(|entry| &entry.header) {
-        let is_read = header.kind.is_message() || matches!(header.kind, Kind::Edit | Kind::Redaction);
+        let is_read = header.kind.is_erasable() && !header.kind.is_concealed();
         let (Some(room), Some(seq), true) = (header.room, header.seq, is_read) else { continue };
         let (room, time) = (room.to_string(), line::time(header.time_us));
         let request = v1::ListTalkRequest {

@@ -78,6 +78,7 @@ impl Screen {
                 | Action::SetTopic { .. }
                 | Action::Rename { .. }
                 | Action::Schedule { .. }
+                | Action::ScheduleWithToken { .. }
                 | Action::LogProfile { .. }
                 | Action::React { .. }
                 | Action::RedactMessage { .. }

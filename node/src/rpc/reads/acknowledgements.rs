@@ -2,7 +2,7 @@
 
 use hansard_domain::read::{
     Listing,
-    acknowledgements::{self as read, Answers, RequestView},
+    acknowledgements::{self as read, Answers, Recipient, RequestView},
 };
 use hansard_proto::{
     convert::timestamp,
@@ -26,15 +26,18 @@ fn request(view: &RequestView) -> v1::AcknowledgementRequest {
     }
 }
 
-/// The people of a page who can be asked, and the next page's token.
+/// The people of a page who were asked, and the next page's token.
 async fn people(cx: &ReadContext<'_>, mut page: Answers) -> Result<(Vec<v1::Acknowledgement>, String), Status> {
     let directory = cx.shard()?.people().clone();
     let page = cx.rows(move |_| directory.drop_unaskable(&mut page).map(|()| page)).await?;
-    let people = page.items.into_iter().map(|(person, answer)| v1::Acknowledgement {
-        person: person.to_string(),
-        time: answer.map(|answer| timestamp(answer.time_us)),
-        seq: answer.map_or(0, |answer| answer.seq),
-    });
+    let people =
+        page.items.into_iter().map(|Recipient { person, answer, left, deactivated, .. }| v1::Acknowledgement {
+            person: person.to_string(),
+            time: answer.map(|answer| timestamp(answer.time_us)),
+            seq: answer.map_or(0, |answer| answer.seq),
+            left: left.map(|(_, time_us)| timestamp(time_us)),
+            deactivated,
+        });
     Ok((people.collect(), token_of(page.next)))
 }
 

@@ -89,7 +89,7 @@ pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &
 pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
     let Some(held) = sign_in.identity.accounts().by_secret(secret).await? else { return Ok(()) };
     let Some(holder) = held.holder else { return Ok(()) };
-    sign_in.identity.accounts().end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), held.id).await
+    sign_in.identity.accounts().end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), held.id).await
 }
 
 /// An empty response that sets a cookie.

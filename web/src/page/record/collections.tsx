@@ -22,7 +22,7 @@ import { HandOver } from './hand-over.tsx';
 import { Head } from './head.tsx';
 import { ForLook } from './look.tsx';
 import { meet, readAll } from './pages.ts';
-import { Readers, Released, Scheduled } from './readers.tsx';
+import { otherTextOf, Readers, Released, Scheduled, TextKind } from './readers.tsx';
 import { TalkName } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
@@ -152,7 +152,8 @@ function One({
   onDone,
 }: OneProps): VNode {
   const { state, event = {} } = entry ?? {};
-  const { sender = '', text = '', time = '', files } = event;
+  const { text = '', time = '', files } = event;
+  const sender = event.sender || event.person || '';
   const change = (more: object): Promise<unknown> =>
     request('AuditService/CollectMessages', { look, collection, messages: [place], ...more });
   return (
@@ -168,11 +169,12 @@ function One({
           </a>
           <small>
             <TalkName look={look} room={place.room ?? ''} /> · {t('entry-number', { seq: place.seq ?? '' })}
+            <TextKind event={event} />
             {state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
             {state === 'CONTENT_STATE_EDITED' && <span class="tag">{t('was-edited')}</span>}
           </small>
           <div class="text">
-            <Text text={saidWith(text, files)} />
+            {text ? <Text text={saidWith(text, files)} /> : <p>{otherTextOf(event)}</p>}
             {files && <Files event={event} look={look} />}
           </div>
           <Released event={event} />

@@ -58,7 +58,7 @@ function Answers({ people, due }: Found): VNode {
         {t('audit-confirmed-count', { confirmed: people.filter(one => one.time).length, people: people.length })}
       </caption>
       <tbody>
-        {people.map(({ person = '', time, seq = '' }) => (
+        {people.map(({ person = '', time, seq = '', left, deactivated }) => (
           <tr key={person}>
             <th scope="row" title={person}>
               <PersonName id={person} />
@@ -66,6 +66,8 @@ function Answers({ people, due }: Found): VNode {
             <td>
               {time ? `${zonedMoment(Date.parse(time))} · ${t('entry-number', { seq })} ` : t('audit-not-confirmed')}
               {time && Date.parse(time) > due && <span class="tag gone">{t('audit-confirmed-late')}</span>}
+              {left && ` · ${t('audit-left-room', { time: zonedMoment(Date.parse(left)) })}`}
+              {deactivated && ` · ${t('audit-deactivated')}`}
             </td>
           </tr>
         ))}

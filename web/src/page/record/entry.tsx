@@ -15,7 +15,7 @@ import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { Collect } from './collect.tsx';
 import { Confirmations } from './confirmations.tsx';
-import { Readers, Released, Scheduled } from './readers.tsx';
+import { otherTextOf, Readers, Released, Scheduled } from './readers.tsx';
 import { zonedMoment, zonedTime } from './zoned.ts';
 
 interface Props {
@@ -38,7 +38,17 @@ const ABOUT = new Set([
   'schedule_failed',
 ]);
 
-export function EntryLine({ entry: { event = {}, state }, look, room, isSought }: Props): VNode {
+export function EntryLine(props: Props): VNode {
+  const { event = {} } = props.entry;
+  if (!props.isSought || !otherTextOf(event)) return <Line {...props} />;
+  return (
+    <div class="sought" id={`entry-${event.seq}`} tabIndex={-1}>
+      <Line {...props} />
+    </div>
+  );
+}
+
+function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const { kind = '', seq = '', sender = '', text = '', time = '', targetSeq = '', files } = event;
   if (ABOUT.has(kind)) return <About event={event} />;
@@ -54,7 +64,16 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
   if (kind === 'file_judged' || kind === 'file_released') return <Judged event={event} />;
   if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
-    return <SystemLine entry={entry} isActive={false} goesOn />;
+    // The line that members see omits these texts.
+    const topic = kind === 'room_created' && event.topic;
+    const reason = kind === 'removed' && sender && event.reason;
+    return (
+      <>
+        <SystemLine entry={entry} isActive={false} goesOn />
+        {topic && <p class="system goes-on">{`${t('audit-text-kind', { kind: 'topic' })}: ${topic}`}</p>}
+        {reason && <p class="system goes-on">{t('because', { reason })}</p>}
+      </>
+    );
   }
   const isRedacted = state === 'CONTENT_STATE_REDACTED';
   const isChanged = isRedacted || state === 'CONTENT_STATE_EDITED';

@@ -13,6 +13,7 @@ import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 import { Collect, MOST_AT_ONCE } from './collect.tsx';
 import { endFinding, type Finding, find, finding, findMore } from './finding.ts';
+import { otherTextOf, TextKind } from './readers.tsx';
 import { nameOfTalk } from './talk-name.ts';
 import { zonedMoment } from './zoned.ts';
 
@@ -148,7 +149,10 @@ interface HitProps {
 }
 
 function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): VNode {
-  const { room = '', seq = '', sender = '', time = '', kind, text = '' } = entry?.event ?? {};
+  const event = entry?.event ?? {};
+  const { room = '', seq = '', time = '', kind, text = '' } = event;
+  // A name or topic that the cluster repeated has its author in `person`.
+  const sender = event.sender || event.person || '';
   const who = nameOf(personOf(sender).value);
   return (
     <li>
@@ -164,13 +168,14 @@ function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): 
               {talk} · <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
             </span>
             {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
+            <TextKind event={event} />
             {kind === 'edit' && <span class="tag">{t('edit')}</span>}
             {entry?.state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
           </p>
           <p>
             {excerpt.length
               ? excerpt.map(({ text, match }) => (match ? <mark>{text}</mark> : text))
-              : plainText(text).slice(0, LONGEST)}
+              : (plainText(text) || otherTextOf(event)).slice(0, LONGEST)}
           </p>
         </div>
       </a>

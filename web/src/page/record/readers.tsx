@@ -86,3 +86,15 @@ export function Scheduled({ event: { kind, due } }: { event: EventJson }): VNode
   if (kind !== 'scheduled' || !due) return null;
   return <p class="released">{t('audit-scheduled-for', { time: zonedMoment(Date.parse(due)) })}</p>;
 }
+
+/** What a user wrote in an entry that is not a message. */
+export function otherTextOf({ name, topic, reason, reaction }: EventJson): string {
+  return [name, topic, reason, reaction].filter(Boolean).join(' · ');
+}
+
+/** Labels a text that is not a message, such as a topic. */
+export function TextKind({ event }: { event: EventJson }): VNode | null {
+  if (!otherTextOf(event)) return null;
+  const kind = event.kind === 'branch_linked' ? 'room_created' : (event.kind ?? '');
+  return <span class="tag">{t('audit-text-kind', { kind })}</span>;
+}

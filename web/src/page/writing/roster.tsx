@@ -44,7 +44,7 @@ export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn:
         {outcome.isReminded && t('ack-reminded')}
       </p>
       <div class="beside">
-        {isOwn && missing.length > 0 && isWritable(room) && (
+        {isOwn && missing.some(one => !departureOf(one)) && isWritable(room) && (
           <button type="button" class="button" disabled={outcome.isBusy} onClick={remind}>
             {t('ack-remind')}
           </button>
@@ -74,13 +74,23 @@ export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn:
             <h3>
               {t(title)} · {people.length}
             </h3>
-            <PeopleList people={people.map(({ person = '', time }) => ({ id: person, note: time && whenOf(time) }))} />
+            <PeopleList people={people.map(one => ({ id: one.person ?? '', note: noteOf(one) }))} />
           </section>
         ))}
         {!sections.length && <p class="quiet">{t('nothing-found')}</p>}
       </div>
     </>
   );
+}
+
+/** Why a user can no longer confirm; empty if they can, or already have. */
+function departureOf({ left, deactivated }: AcknowledgementJson): string {
+  if (left) return t('ack-left');
+  return deactivated ? t('ack-deactivated') : '';
+}
+
+function noteOf(one: AcknowledgementJson): string {
+  return one.time ? whenOf(one.time) : departureOf(one);
 }
 
 function fits({ person: id = '' }: AcknowledgementJson, words: string): boolean {
@@ -100,7 +110,7 @@ async function saveRoster(room: string, seq: string, all: AcknowledgementJson[])
     t('ack-time', { zone }),
   ];
   const rows = all
-    .map(({ person = '', time }) => ({ ...personOf(person).peek(), time }))
+    .map(one => ({ ...personOf(one.person ?? '').peek(), time: one.time, departure: departureOf(one) }))
     .sort(byName)
     .map(one => {
       const { email = '', office = '', department = '', time = '' } = one;
@@ -109,7 +119,7 @@ async function saveRoster(room: string, seq: string, all: AcknowledgementJson[])
         email,
         office,
         department,
-        t(time ? 'yes' : 'no'),
+        one.departure ? `${t('no')} (${one.departure})` : t(time ? 'yes' : 'no'),
         time && fieldValueOf(time).replace('T', ' '),
       ];
     });

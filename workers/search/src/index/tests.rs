@@ -63,7 +63,7 @@ fn a_scheduled_text_is_a_candidate_for_auditors_alone_until_it_is_erased() {
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     record.add(Kind::Scheduled, OPS, ANN, &Content::text("merger"));
     record.add(Kind::Erased, OPS, BOB, &Content { gone: Some("1".into()), ..Content::default() });
-    let audit = SearchQuery { with_scheduled: true, ..SearchQuery::read(&search(&["merger"])).unwrap() };
+    let audit = SearchQuery { is_audit: true, ..SearchQuery::read(&search(&["merger"])).unwrap() };
     for (entry, hits) in record.entries.chunks(1).zip([1, 0]) {
         index.take(SHARD, entry).unwrap();
         index.commit().unwrap();
@@ -284,5 +284,30 @@ fn an_index_is_opened_whatever_happened_to_its_files() {
             let index = Index::open(folder.path(), "c").unwrap_or_else(|why| panic!("{}: {why}", file.display()));
             assert!([0, 1].contains(&index.next(SHARD)), "{}", file.display());
         }
+    }
+}
+
+// Promise erased-is-gone.
+#[test]
+fn only_auditors_find_names_topics_reactions_and_reasons_until_they_are_erased_or_expire() {
+    let folder = tempfile::tempdir().unwrap();
+    let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
+    let with = |value: &str| Content::of_named([(value, "merger")]).unwrap();
+    record.add(Kind::RoomCreated, OPS, ANN, &Content { name: Some("ops".into()), ..with("topic") });
+    record.add(Kind::Renamed, OPS, ANN, &with("name"));
+    record.add(Kind::Topic, OPS, PersonId::SYSTEM, &with("topic")).person = Some(ANN);
+    record.add(Kind::Reaction, OPS, ANN, &with("reaction"));
+    record.add(Kind::Redaction, OPS, ANN, &with("reason"));
+    record.add(Kind::Removed, OPS, ANN, &with("reason")).person = Some(BOB);
+    for (kind, seqs) in [(Kind::Erased, "1-2"), (Kind::Expired, "3-6")] {
+        record.add(kind, OPS, BOB, &Content { gone: Some(seqs.into()), ..Content::default() });
+    }
+    let wanted = Search { senders: vec![bytes(ANN)], ..search(&["merger"]) };
+    let audit = SearchQuery { is_audit: true, ..SearchQuery::read(&wanted).unwrap() };
+    for (entries, hits) in [(0..6, 6), (6..7, 4), (7..8, 0)] {
+        index.take(SHARD, &record.entries[entries]).unwrap();
+        index.commit().unwrap();
+        assert_eq!(index.find(&audit, &whole(), 10).unwrap().len(), hits);
+        assert_eq!(find(&index, &whole(), &wanted), []);
     }
 }

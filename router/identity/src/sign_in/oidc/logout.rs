@@ -56,7 +56,7 @@ impl SignedOut {
         }
         let Some(holder) = holder else { return Ok(()) };
         for id in self.meant(&accounts.credentials(&holder, CredentialKind::Browser).await?) {
-            accounts.end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), id).await?;
+            accounts.end(&holder, RequestId::of_sign_out(sign_in.identity.entropy.id()), id).await?;
         }
         Ok(())
     }

@@ -96,12 +96,24 @@ file-judged = { $state ->
         [FILE_STATE_INFECTED] In einer Datei in Eintrag { $seq } wurde ein Virus erkannt
        *[other] Eine Datei in Eintrag { $seq } konnte nicht geprüft werden
     }
+audit-text-kind = { $kind ->
+        [room_created] Neuer Raum
+        [topic] Thema
+        [reaction] Reaktion
+        [reaction_ended] Entfernte Reaktion
+        [renamed] Raumname
+        [redaction] Grund der Löschung
+        [removed] Grund der Entfernung
+       *[other] Begründung
+    }
 audit-scheduled = Geplant
 audit-scheduled-for = Geplant für { $time }. Andere Mitglieder sehen diesen Eintrag nicht.
 audit-call = Anruf, nicht aufgezeichnet
 audit-confirmations = Bestätigungen anzeigen
 audit-confirmed-count = Bestätigt: { $confirmed } von { $people }
 audit-not-confirmed = Nicht bestätigt
+audit-left-room = Nicht mehr im Raum seit { $time }
+audit-deactivated = Konto deaktiviert
 audit-confirmed-late = Verspätet
 talk-about = { $kind ->
         [acknowledgement_asked] { $who } hat für Eintrag { $seq } eine Lesebestätigung bis { $due } angefordert

@@ -96,12 +96,24 @@ file-judged = { $state ->
         [FILE_STATE_INFECTED] A virus was detected in a file in entry { $seq }
        *[other] A file in entry { $seq } couldn't be scanned
     }
+audit-text-kind = { $kind ->
+        [room_created] New room
+        [topic] Topic
+        [reaction] Reaction
+        [reaction_ended] Removed reaction
+        [renamed] Room name
+        [redaction] Reason for deletion
+        [removed] Reason for removal
+       *[other] Reason
+    }
 audit-scheduled = Scheduled
 audit-scheduled-for = Scheduled for { $time }. Other members can't see this entry.
 audit-call = Call, not recorded
 audit-confirmations = View confirmations
 audit-confirmed-count = Confirmed by { $confirmed } of { $people }
 audit-not-confirmed = Not confirmed
+audit-left-room = Left the room: { $time }
+audit-deactivated = Account deactivated
 audit-confirmed-late = Late
 talk-about = { $kind ->
         [acknowledgement_asked] { $who } requested read confirmation for entry { $seq }, due { $due }
