@@ -70,6 +70,9 @@ pub(super) fn seqs(seqs: &[u64]) -> String {
 /// Formats an entry for auditors, who can see the text of a deleted message.
 fn entry_line(event: &Event, state: ContentState, sender: &str, person: &str) -> String {
     let line = |event: &Event| render::event_at(event, render::zoned_time, sender, person);
+    if event.kind == "room_created" && !event.topic.is_empty() {
+        return format!("{} (topic: {})", line(event), render::printable(&event.topic));
+    }
     if state != ContentState::Redacted || event.text.is_empty() {
         return line(event);
     }
