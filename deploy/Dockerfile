@@ -1,9 +1,9 @@
 # syntax=docker/dockerfile:1
-# The one image: nodes and routers run the same binary. Build it from the root of the project:
+# Nodes, routers and workers all use this image. Build it from the repository root:
 #   docker build -f deploy/Dockerfile -t hansard:0.3.0 .
 
 FROM rust:1.95-slim-bookworm AS build
-# Debian stable replaces versions when it fixes them; a pinned one would be gone, and the fix with it.
+# Versions are not pinned, because Debian removes a version when it publishes a fix.
 # hadolint ignore=DL3008
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends g++ libclang-dev make python3 \
@@ -24,11 +24,11 @@ RUN apt-get update \
     && useradd --uid 65532 --user-group --no-create-home --shell /usr/sbin/nologin hansard \
     && install --directory --owner=hansard --group=hansard --mode=0700 /var/lib/hansard
 COPY --from=build /out/hansard /usr/local/bin/hansard
-# What the program is made of, for scanners.
+# The software bill of materials (SBOM), for vulnerability scanners.
 COPY --from=build /out/hansard.cdx.json /usr/share/doc/hansard/hansard.cdx.json
 USER 65532:65532
 WORKDIR /var/lib/hansard
-# SIGTERM starts the drain; an exec-form entry point is what gets it.
+# SIGTERM starts a graceful shutdown. The entry point must use the exec form to receive it.
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/local/bin/hansard"]
 CMD ["--help"]

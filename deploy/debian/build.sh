@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes a Debian package of a program that was built, and beside it the list of what that is made of: deploy/debian/build.sh PROGRAM FOLDER.
-# Prints the package's path.
+# Builds a Debian package and its SBOM from a compiled binary, and prints the package's path.
+# Usage: deploy/debian/build.sh PROGRAM FOLDER
 set -eu
 umask 022
 
@@ -13,7 +13,7 @@ root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT INT TERM
 chmod 755 "$root"
 
-# The packages of the libraries that the program was linked with.
+# Lists the packages that provide the binary's shared libraries.
 libraries() {
     ldd "$program" | sed -n 's/.*=> \(\/[^ ]*\) .*/\1/p' | while read -r library; do
         dpkg-query --search "$(realpath "$library")" 2>/dev/null || dpkg-query --search "$library"
@@ -25,12 +25,13 @@ install -D -m 644 -t "$root/lib/systemd/system" "$here"/*.service "$here"/*.time
 for settings in node router worker; do
     install -D -m 644 "$here/$settings.toml" "$root/etc/hansard/$settings.toml"
 done
-# What an operator needs who has no checkout: certificates, alerts with their pages, and dashboards.
+# For operators without a checkout: the certificate script, alerts, dashboards and the manual.
 install -D -m 755 -t "$root/usr/share/hansard" "$here/../k8s/make-secrets.sh"
 install -D -m 644 -t "$root/usr/share/hansard" "$here/../k8s/base/shared/alerts.yaml"
 install -D -m 644 -t "$root/usr/share/hansard/dashboards" "$here"/../k8s/components/monitoring/dashboards/*.json
-install -D -m 644 -t "$root/usr/share/doc/hansard" "$here"/../../docs/*.md
-install -D -m 644 -t "$root/usr/share/doc/hansard/runbook" "$here"/../../docs/runbook/*.md
+(cd "$here/../../docs" && find . -name '*.md' -o -name '*.svg' -o -name '*.png') | while read -r page; do
+    install -D -m 644 "$here/../../docs/$page" "$root/usr/share/doc/hansard/$page"
+done
 install -D -m 644 "$here/../../LICENSE" "$root/usr/share/doc/hansard/copyright"
 "$here/../sbom.py" >"$root/usr/share/doc/hansard/hansard.cdx.json"
 mkdir -p "$root/usr/share/bash-completion/completions" "$root/DEBIAN" "$folder"
@@ -47,9 +48,9 @@ Priority: optional
 Installed-Size: $(du -sk "$root" | cut -f 1)
 Depends: $(libraries), passwd
 Recommends: ca-certificates
-Description: company instant messaging whose audit log is the message store
- Nodes keep a record that is replicated over sites; routers hold people's connections. This package has both, and the
- commands of operators. See /etc/hansard.
+Description: self-hosted company chat with a complete audit log
+ Hansard stores every message in a replicated audit log. This package contains
+ the servers and the command-line tools. The configuration is in /etc/hansard.
 CONTROL
 package=$folder/hansard_${version}_$architecture.deb
 dpkg-deb --root-owner-group --build "$root" "$package" >/dev/null

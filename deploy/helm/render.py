@@ -116,7 +116,7 @@ def main(kubectl: str, *options: str) -> int:
     if "--check" in options:
         stale = [path for path in there | set(wanted) if not path.exists() or path.read_text(encoding="utf-8") != wanted.get(path)]
         for path in sorted(stale):
-            print(f"{path.relative_to(DEPLOY)} is stale: deploy/helm/render.py kubectl", file=sys.stderr)
+            print(f"{path.relative_to(DEPLOY)} is out of date: run deploy/helm/render.sh", file=sys.stderr)
         return int(bool(stale))
     for path in there - set(wanted):
         path.unlink()

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes the Helm chart's generated files anew, with the tools that render.py needs.
+# Installs the tools that render.py needs, and regenerates the Helm chart's files.
 set -eu
 
 here=$(cd "$(dirname "$0")/../k8s" && pwd)

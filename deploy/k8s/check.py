@@ -66,15 +66,15 @@ def check_pod(owner, spec, configs, accounts):
     if spec.get("enableServiceLinks") is not False:
         yield f"{name}: set enableServiceLinks to false, else Services look like HANSARD_ settings"
     if spec.get("automountServiceAccountToken") is not False:
-        yield f"{name}: no pod of ours needs a token of Kubernetes"
+        yield f"{name}: set automountServiceAccountToken to false"
     if spec["serviceAccountName"] not in accounts:
         yield f"{name}: there is no ServiceAccount {spec['serviceAccountName']}"
     # Workers can wait for a machine that has room.
     is_worker = owner["metadata"]["labels"]["app.kubernetes.io/component"] == "worker"
     if not is_worker and spec.get("priorityClassName") != spec["serviceAccountName"]:
-        yield f"{name}: give it its priority class, else a full machine may put it out first"
+        yield f"{name}: set its priority class, or it may be evicted first"
     if spec["terminationGracePeriodSeconds"] < 120:
-        yield f"{name}: a drain may take 120 s"
+        yield f"{name}: the termination grace period must allow 120 s"
     if not spec["securityContext"].get("runAsNonRoot"):
         yield f"{name}: must not run as root"
     for container in spec["containers"]:
@@ -85,17 +85,17 @@ def check_container(name, container, configs):
     """One container: its rights, its probes, its settings."""
     rights = container.get("securityContext", {})
     if rights.get("allowPrivilegeEscalation") is not False or rights.get("readOnlyRootFilesystem") is not True:
-        yield f"{name}: the container has more rights than it needs"
+        yield f"{name}: the container must disable privilege escalation and use a read-only root filesystem"
     if rights.get("capabilities", {}).get("drop") != ["ALL"]:
         yield f"{name}: drop all capabilities"
     if container["name"] in OTHERS:
         return
     for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
         if "grpc" not in container.get(probe, {}):
-            yield f"{name}: {probe} must ask the gRPC health service"
+            yield f"{name}: {probe} must use the gRPC health service"
     ports = {port["name"] for port in container["ports"]}
     if ports != PORTS[container["name"]]:
-        yield f"{name}: has the ports {sorted(ports)}"
+        yield f"{name}: has unexpected ports {sorted(ports)}"
     for source in container.get("envFrom", []):
         config = source["configMapRef"]["name"]
         if config not in configs:
@@ -141,7 +141,7 @@ def check_founding(documents):
     hosts = set(nodes(documents))
     seeds = settings["HANSARD_SEEDS"].split(",")
     if not hosts & set(seeds) or not are_elsewhere(documents, set(seeds) - hosts):
-        yield f"of the seeds {seeds} some are no pods of these StatefulSets"
+        yield f"some of the seeds {seeds} are not pods of these StatefulSets"
     if int(settings["HANSARD_BOOTSTRAP_EXPECT"]) != len(seeds):
         yield "HANSARD_BOOTSTRAP_EXPECT must be the number of seeds"
 
@@ -165,11 +165,11 @@ def check_office(documents):
     led = {service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name") for service in named(documents, "Service").values()}
     for pod, address in addresses.items():
         if pod not in led:
-            yield f"{pod}: no Service leads other offices to it"
+            yield f"{pod}: no Service exposes it to other offices"
         for config in configs:
             is_server = "HANSARD_SEEDS" in config or "HANSARD_AUDIENCE" in config
             if is_server and f"{address}={pod}.hansard-node:7400" not in config.get("HANSARD_REACH", "").split(","):
-                yield f"{pod}: HANSARD_REACH of nodes and routers needs a line that leads to it"
+                yield f"{pod}: HANSARD_REACH of nodes and routers needs an entry for it"
     waits = next(int(config.get("HANSARD_DRAIN_WAIT_S", 0)) for config in configs if "HANSARD_SEEDS" in config)
     for owner, spec in pods(documents):
         name = owner["metadata"]["name"]
@@ -217,7 +217,7 @@ def check_network(documents):
         labels, name = owner["spec"]["template"]["metadata"]["labels"], owner["metadata"]["name"]
         for what, (place, port) in NAMES.items():
             if not reaches(policies, labels, place, port):
-                yield f"{name}: no NetworkPolicy lets it ask {what}"
+                yield f"{name}: no NetworkPolicy lets it query {what}"
         for what, (place, port) in FORBIDDEN.items():
             if reaches(policies, labels, place, port):
                 yield f"{name}: a NetworkPolicy lets it reach {what}"
@@ -230,7 +230,7 @@ def check_service(documents):
     for port in named(documents, "Service")["hansard-router"]["spec"]["ports"]:
         plain = port["appProtocol"] in ("kubernetes.io/h2c", "kubernetes.io/ws")
         if tls != {not plain} or (port["port"] in (443, 8443)) == plain:
-            yield f"Service hansard-router: port {port['port']} ({port['appProtocol']}) is not what routers speak"
+            yield f"Service hansard-router: port {port['port']} ({port['appProtocol']}) does not match the routers' protocol"
 
 
 def check_entries(documents):
@@ -243,7 +243,7 @@ def check_entries(documents):
         led += [{"name": service["name"], "port": service["port"]["name"]} for service in services]
     for backend in led:
         if backend["name"] != "hansard-router" or backend["port"] not in there:
-            yield f"{backend['name']} has no port {backend['port']}, to which people are led"
+            yield f"{backend['name']} has no port {backend['port']}, which a route refers to"
 
 
 def check_outside(documents):
@@ -260,10 +260,10 @@ def check_outside(documents):
         if https and not reaches(policies, labels, *BUCKET):
             yield f"{name}: no NetworkPolicy lets it reach its identity provider or its bucket"
         if said.get("HANSARD_LDAP_URLS") and not reaches(policies, labels, *DIRECTORY):
-            yield f"{name}: no NetworkPolicy lets it reach the company's directory"
+            yield f"{name}: no NetworkPolicy lets it reach the LDAP server"
         wanted = {volume["secret"]["secretName"] for volume in spec["volumes"] if not volume.get("secret", {"optional": True}).get("optional")}
         if ("hansard-jwks" in wanted) != said.get("HANSARD_JWKS", "").startswith("/etc/hansard/jwks/"):
-            yield f"{name}: it needs the Secret hansard-jwks if HANSARD_JWKS is there, and only then"
+            yield f"{name}: mount the Secret hansard-jwks if and only if HANSARD_JWKS points to it"
 
 
 def check_certificates(documents):
@@ -271,10 +271,10 @@ def check_certificates(documents):
     for name, certificate in named(documents, "Certificate").items():
         spec = certificate["spec"]
         if spec.get("isCA") and spec["privateKey"].get("rotationPolicy") != "Never":
-            yield f"Certificate {name}: an authority needs rotationPolicy Never, else its renewal parts nodes and routers"
+            yield f"Certificate {name}: a CA needs rotationPolicy Never, or its renewal disconnects nodes and routers"
         roles = [dns for dns in spec.get("dnsNames", []) if not dns.endswith(".office.hansard.internal")]
         if not spec.get("isCA") and roles != [f"{name.split('-')[1]}.hansard.internal"]:
-            yield f"Certificate {name}: has the names {spec['dnsNames']}"
+            yield f"Certificate {name}: has unexpected DNS names {spec['dnsNames']}"
 
 
 def check_restore(documents):
@@ -288,24 +288,24 @@ def check_restore(documents):
         claims = {volume["name"]: volume.get("persistentVolumeClaim", {}).get("claimName") for volume in spec["volumes"]}
         for claim in filter(None, claims.values()):
             if claim not in named(documents, "PersistentVolumeClaim"):
-                yield f"Job {name}: nothing makes its claim {claim}"
+                yield f"Job {name}: no manifest defines its claim {claim}"
         owners = [owner for set_name, owner in sets if re.fullmatch(rf"{set_name}-\d+", node)]
         if not owners or claims["data"] != f"data-{node}":
-            yield f"Job {name}: {node} with the claim {claims['data']} is no pod of these StatefulSets"
+            yield f"Job {name}: {node} with the claim {claims['data']} is not a pod of these StatefulSets"
             continue
         own = owners[0]["spec"]["template"]["spec"]
         settings = {variable["name"]: variable.get("value") for variable in own["containers"][0]["env"]}
         for variable in told.keys() - {"HANSARD_NAME"}:
             if told[variable] != settings.get(variable):
-                yield f"Job {name}: {variable} is not what {node} has"
+                yield f"Job {name}: {variable} differs from that of {node}"
         configs = named(documents, "ConfigMap").values()
         seeds = next(config["data"]["HANSARD_SEEDS"] for config in configs if "HANSARD_SEEDS" in config["data"])
         if told["HANSARD_ADVERTISE"].replace("$(HANSARD_NAME)", node) not in seeds.split(","):
-            yield f"Job {name}: {node} is no seed, so the others would found an empty cluster without it"
+            yield f"Job {name}: {node} is not a seed, so the others would bootstrap an empty cluster without it"
         if {"name": "data", "mountPath": "/var/lib/hansard"} not in container["volumeMounts"]:
-            yield f"Job {name}: the disk is not where {node} has it"
+            yield f"Job {name}: the data mount differs from that of {node}"
         if spec["securityContext"] != own["securityContext"] or container["securityContext"] != own["containers"][0]["securityContext"]:
-            yield f"Job {name}: it writes as another user than {node}, or has more rights"
+            yield f"Job {name}: its user or privileges differ from those of {node}"
         labels = template["metadata"]["labels"]
         if "--store" in " ".join(container["args"]) and not reaches(policies, labels, *BUCKET):
             yield f"Job {name}: no NetworkPolicy lets it reach a bucket"
@@ -318,7 +318,7 @@ def check_monitors(documents):
     for name, monitor in named(documents, "PodMonitor").items():
         for owner, spec in pods(documents):
             if not selects(monitor["spec"]["selector"], owner["spec"]["template"]["metadata"]["labels"]):
-                yield f"PodMonitor {name}: does not take the pods of {owner['metadata']['name']}"
+                yield f"PodMonitor {name}: does not select the pods of {owner['metadata']['name']}"
             offered = {port["name"] for port in spec["containers"][0].get("ports", [])}
             if offered and not {endpoint["port"] for endpoint in monitor["spec"]["podMetricsEndpoints"]} <= offered:
                 yield f"PodMonitor {name}: scrapes a port that {owner['metadata']['name']} does not have"
@@ -342,7 +342,7 @@ def check(documents):
     yield from check_restore(documents)
     rolling = [s for s in named(documents, "StatefulSet").values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
     if len(named(documents, "StatefulSet")) > 1 and rolling:
-        yield "several StatefulSets must not roll by themselves: they would all roll at once"
+        yield "several StatefulSets must use OnDelete, or they would all update at once"
     policies = named(documents, "NetworkPolicy")
     if policies.get("default-deny", {}).get("spec", {}).get("podSelector") != {}:
         yield "there must be a NetworkPolicy default-deny for all pods"
@@ -352,7 +352,7 @@ def check(documents):
     # Without it a drain takes nodes that are not ready whatever the budget, and their votes with them.
     budget = named(documents, "PodDisruptionBudget").get("hansard-node", {}).get("spec", {})
     if budget.get("unhealthyPodEvictionPolicy") != "IfHealthyBudget":
-        yield "the PodDisruptionBudget hansard-node must hold for nodes that are not ready: they vote"
+        yield "the PodDisruptionBudget hansard-node must cover nodes that are not ready, because they still vote"
 
 
 def main(paths):

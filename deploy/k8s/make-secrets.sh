@@ -1,18 +1,19 @@
 #!/bin/sh
-# Makes what the pods need as Secrets, for a first cluster: a private certificate authority, certificates for nodes,
-# routers and workers (told apart by their DNS name), and a self-signed one for clients. Keep ca.key off the cluster. With cert-manager or a
-# company's authority, issue the same names there; see docs/kubernetes.md.
+# Creates a private certificate authority (CA), certificates for nodes, routers and workers, a self-signed public
+# certificate, and Kubernetes Secrets for them. Keep ca.key off the cluster. A certificate's DNS name determines its
+# role, so use the same names with cert-manager or your own CA. See docs/operate/certificates.md.
 #
-#   deploy/k8s/make-secrets.sh FOLDER PUBLIC_NAME             writes certificates and secrets.yaml into FOLDER
-#   deploy/k8s/make-secrets.sh FOLDER JWKS_FILE PUBLIC_NAME   also the Secret with the keys that sign tokens, where routers read them from a file
+#   deploy/k8s/make-secrets.sh FOLDER PUBLIC_NAME             writes the certificates and secrets.yaml to FOLDER
+#   deploy/k8s/make-secrets.sh FOLDER JWKS_FILE PUBLIC_NAME   also adds a Secret with the keys that verify tokens
 #   kubectl apply -f FOLDER/secrets.yaml
 #
-# With `--offices boston,denver` before FOLDER, each office gets certificates that name it, and its own secrets.yaml and
-# internal.yaml, in FOLDER/OFFICE. A process with one of those starts only if its `site` is that office. The certificate for
-# clients then has the names OFFICE.PUBLIC_NAME, too.
+# With `--offices boston,denver` before FOLDER, each office gets its own certificates, secrets.yaml and internal.yaml in
+# FOLDER/OFFICE. A process with such a certificate starts only if its `site` is that office. The public certificate then
+# also covers OFFICE.PUBLIC_NAME.
 #
-# Run again on the same folder, it renews all certificates and keeps the authority. FOLDER/internal.yaml has those of nodes, routers and
-# workers alone: apply that one where clients see another certificate than the self-signed one, or where `jwks.json` has changed.
+# To renew all certificates with the same CA, run the script again on the same folder. FOLDER/internal.yaml contains
+# only the node, router and worker Secrets. Apply it instead of secrets.yaml if you have replaced the public certificate
+# or `jwks.json`.
 set -eu
 umask 077
 
@@ -22,7 +23,7 @@ if [ "${1:-}" = --offices ] && [ $# -ge 2 ]; then
     offices=$(echo "$2" | tr , ' ')
     for office in ${offices:-,}; do
         case $office in
-        *[!a-z0-9-]* | -* | *-) echo "$0: \"$office\" is no office: name each by small letters, digits and hyphens" >&2 && exit 2 ;;
+        *[!a-z0-9-]* | -* | *-) echo "$0: invalid office name \"$office\": use lower-case letters, digits and hyphens" >&2 && exit 2 ;;
         esac
     done
     shift 2
@@ -35,15 +36,15 @@ case $# in
 *) echo "usage: $0 [--offices NAME,...] FOLDER [JWKS_FILE] PUBLIC_NAME" >&2 && exit 2 ;;
 esac
 folder=$1
-[ -z "$jwks" ] || [ -f "$jwks" ] || { echo "$0: there is no $jwks" >&2 && exit 1; }
+[ -z "$jwks" ] || [ -f "$jwks" ] || { echo "$0: JWKS file not found: $jwks" >&2 && exit 1; }
 mkdir -p "$folder"
 
 days=365
 authority_days=3650
 
 if [ ! -f "$folder/ca.key" ]; then
-    # Certificates of another authority would be refused by all processes that still have one of this.
-    [ ! -f "$folder/ca.crt" ] || { echo "$0: $folder has ca.crt without its ca.key: put that back, or take an empty folder" >&2 && exit 1; }
+    # Running processes would reject certificates from a new CA.
+    [ ! -f "$folder/ca.crt" ] || { echo "$0: $folder has ca.crt but no ca.key: restore the key, or use an empty folder to create a new CA" >&2 && exit 1; }
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days $authority_days \
         -subj "/CN=Hansard cluster authority" -keyout "$folder/ca.key" -out "$folder/ca.crt" \
         -addext "basicConstraints=critical,CA:TRUE,pathlen:0" -addext "keyUsage=critical,keyCertSign,cRLSign" 2>/dev/null
@@ -80,17 +81,17 @@ YAML
 }
 
 trusted=
-[ ! -f "$folder/public.crt" ] || trusted="; it is a new one: whoever trusted the one before needs it"
+[ ! -f "$folder/public.crt" ] || trusted="; it replaces the previous self-signed certificate"
 names=DNS:$public
 for each in $offices; do
     names=$names,DNS:$each.$public
 done
-# Said to be no authority: OpenSSL's own settings say that it is one, and clients then refuse it as a server's.
+# OpenSSL defaults to CA:TRUE, which clients reject in a server certificate.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days $days -subj "/CN=$public" \
     -addext "basicConstraints=critical,CA:FALSE" -addext "subjectAltName=$names" \
     -addext "keyUsage=critical,digitalSignature" -addext "extendedKeyUsage=serverAuth" -keyout "$folder/public.key" -out "$folder/public.crt" 2>/dev/null
 
-# Makes the certificates and Secrets of an office, or of the whole cluster if none is named.
+# Creates the certificates and Secrets of an office, or of the whole cluster if the argument is empty.
 secrets() {
     office=$1
     into=$folder${office:+/$office}
@@ -126,4 +127,4 @@ YAML
 for each in $offices; do
     secrets "$each"
 done
-echo "clients trust $folder/public.crt (hansard --ca)$trusted"
+echo "if you use the self-signed certificate, clients must trust $folder/public.crt (hansard --ca)$trusted"

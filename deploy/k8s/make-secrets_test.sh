@@ -19,7 +19,7 @@ make_secrets() {
 make_secrets || fail "$(cat "$scratch/said")"
 cp -r "$scratch/made" "$scratch/before"
 make_secrets || fail "it does not run again: $(cat "$scratch/said")"
-grep -q "whoever trusted the one before" "$scratch/told" || fail "it does not say that clients have to trust another certificate"
+grep -q "replaces the previous self-signed certificate" "$scratch/told" || fail "it does not say that clients have to trust another certificate"
 for role in node router worker; do
     cmp -s "$scratch/before/$role.crt" "$scratch/made/$role.crt" && fail "the certificate of $role is not renewed"
     openssl verify -CAfile "$scratch/before/ca.crt" "$scratch/made/$role.crt" >/dev/null || fail "a new $role is refused by those of before"

@@ -1,16 +1,17 @@
-# Makes the first node of a new cluster from the disks that are left of one that has lost its quorum, before the StatefulSet starts it:
-# docs/kubernetes.md#recover has the steps. Lines that are switched off begin with # and no space: `key` for a cluster that seals what it stores.
+# Creates the first node of a new cluster from the surviving disks of a cluster that has lost its quorum. Run it before
+# the StatefulSet starts; see docs/operate/recover.md. Optional lines are commented out without a space. For encryption
+# at rest, uncomment the three lines that mention the key.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  # The StatefulSet takes over what has the name of its pod's claim: data-hansard-node-a-0 in three zones. That pod must be one of HANSARD_SEEDS,
-  # and run where the disks are that are left.
+  # Must match the pod's claim name, so that the StatefulSet adopts it: data-hansard-node-a-0 in three zones. The pod
+  # must be in HANSARD_SEEDS, and must run where the surviving disks are.
   name: data-hansard-node-0
   namespace: hansard
   labels:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: node
-# As your overlay has it.
+# Must match the volume claim template in your overlay.
 spec:
   accessModes: [ReadWriteOncePod]
   #storageClassName: fast-ssd
@@ -18,7 +19,7 @@ spec:
     requests:
       storage: 50Gi
 ---
-# A disk that is left. For each further one add the same under another name: this claim, the directory among `args`, a mount and a volume.
+# A surviving disk. For each additional disk, add a claim like this one, a directory in `args`, a mount and a volume.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -28,7 +29,7 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 spec:
-  # `kubectl get pv` has the volume's name, class and size.
+  # `kubectl get pv` shows the volume's name, class and size.
   volumeName: VOLUME
   accessModes: [ReadWriteOncePod]
   #storageClassName: fast-ssd
@@ -45,8 +46,8 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 spec:
-  # What fails is for a person to look at. A pod that was only in the way, as when its machine is drained, is followed by another one,
-  # which begins anew.
+  # A failure needs an operator's attention, so it is not retried. A pod that is disrupted, for example by a drain, is
+  # replaced and starts from the beginning.
   backoffLimit: 0
   podFailurePolicy:
     rules:
@@ -75,11 +76,12 @@ spec:
         - name: recover
           image: hansard:0.3.0
           imagePullPolicy: IfNotPresent
-          # The two operators who decided on it: as it stands it is refused, since the record names them for ever. At first it says what will be
-          # missing, and a word; with --accept=WORD it acts.
+          # Replace each NAME with one of the two responsible operators, whom the audit log records permanently. The
+          # first run only reports what would be lost, and prints a confirmation code. To recover, run the Job again
+          # with --accept=CODE.
           args: [recover, /left/data, --by=NAME, --by=NAME]
           env:
-            # The pod whose disk it makes, and its settings.
+            # The name and settings of the pod that will use the volume.
             - {name: HANSARD_NAME, value: hansard-node-0}
             - {name: HANSARD_SITE, value: main}
             - {name: HANSARD_ADVERTISE, value: $(HANSARD_NAME).hansard-node:7400}

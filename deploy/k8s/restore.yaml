@@ -1,15 +1,16 @@
-# Makes the first node of a new cluster from a backup, before the StatefulSet starts it: docs/kubernetes.md#restore has the steps. Lines that
-# are switched off begin with # and no space: `key` for a cluster that seals what it stores.
+# Creates the first node of a new cluster from a backup. Run it before the StatefulSet starts; see
+# docs/operate/restore-kubernetes.md. Optional lines are commented out without a space. For encryption at rest,
+# uncomment the three lines that mention the key.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  # The StatefulSet takes over what has the name of its pod's claim: data-hansard-node-a-0 in three zones.
+  # Must match the pod's claim name, so that the StatefulSet adopts it: data-hansard-node-a-0 in three zones.
   name: data-hansard-node-0
   namespace: hansard
   labels:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: node
-# As your overlay has it.
+# Must match the volume claim template in your overlay.
 spec:
   accessModes: [ReadWriteOncePod]
   #storageClassName: fast-ssd
@@ -26,8 +27,8 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 spec:
-  # What fails is for a person to look at. A pod that was only in the way, as when its machine is drained, is followed by another one,
-  # which begins anew.
+  # A failure needs an operator's attention, so it is not retried. A pod that is disrupted, for example by a drain, is
+  # replaced and starts from the beginning.
   backoffLimit: 0
   podFailurePolicy:
     rules:
@@ -44,7 +45,7 @@ spec:
       restartPolicy: Never
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # The disk comes to be where this runs: it has to be where your overlay places the pod, in three zones in that of the pod.
+      # The volume is provisioned where this Job runs. Select the zone in which your overlay places the node's pod.
       #nodeSelector: {topology.kubernetes.io/zone: zone-a}
       securityContext:
         runAsNonRoot: true
@@ -58,10 +59,11 @@ spec:
         - name: restore
           image: hansard:0.3.0
           imagePullPolicy: IfNotPresent
-          # Where the backups are, and the two operators who decided on it. As it stands it is refused: the record names them for ever.
+          # Set the backup store. Replace each NAME with one of the two responsible operators, whom the audit log
+          # records permanently. The placeholders are rejected.
           args: [backup, restore, "--store=s3://hansard-backup?region=us-east-1", --by=NAME, --by=NAME]
           env:
-            # The pod whose disk it makes, and its settings.
+            # The name and settings of the pod that will use the volume.
             - {name: HANSARD_NAME, value: hansard-node-0}
             - {name: HANSARD_SITE, value: main}
             - {name: HANSARD_ADVERTISE, value: $(HANSARD_NAME).hansard-node:7400}
@@ -84,8 +86,8 @@ spec:
         - {name: data, persistentVolumeClaim: {claimName: data-hansard-node-0}}
         #- {name: key, secret: {secretName: hansard-cluster-key, defaultMode: 0440}}
 ---
-# It reaches the bucket wherever that is, in the cluster as well, and at any port; with `components/backup` installed or without. The cloud's
-# metadata service has names alone for it.
+# Lets the Job reach a bucket at any address and port, inside or outside the cluster, even without `components/backup`.
+# Only DNS queries may go to the cloud metadata address.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,14 +1,14 @@
 #!/bin/sh
-# Replaces the node pods one at a time, as `overlays/three-zone` needs after `kubectl apply -k` (its StatefulSets wait to be
-# told). Pods that are sick go first: the change may be what mends them. Then the next one goes only when all are ready, and have
-# been for a while: the same bar as a rolling update's.
+# Replaces outdated node pods one at a time. Run it after `kubectl apply -k` with `overlays/three-zone`, whose
+# StatefulSets use the OnDelete strategy. Unhealthy pods are replaced first, because the change may fix them. Each
+# further pod is replaced only after all pods have been ready for the settle time, as in a rolling update.
 #
 #   deploy/k8s/roll.sh [--namespace hansard] [--settle 15] [--patience 60]
 set -eu
 
 namespace=hansard
 settle=15
-# How long a pod may be getting ready, such as after a restart, until it counts as sick.
+# Seconds to wait for a pod to become ready before treating it as unhealthy.
 patience=60
 selector=app.kubernetes.io/name=hansard,app.kubernetes.io/component=node
 
@@ -29,7 +29,7 @@ pods() {
     k get pods --selector "$selector" --output 'jsonpath={.items[*].metadata.name}'
 }
 
-# Whether all become ready within so many seconds.
+# Succeeds if all pods become ready within the given number of seconds.
 all_ready() {
     k wait pod --selector "$selector" --for=condition=Ready --timeout="${1}s"
 }
@@ -37,9 +37,9 @@ all_ready() {
 wait_ready() {
     all_ready 900 && return
     for pod in $(pods); do
-        is_ready "$pod" || echo "$0: $pod runs what it should and does not get ready: kubectl --namespace $namespace logs $pod" >&2
+        is_ready "$pod" || echo "$0: $pod did not become ready; check its log: kubectl --namespace $namespace logs $pod" >&2
     done
-    echo "$0: nothing more is replaced; mend it, apply that, and run this again" >&2
+    echo "$0: rollout stopped; apply a fix, then run this script again" >&2
     exit 1
 }
 
@@ -47,7 +47,7 @@ is_ready() {
     [ "$(k get pod "$1" --output 'jsonpath={.status.conditions[?(@.type=="Ready")].status}')" = True ]
 }
 
-# The revision that a pod should have, by the StatefulSet that owns it.
+# Prints the target revision of the pod's StatefulSet.
 wanted() {
     owner=$(k get pod "$1" --output 'jsonpath={.metadata.ownerReferences[0].name}')
     k get statefulset "$owner" --output 'jsonpath={.status.updateRevision}'
@@ -61,7 +61,7 @@ is_new() {
     [ "$(has "$1")" = "$(wanted "$1")" ]
 }
 
-# Returns when there is a new pod by this name.
+# Deletes a pod and waits until its replacement exists.
 replace() {
     before=$(k get pod "$1" --output 'jsonpath={.metadata.uid}')
     k delete pod "$1" --wait=true
@@ -71,7 +71,7 @@ replace() {
 }
 
 if ! all_ready "$patience"; then
-    # They serve nobody as they are, and may be waiting for each other: none waits until another one is ready.
+    # Unhealthy pods may depend on each other, so replace them all without waiting for readiness.
     for pod in $(pods); do
         if ! is_ready "$pod" && ! is_new "$pod"; then
             echo "$pod: not ready, replacing it first"

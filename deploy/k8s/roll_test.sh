@@ -69,7 +69,7 @@ begin "old 1 ready" "old 1 ready" "old 1 sick" starting
 roll && replaced "hansard-node-c-0 hansard-node-a-0 hansard-node-b-0 " || fail "a sick pod does not go first"
 
 begin "old 1 ready" "new 1 sick" "old 1 ready" starting
-! roll && replaced "" && grep -q "hansard-node-b-0 runs what it should" "$state/log" || fail "it goes on with a change that makes pods sick"
+! roll && replaced "" && grep -q "hansard-node-b-0 did not become ready" "$state/log" || fail "it goes on with a change that makes pods sick"
 
 begin "old 1 ready" "old 1 ready" "old 1 ready" sick
 ! roll && replaced "hansard-node-a-0 " || fail "it does not stop at the first pod that a change makes sick"

@@ -7,7 +7,7 @@ fail() {
 }
 
 get_tool() {
-    "${here%/deploy/*}/scripts/tools.sh" "$1" || fail "there is no $1"
+    "${here%/deploy/*}/scripts/tools.sh" "$1" || fail "cannot install $1"
 }
 
 install_tools() {

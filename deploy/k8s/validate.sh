@@ -45,7 +45,7 @@ YAML
 }
 
 check_schemas() { # files
-    "$venv/bin/python" "$here/schemas.py" "$KUBERNETES" "$@" || fail "this is not valid for all of Kubernetes $KUBERNETES"
+    "$venv/bin/python" "$here/schemas.py" "$KUBERNETES" "$@" || fail "schema validation failed for Kubernetes $KUBERNETES"
 }
 
 install_tools
@@ -70,7 +70,7 @@ for job in restore recover; do
 done
 
 # The Helm chart installs what the base does, and each value counts.
-"$venv/bin/python" "$here/../helm/render.py" "$kubectl" --check || fail "the Helm chart is not of these manifests"
+"$venv/bin/python" "$here/../helm/render.py" "$kubectl" --check || fail "the Helm chart is out of date: run deploy/helm/render.sh"
 chart() { # values
     "$helm" template hansard "$here/../helm/hansard" --namespace hansard --set "$1"
 }
@@ -95,11 +95,11 @@ for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/a
 done
 for refused in antivirus.scanner=mcafee routers.replcas=3 "${own}_ISUER=a" "${own}_WS_LISTEN=a:1" "${own}_LDAP_PASSWORD=a" nodes.settings.HANSARD_DATA=/a gateway.host=a; do
     if chart "$refused" >"$scratch/refused" 2>&1 || ! grep -q "$(echo "${refused%%=*}" | sed 's/.*\.//;s/host/className/')" "$scratch/refused"; then
-        fail "the Helm chart does not refuse $refused by its name"
+        fail "the Helm chart must reject $refused with an error that names the value"
     fi
 done
 check_schemas "$scratch"/*.yaml
-"$venv/bin/python" "$here/check.py" "$scratch"/*.yaml || fail "the manifests break a rule of ours"
+"$venv/bin/python" "$here/check.py" "$scratch"/*.yaml || fail "the manifests failed check.py"
 
 # All alerts lead to where an operator keeps their pages, by the component as by the chart.
 pages=https://wiki.example.com/chat
@@ -114,7 +114,7 @@ YAML
 "$helm" template hansard "$here/../helm/hansard" --set "monitoring=true,runbookUrl=$pages" >"$scratch/linked-helm" || fail "the Helm chart can't be built"
 alerts=$(grep -c 'alert: ' "$here/base/shared/alerts.yaml")
 for linked in "$scratch/linked" "$scratch/linked-helm"; do
-    [ "$(grep -c "runbook_url: $pages/Hansard[A-Za-z]*\.md\$" "$linked")" = "$alerts" ] || fail "not all alerts lead to where their pages are kept"
+    [ "$(grep -c "runbook_url: $pages/Hansard[A-Za-z]*\.md\$" "$linked")" = "$alerts" ] || fail "some alerts do not use the configured runbook URL"
 done
 
 # The validator must be able to fail.
@@ -154,19 +154,19 @@ refuses overlay-dev 's,HANSARD_AUDIENCE: .*,HANSARD_LDAP_URLS: ldaps://a,'
 "$promtool" test rules "$here"/base/shared/alerts*.test.yaml >"$scratch/rules" 2>&1 || fail "alert rules: $(cat "$scratch/rules")"
 
 "$here/../monitoring/render.py" --check || fail "the dashboards or the rules of components/monitoring are stale"
-"$here/../monitoring/check_schema.sh" "$here"/components/monitoring/dashboards/*.json || fail "Grafana would not take a dashboard"
+"$here/../monitoring/check_schema.sh" "$here"/components/monitoring/dashboards/*.json || fail "a dashboard does not match Grafana's schema"
 
 for script in "$here"/*.sh; do
     sh -n "$script" || fail "$script has a syntax error"
 done
-"$here/roll_test.sh" || fail "roll.sh does not keep its word"
+"$here/roll_test.sh" || fail "the tests of roll.sh failed"
 "$here/make-secrets_test.sh" || fail "make-secrets.sh does not renew certificates as the runbook says"
 echo '{"keys":[]}' >"$scratch/jwks.json"
 "$here/make-secrets.sh" "$scratch/secrets" "$scratch/jwks.json" hansard.example.com >/dev/null || fail "make-secrets.sh failed"
 openssl verify -CAfile "$scratch/secrets/ca.crt" "$scratch/secrets/node.crt" "$scratch/secrets/router.crt" >/dev/null ||
     fail "make-secrets.sh makes certificates that do not verify"
 openssl x509 -in "$scratch/secrets/public.crt" -noout -ext basicConstraints | grep -q CA:FALSE ||
-    fail "make-secrets.sh makes a certificate for clients that is an authority's: they refuse it"
+    fail "make-secrets.sh creates a public certificate without CA:FALSE, which clients reject"
 check_schemas "$scratch/secrets/secrets.yaml"
 "$venv/bin/hadolint" "$here/../Dockerfile" || fail "deploy/Dockerfile is not lint-clean"
 echo "deploy: $count manifests valid for Kubernetes $KUBERNETES; alert rules tested; Dockerfile lint-clean"

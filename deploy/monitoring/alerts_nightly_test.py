@@ -202,7 +202,7 @@ def neighbours(company: Company) -> None:
     offices.start("clamd")
     # The account that is stopped is the directory's own.
     alerts = "SignaturesOld LeaversHeld AccountStopped"
-    company.expect("four days, and five are gone", alerts, SignaturesOld="4d", LeaversHeld="5 people")
+    company.expect("four days, and five are gone", alerts, SignaturesOld="4d", LeaversHeld="5 users")
 
 
 def backups(company: Company) -> None:

@@ -58,26 +58,26 @@ def by_name(metric: str) -> str:
 OVERVIEW = Dashboard(
     uid="hansard",
     title="Hansard",
-    told="Whether people can talk, and what will need a hand next.",
+    told="Service health, traffic and early warnings.",
     rows={
-        "Now": [
+        "Status": [
             Panel(
-                "Nodes that nobody hears",
+                "Unreachable nodes",
                 {"": "count(max by (node, id, site) (hansard_node_hears) == 0) or vector(0)"},
                 stat=True,
                 thresholds=(1, 2),
                 width=4,
             ),
             Panel(
-                "Shards without leader",
+                "Shards without a leader",
                 {"": "max(hansard_node_shards) - max(hansard_node_known_leaders)"},
                 stat=True,
                 thresholds=(1, 1),
                 width=4,
             ),
-            Panel("People's sessions", {"": "sum(hansard_router_sessions)"}, stat=True, width=4),
+            Panel("Open sessions", {"": "sum(hansard_router_sessions)"}, stat=True, width=4),
             Panel(
-                "First certificate ends in",
+                "Next certificate expiry",
                 {"": "min(hansard_certificate_left_seconds)"},
                 unit="s",
                 stat=True,
@@ -85,7 +85,7 @@ OVERVIEW = Dashboard(
                 width=4,
             ),
             Panel(
-                "Least room on a disk",
+                "Lowest free disk space",
                 {"": "min(hansard_node_disk_free_bytes / hansard_node_disk_bytes)"},
                 unit="percentunit",
                 stat=True,
@@ -94,21 +94,21 @@ OVERVIEW = Dashboard(
             ),
             Panel("Releases", {"{{version}}": "count by (version) (hansard_build_info)"}, stat=True, width=4),
         ],
-        "People": [
+        "Traffic": [
             Panel(
-                "Messages and other commands a second",
+                "Messages and other commands per second",
                 {NAMED: f"rate(hansard_node_proposals_total[{RATE}]) {WHO}"},
                 unit="ops",
-                told="Committed, by the node that led them.",
+                told="Committed commands, by leader node.",
             ),
             Panel(
-                "Time until a node's answer, 99 of 100",
+                "Router-to-node latency (p99)",
                 {NAMED: quantiles("hansard_router_upstream_seconds", EACH)},
                 unit="s",
-                told="By the router that asked. An ack takes this, and the way to the client.",
+                told="Measured at each router. Excludes the network between the router and the client.",
             ),
             Panel(
-                "Refused",
+                "Refused requests",
                 {
                     "{{reason}}": f"sum by (reason) (rate(hansard_node_refusals_total[{RATE}]))",
                     "{{reason}} (router)": f"sum by (reason) (rate(hansard_router_refusals_total[{RATE}]))",
@@ -118,15 +118,15 @@ OVERVIEW = Dashboard(
             ),
         ],
         "Shards": [
-            Panel("Led by each node", {NAMED: by_name("hansard_node_leaders")}),
+            Panel("Leaders per node", {NAMED: by_name("hansard_node_leaders")}),
             Panel(
-                "Entries that the slowest replica lacks",
+                "Replication lag (entries)",
                 {"shard {{name}}": f"max by (shard) (hansard_node_shard_replication_lag_entries) {OF_SHARD}"},
             ),
             Panel(
                 "Elections",
                 {"shard {{name}}": f"max by (shard) (changes(hansard_node_shard_term[5m])) {OF_SHARD}"},
-                told="New terms within five minutes. A few at a restart are well.",
+                told="New Raft terms in five minutes. A few are normal during a restart.",
             ),
         ],
     },
@@ -135,10 +135,10 @@ OVERVIEW = Dashboard(
 NODES = Dashboard(
     uid="hansard-nodes",
     title="Hansard: nodes and disks",
-    told="Where the time of a message goes, and who fills the disks.",
+    told="Write latency, disk usage and process resources.",
     rows={
-        "Time, 99 of 100": [
-            Panel("Sync of the log", {NAMED: quantiles("hansard_node_fsync_seconds", EACH)}, unit="s"),
+        "Latency (p99)": [
+            Panel("Log fsync", {NAMED: quantiles("hansard_node_fsync_seconds", EACH)}, unit="s"),
             Panel(
                 "Commit",
                 {NAMED: quantiles("hansard_node_commit_seconds", EACH)},
@@ -148,15 +148,15 @@ NODES = Dashboard(
             Panel("Apply", {NAMED: quantiles("hansard_node_apply_seconds", EACH)}, unit="s"),
         ],
         "Disks": [
-            Panel("Free", {NAMED: by_name("hansard_node_disk_free_bytes")}, unit="bytes"),
+            Panel("Free space", {NAMED: by_name("hansard_node_disk_free_bytes")}, unit="bytes"),
             Panel(
-                "Taken by shards",
+                "Shard size",
                 {"shard {{name}}": f"max by (shard) (hansard_node_shard_bytes) {OF_SHARD}"},
                 unit="bytes",
-                told="On each of its replicas; estimated from its entries and what those weigh.",
+                told="Size per replica, estimated from the number and size of entries.",
             ),
             Panel(
-                "Log and state",
+                "Raft log and database size",
                 {
                     f"{NAMED} log": by_name("hansard_node_log_bytes"),
                     f"{NAMED} state": by_name("hansard_node_state_bytes"),
@@ -164,21 +164,21 @@ NODES = Dashboard(
                 unit="bytes",
             ),
         ],
-        "Work": [
+        "Resources": [
             Panel("CPU", {NAMED: f"rate(process_cpu_seconds_total[{RATE}]) {WHO}"}, unit="percentunit"),
             Panel("Memory", {NAMED: by_name("process_resident_memory_bytes")}, unit="bytes"),
             Panel(
-                "Descriptors in use",
+                "File descriptor usage",
                 {NAMED: by_name("process_open_fds / process_max_fds")},
                 unit="percentunit",
             ),
-            Panel("Operations that wait for the log", {NAMED: by_name("hansard_node_log_queue_depth")}),
+            Panel("Log queue depth", {NAMED: by_name("hansard_node_log_queue_depth")}),
             Panel(
-                "Written to the log",
+                "Log write throughput",
                 {NAMED: f"rate(hansard_node_log_written_bytes_total[{RATE}]) {WHO}"},
                 unit="Bps",
             ),
-            Panel("Clock ahead of the others'", {NAMED: by_name("hansard_node_clock_ahead_seconds")}, unit="s"),
+            Panel("Clock offset from the median", {NAMED: by_name("hansard_node_clock_ahead_seconds")}, unit="s"),
         ],
     },
 )
@@ -186,36 +186,36 @@ NODES = Dashboard(
 OFFICES = Dashboard(
     uid="hansard-offices",
     title="Hansard: offices",
-    told="Which office is slow, and whether it is the way there.",
+    told="Sessions and latency per office, and the network between offices.",
     rows={
         "By office": [
             Panel("Sessions", {"{{site}}": by_site("hansard_router_sessions")}),
             Panel(
-                "Time until a node's answer, 99 of 100",
+                "Router-to-node latency (p99)",
                 {"{{site}}": quantiles("hansard_router_upstream_seconds", "site")},
                 unit="s",
             ),
             Panel(
-                "Round trip between offices",
+                "Round-trip time between offices",
                 {"{{from}} to {{to}}": "min by (from, to) (hansard_node_round_trip_seconds)"},
                 unit="s",
             ),
         ],
         "Routers": [
             Panel(
-                "Frames to clients a second",
+                "Frames sent to clients per second",
                 {"{{site}}": f"sum by (site) (rate(hansard_router_frames_out_total[{RATE}]) {WHO})"},
                 unit="ops",
             ),
             Panel(
-                "Links that broke",
+                "Failed connections to nodes",
                 {NAMED: f"increase(hansard_router_link_breaks_total[{RATE}]) {WHO}"},
             ),
             Panel(
-                "Age of the news of the cluster",
+                "Cluster metadata age",
                 {NAMED: by_name("hansard_router_directory_age_seconds")},
                 unit="s",
-                told="Beyond 10 s a router admits nobody.",
+                told="Above 10 s, a router refuses new clients.",
             ),
         ],
     },

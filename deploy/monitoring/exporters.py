@@ -52,7 +52,7 @@ class Exporters:
         self.figures |= {f'{series}"{state}"}}': int(state == now) for state in UNIT_STATES}
 
     def run_cronjob(self, name: str, cluster: str, process: Process) -> None:
-        """A CronJob that has never succeeded has no time of its last success. `cluster` is the label of docs/offices-install.md."""
+        """A CronJob that has never succeeded has no last-success time. The label `cluster` identifies the office."""
         labels = f'{{cluster="{cluster}",namespace="hansard",cronjob="{name}"}}'
         self.figures.setdefault(f"kube_cronjob_created{labels}", int(time.time()))
         if succeeds(process):

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: hansard
-description: Company instant messaging whose audit log is the message store.
+description: Self-hosted company chat with a complete audit log.
 type: application
 version: 0.3.0
 appVersion: 0.3.0

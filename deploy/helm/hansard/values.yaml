@@ -1,49 +1,50 @@
-# One site. For several zones take the kustomize overlay `three-zone`. docs/kubernetes.md says what else there is to know, and which Secrets have to be there.
-# A value that is not here is refused.
+# This chart installs one site. For several zones, use the kustomize overlay `three-zone`. See
+# docs/operate/install-kubernetes.md for the steps and the required Secrets. Unknown values are rejected.
 
-# The image that you have pushed; better with its digest: registry.example.com/hansard@sha256:…
+# The image in your registry, preferably with a digest: registry.example.com/hansard@sha256:…
 image: hansard:0.3.0
-# Where the registry asks who you are: [{name: my-registry}]
+# Credentials for a private registry: [{name: my-registry}]
 imagePullSecrets: []
 
 nodes:
   replicas: 3
-  # Of each node. Local or replicated SSD whose fsync is quick and honest; null: the cluster's default class.
+  # The volume of each node. Use local or replicated SSDs with fast, durable fsync. A null class selects the default.
   storage: 50Gi
   storageClass: null
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 4Gi}
-  # Every setting of `hansard node`, which goes before what the pod has by itself. When the cluster grows, the first two stay as they were.
+  # Settings of `hansard node`, which override the pod's defaults. Do not change the first two when you add nodes.
   settings:
     HANSARD_SEEDS: hansard-node-0.hansard-node:7400,hansard-node-1.hansard-node:7400,hansard-node-2.hansard-node:7400
     HANSARD_BOOTSTRAP_EXPECT: "3"
     HANSARD_SHARDS: "12"
-  # As in a pod.
+  # Standard pod fields.
   nodeSelector: {}
   tolerations: []
   affinity: {}
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
-  # Rules of a NetworkPolicy for where else they may go: [{to: [{ipBlock: {cidr: 10.1.2.3/32}}], ports: [{port: 9000}]}]
+  # Extra NetworkPolicy egress rules: [{to: [{ipBlock: {cidr: 10.1.2.3/32}}], ports: [{port: 9000}]}]
   egress: []
 
 routers:
   replicas: 2
-  # Under load there are more, up to so many. Null: there are not.
+  # The upper limit for autoscaling. Null disables autoscaling.
   maxReplicas: null
   resources:
     requests: {cpu: 500m, memory: 512Mi}
     limits: {memory: 2Gi}
-  # Every setting of `hansard router`, likewise. How people sign in: docs/kubernetes.md#sign-in. By these two alone, tokens are checked by `jwks.json` in the
-  # Secret hansard-jwks; with HANSARD_JWKS, HANSARD_OIDC_CLIENT_ID, HANSARD_LDAP_URLS or HANSARD_PASSWORDS that Secret is not needed.
+  # Settings of `hansard router`, which override the pod's defaults. By default, routers verify tokens with `jwks.json`
+  # from the Secret hansard-jwks. That Secret is not needed with HANSARD_JWKS, HANSARD_OIDC_CLIENT_ID, HANSARD_LDAP_URLS
+  # or HANSARD_PASSWORDS. See docs/operate/kubernetes-sign-in.md.
   settings:
     HANSARD_NODES: hansard-node-0.hansard-node:7400,hansard-node-1.hansard-node:7400,hansard-node-2.hansard-node:7400
     HANSARD_ISSUER: https://login.example.com
     HANSARD_AUDIENCE: hansard
     HANSARD_ADVERTISE_GRPC: https://hansard.example.com
-  # Of the Service at which people come in.
+  # The Service that clients connect to.
   service:
     type: ClusterIP
     annotations: {}
@@ -58,69 +59,75 @@ routers:
   extraVolumeMounts: []
   egress: []
 
-# Where backups, scanners, indexes and writers of e-mails run, and where else they may go.
+# Scheduling and extra egress rules for all workers: backups, files, virus scanning, search and notifications.
 workers:
   nodeSelector: {}
   tolerations: []
   affinity: {}
   egress: []
 
-# One name for all, by the Gateway API: docs/kubernetes.md#let-people-in. Empty: none. With a gateway or an ingress routers speak plaintext, to that alone.
+# Serves all clients at one host name through the Gateway API. An empty host disables it. With a gateway or an ingress,
+# routers serve plaintext, and accept clients only from `ingressNamespace`. See docs/operate/kubernetes-ingress.md.
 gateway:
   host: ""
   className: ""
   annotations: {}
-# Browsers go to `host`, programs that speak gRPC to `grpcHost`, which is grpc.HOST unless you say otherwise.
+# Serves browsers at `host`, and gRPC clients at `grpcHost` (default: grpc.HOST). An empty host disables it.
 ingress:
   host: ""
   grpcHost: ""
   className: ""
   annotations: {}
-# TLS ends at a load balancer or gateway of your own making.
+# Set to true if your own load balancer or gateway terminates TLS.
 tlsAtIngress: false
-# The namespace in which the gateway's, the ingress controller's or that load balancer's pods run.
+# The namespace of the gateway, ingress controller or load balancer pods.
 ingressNamespace: ingress
 
-# A backup every five minutes, and each week a drill that restores one. Where they are kept, such as s3://BUCKET?region=REGION; the Secret
-# hansard-backup-keys has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: none.
+# Takes a backup every five minutes, and tests a restore every week. Set `store` to enable it, for example to
+# s3://BUCKET?region=REGION. Put AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the Secret hansard-backup-keys.
+# WARNING: backups are encrypted only with `sealed: true`, and then cannot be restored without the cluster key.
 backup:
   store: ""
   keep: 30d
 
-# Where files are kept that people send, such as s3://BUCKET?region=REGION, for routers and workers. The Secret hansard-files-keys has a bucket's
-# AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: people send no files.
+# File attachments. Set `files` to enable them, for example to s3://BUCKET?region=REGION. Put AWS_ACCESS_KEY_ID and
+# AWS_SECRET_ACCESS_KEY in the Secret hansard-files-keys.
 antivirus:
   files: ""
-  # Who looks into them before anybody can open them. clamd: one that is installed with it. icap://HOST:1344/SERVICE or clamd://HOST:3310: one that your
-  # company has. none: nobody, and each file can be opened at once.
+  # The virus scanner that checks each file before users can open it:
+  #   clamd                                          install ClamAV with this chart
+  #   icap://HOST:1344/SERVICE or clamd://HOST:3310  use your own scanner
+  #   none                                           do not scan; files can be opened immediately
   scanner: clamd
 
-# An index, by which people find what was said.
+# The full-text search index.
 search:
   enabled: false
   storage: 50Gi
   storageClass: null
 
-# E-mails to people who are away: the settings of `hansard worker digest`, such as HANSARD_SMTP_URL, HANSARD_MAIL_FROM and HANSARD_PUBLIC_URL. The Secret
-# hansard-digest-keys has HANSARD_SMTP_PASSWORD. None: no e-mails.
+# E-mail notifications for absent users. To enable them, add settings of `hansard worker digest`, such as
+# HANSARD_SMTP_URL, HANSARD_MAIL_FROM and HANSARD_PUBLIC_URL. Put HANSARD_SMTP_PASSWORD in the Secret
+# hansard-digest-keys.
 digest:
   settings: {}
 
-# Notifications while no page is open: the settings of `hansard worker push`, at least HANSARD_CONTACT. The Secret hansard-push-keys has vapid.key, and
-# HANSARD_PROXY if there is a proxy. None: no pushes.
+# Push notifications. To enable them, add settings of `hansard worker push`, at least HANSARD_CONTACT. Put vapid.key,
+# and HANSARD_PROXY if you use a proxy, in the Secret hansard-push-keys.
 push:
   settings: {}
 
-# Certificates among nodes, routers and workers are made and renewed by cert-manager, in the place of make-secrets.sh.
+# Uses cert-manager instead of make-secrets.sh to issue and renew the node, router and worker certificates.
 certManager: false
 
-# Nodes seal what they store with `cluster.key` from the Secret hansard-cluster-key, which `hansard key make` has written.
+# Encrypts the nodes' data at rest with `cluster.key` from the Secret hansard-cluster-key. Create the key with
+# `hansard key make`.
 sealed: false
 
-# Makes them. They are the whole Kubernetes cluster's: a second release in it takes those of the first.
+# Creates the PriorityClasses. They are cluster-wide, so set this to false for a second release in the same cluster.
 priorityClasses: true
 
-# Objects of the Prometheus operator, and dashboards for Grafana's sidecar.
+# Installs a PodMonitor and alert rules for the Prometheus operator, and dashboards for Grafana's sidecar.
 monitoring: false
-# Where you keep docs/runbook: alerts link their page there.
+# The URL at which you publish docs/runbook. Each alert links to its runbook there.
 runbookUrl: https://docs.example.com/hansard/runbook

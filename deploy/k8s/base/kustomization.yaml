@@ -1,4 +1,4 @@
-# One cluster in one site. Overlays say how large, and where.
+# A single-site cluster. Overlays set its size and placement.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard

@@ -98,7 +98,7 @@ class Cluster:
         return [node["id"] for node in nodes if node["address"].startswith(f"{pod}.") and node["state"] == f"NODE_STATE_{state}"]
 
     def succeed(self, pod: str, old: str) -> None:
-        """The new node in a pod takes the place of the one that was there, as docs/kubernetes.md says under *Replace*."""
+        """Replaces a pod's previous node with its new one, following docs/operate/replace-node.md."""
         wait(f"a new node in {pod} is known", lambda: self.nodes_at(pod, "STANDBY"))
         self.operate("join", self.nodes_at(pod, "STANDBY")[0])
         self.operate("decommission", old)

@@ -30,7 +30,7 @@ LONGEST_EVER = 15.0
 
 
 def upgrade(options: argparse.Namespace) -> str:
-    """Nodes before routers, as docs/kubernetes.md asks."""
+    """Upgrades nodes before routers, following docs/operate/upgrade.md."""
     cluster = Cluster(options.program, options.scratch / "dev.yaml", options.scratch / "upgrade", options.older)
     nodes, routers = sum(len(one.pods) for one in cluster.sets), sum(len(one.pods) for one in cluster.routers)
     say(f"{nodes} nodes and {routers} routers began at once, with empty disks, and are ready")

@@ -1,4 +1,4 @@
-"""A cluster is made anew as docs/kubernetes.md says under *Restore*: from a backup, and then from the one disk that is left."""
+"""Restores a cluster from a backup (docs/operate/restore-kubernetes.md), then recovers it from one surviving disk."""
 
 from __future__ import annotations
 

@@ -7,15 +7,15 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 data:
-  # s3://BUCKET/PREFIX?region=REGION&endpoint=https://HOST. Workers are let out to port 443 alone: for a bucket at another one add an
-  # egress rule to the NetworkPolicy hansard-worker. A cluster that was restored needs another place than the one before.
+  # Format: s3://BUCKET/PREFIX?region=REGION&endpoint=https://HOST. For a port other than 443, add an egress rule to the
+  # NetworkPolicy hansard-worker. A restored cluster needs a new store.
   STORE: s3://hansard-backup?region=us-east-1
-  # Any node that is ready tells where the others are.
+  # The worker discovers the other nodes through any ready node.
   NODES: hansard-node-ready:7400
   # How long backups are kept.
   KEEP: 30d
 ---
-# What was said since the last backup; once a day everything.
+# Takes incremental backups, and a full backup once a day.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -90,7 +90,7 @@ spec:
                 secretName: hansard-worker-tls
                 defaultMode: 0440
 ---
-# Restores the newest backup, and compares every record with what it was. A drill that fails is a failed Job.
+# Restores the newest backup and verifies each shard's audit log. The Job fails if verification fails.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -158,7 +158,7 @@ spec:
                 - {name: scratch, mountPath: /scratch}
                 - {name: cluster-key, mountPath: /etc/hansard/key, readOnly: true}
           volumes:
-            # Room for the whole state of the cluster: patch in a volume where nodes' own disks have none to spare.
+            # Must hold all the cluster's data. Use a dedicated volume if the machine's own disk is too small.
             - name: scratch
               emptyDir: {}
             # Needed only for encrypted backups.
@@ -168,7 +168,7 @@ spec:
                 defaultMode: 0440
                 optional: true
 ---
-# Workers speak to nodes, and to the bucket, wherever it is.
+# Allows workers to connect to the nodes and the bucket.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -198,7 +198,7 @@ spec:
       ports:
         - {protocol: TCP, port: 443}
 ---
-# Nodes hear workers, too.
+# Allows the nodes to accept connections from workers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -107,7 +107,7 @@ spec:
     app.kubernetes.io/name: hansard
 ---
 apiVersion: scheduling.k8s.io/v1
-description: Keeps a part of Hansard's record.
+description: Hansard nodes, which store the audit log.
 kind: PriorityClass
 metadata:
   labels:
@@ -116,7 +116,7 @@ metadata:
 value: 1000000
 ---
 apiVersion: scheduling.k8s.io/v1
-description: Holds people's connections to Hansard.
+description: Hansard routers, which hold client connections.
 kind: PriorityClass
 metadata:
   labels:

@@ -7,16 +7,16 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 data:
-  # The worker is let out to the ports of mail servers, 25, 465, 587 and 2525.
+  # The NetworkPolicy allows ports 25, 465, 587 and 2525.
   HANSARD_SMTP_URL: smtp://mail.example.com
   HANSARD_SMTP_USER: chat
   HANSARD_MAIL_FROM: Hansard <chat@example.com>
-  # What people type.
+  # The URL that users open in their browsers.
   HANSARD_PUBLIC_URL: https://hansard.example.com
-  # Any node that is ready tells where the others are.
+  # The worker discovers the other nodes through any ready node.
   HANSARD_NODES: hansard-node-ready:7400
 ---
-# `hansard worker digest`. One is enough.
+# Runs `hansard worker digest`. One replica is enough.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -116,7 +116,7 @@ metadata:
     app.kubernetes.io/component: worker
 automountServiceAccountToken: false
 ---
-# It speaks to nodes, and to the mail server, wherever it is.
+# Allows connections to the nodes and the mail server.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -150,7 +150,7 @@ spec:
         - {protocol: TCP, port: 587}
         - {protocol: TCP, port: 2525}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

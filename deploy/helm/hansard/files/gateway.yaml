@@ -30,7 +30,7 @@ spec:
     - name: hansard
   hostnames: [hansard.example.com]
   rules:
-    # Streams and transfers last as long as they last: many gateways would end them after 15 s.
+    # Disables the request timeout. Many gateways would otherwise close streams and transfers after 15 s.
     - matches:
         - headers:
             - {name: content-type, value: application/grpc}

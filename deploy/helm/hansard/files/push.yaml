@@ -7,12 +7,12 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 data:
-  # Where push services reach you.
+  # Your contact address for the operators of push services.
   HANSARD_CONTACT: mailto:it@example.com
-  # Any node that is ready tells where the others are.
+  # The worker discovers the other nodes through any ready node.
   HANSARD_NODES: hansard-node-ready:7400
 ---
-# `hansard worker push`. One is enough.
+# Runs `hansard worker push`. One replica is enough.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -119,7 +119,7 @@ metadata:
     app.kubernetes.io/component: worker
 automountServiceAccountToken: false
 ---
-# It speaks to nodes, and to push services or a proxy, wherever they are.
+# Allows connections to the nodes, and to push services or a proxy.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -152,7 +152,7 @@ spec:
         - {protocol: TCP, port: 3128}
         - {protocol: TCP, port: 8080}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

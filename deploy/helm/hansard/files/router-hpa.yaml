@@ -21,7 +21,7 @@ spec:
   behavior:
     scaleUp:
       stabilizationWindowSeconds: 60
-    # Each router that goes moves its clients: slowly.
+    # Scales down slowly, because the clients of each removed router must reconnect.
     scaleDown:
       stabilizationWindowSeconds: 1800
       policies:

@@ -1,4 +1,4 @@
-{{/* One object of deploy/k8s with what the values say of it. Takes a list: the root, and the object's YAML. */}}
+{{/* Applies the values to one object from deploy/k8s. Arguments: the root context and the object's YAML. */}}
 {{- define "hansard.object" -}}
 {{- $root := index . 0 }}{{ $values := $root.Values }}{{ $object := fromYaml (index . 1) }}
 {{- $kind := $object.kind }}{{ $name := $object.metadata.name }}{{ $spec := $object.spec | default dict }}
@@ -28,20 +28,20 @@
   {{- range (first $spec.ingress).from }}{{ $_ := set .namespaceSelector.matchLabels "kubernetes.io/metadata.name" $values.ingressNamespace }}{{ end }}
 {{- else if eq $kind "Gateway" }}
   {{- $_ := set $object.metadata "annotations" $values.gateway.annotations }}
-  {{- $_ := set $spec "gatewayClassName" (required "gateway.className: name the GatewayClass of your cluster" $values.gateway.className) }}
+  {{- $_ := set $spec "gatewayClassName" (required "gateway.className is required: set it to a GatewayClass in your cluster" $values.gateway.className) }}
   {{- $_ := set (first $spec.listeners) "hostname" $values.gateway.host }}
 {{- else if eq $kind "HTTPRoute" }}
   {{- $_ := set $spec "hostnames" (list $values.gateway.host) }}
 {{- else if eq $kind "Ingress" }}
   {{- $host := eq $name "hansard" | ternary $values.ingress.host ($values.ingress.grpcHost | default (printf "grpc.%s" $values.ingress.host)) }}
   {{- $_ := set $object.metadata "annotations" (merge (deepCopy $values.ingress.annotations) $object.metadata.annotations) }}
-  {{- $_ := set $spec "ingressClassName" (required "ingress.className: name the IngressClass of your cluster" $values.ingress.className) }}
+  {{- $_ := set $spec "ingressClassName" (required "ingress.className is required: set it to an IngressClass in your cluster" $values.ingress.className) }}
   {{- $_ := set (first $spec.rules) "host" $host }}{{ $_ := set (first $spec.tls) "hosts" (list $host) }}
 {{- end }}
 {{- toYaml $object }}
 {{- end }}
 
-{{/* Where a pod runs, by which image, and what it has besides. Takes the root, whose values of it count, and the pod's spec. */}}
+{{/* Sets a pod's scheduling, image and extras. Arguments: the root context, the values section and the pod spec. */}}
 {{- define "hansard.pod" }}
 {{- $values := (index . 0).Values }}{{ $part := index . 1 }}{{ $own := index $values $part }}{{ $pod := index . 2 }}
 {{- range $pod.containers }}{{ if hasPrefix "hansard" .image }}{{ $_ := set . "image" $values.image }}{{ end }}{{ end }}
@@ -75,14 +75,14 @@
 {{- end }}
 {{- end }}
 
-{{/* Size and class of a disk. */}}
+{{/* Sets a volume claim's size and storage class. */}}
 {{- define "hansard.claim" }}
 {{- $spec := index . 0 }}{{ $own := index . 1 }}
 {{- $_ := set $spec.resources.requests "storage" $own.storage }}
 {{- with $own.storageClass }}{{ $_ := set $spec "storageClassName" . }}{{ end }}
 {{- end }}
 
-{{/* What a ConfigMap has. */}}
+{{/* Sets a ConfigMap's data. */}}
 {{- define "hansard.data" }}
 {{- $root := index . 0 }}{{ $values := $root.Values }}{{ $object := index . 1 }}{{ $name := $object.metadata.name }}
 {{- if eq $name "hansard-node" }}{{ $_ := set $object "data" (fromYaml (include "hansard.settings" (list $root "nodes"))) }}

@@ -1,4 +1,4 @@
-{{- /* What kustomize installs, from `files`, and what the values switch on. */}}
+{{- /* Renders the base manifests from `files`, and the components that the values enable. */}}
 {{- $plain := dict }}
 {{- if or .Values.tlsAtIngress .Values.gateway.host .Values.ingress.host }}
   {{- range splitList "\n---\n" (.Files.Get "files/tls-at-ingress.yaml") }}
@@ -18,7 +18,7 @@
 {{- $parts = merge $parts (dict "sign-in" $outside "gateway" .Values.gateway.host "ingress" .Values.ingress.host) }}
 {{- $parts = merge $parts (dict "cert-manager" .Values.certManager "router-hpa" .Values.routers.maxReplicas) }}
 {{- $scanner := .Values.antivirus.scanner }}
-{{- if not (regexMatch "^(clamd|none|(icap|clamd)://.+)$" $scanner) }}{{ fail (printf "antivirus.scanner is %q: say clamd, none, icap://HOST:1344/SERVICE or clamd://HOST:3310" $scanner) }}{{ end }}
+{{- if not (regexMatch "^(clamd|none|(icap|clamd)://.+)$" $scanner) }}{{ fail (printf "invalid antivirus.scanner %q: expected clamd, none, icap://HOST:1344/SERVICE or clamd://HOST:3310" $scanner) }}{{ end }}
 {{- $_ := set $parts (get (dict "clamd" "antivirus" "none" "files") $scanner | default "icap") .Values.antivirus.files }}
 {{- range $part, $wanted := $parts }}
 {{- if $wanted }}

@@ -1,8 +1,8 @@
-# `promtool test rules` for what takes hours, which is looked at less often.
+# `promtool test rules` for alerts that take hours, with a longer evaluation interval.
 rule_files: [alerts.yaml]
 evaluation_interval: 5m
 tests:
-  # Backups of three clusters: the last one is two hours old; there was never one; they are taken, the full one in half an hour.
+  # Three clusters: the last backup is two hours old; none ever succeeded; backups work, and a full one takes 30 min.
   - interval: 5m
     input_series:
       - {series: 'kube_cronjob_created{cronjob="hansard-backup",namespace="stopped"}', values: '0x60'}
@@ -26,21 +26,21 @@ tests:
           - exp_labels: {severity: ticket, namespace: stopped}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardBackupMissing.md
-              summary: No backup has been taken for 2h 0m 0s.
-              description: A disaster would take all that was said since. The log of the CronJob's last pod says why.
+              summary: No backup has succeeded for 2h 0m 0s.
+              description: A disaster would lose all messages since the last backup. Read the log of the latest Job.
           - exp_labels: {severity: ticket, namespace: never}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardBackupMissing.md
-              summary: No backup has been taken for 3h 0m 0s.
-              description: A disaster would take all that was said since. The log of the CronJob's last pod says why.
+              summary: No backup has succeeded for 3h 0m 0s.
+              description: A disaster would lose all messages since the last backup. Read the log of the latest Job.
       - eval_time: 3h
         alertname: HansardBackupDrillMissing
         exp_alerts:
           - exp_labels: {severity: ticket, namespace: stopped}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardBackupDrillMissing.md
-              summary: No backup has been restored in a drill for 9d 0h 0m 0s.
-              description: Nobody knows whether the backups are good. The log of the drill's last pod says what it found.
+              summary: No backup restore test has succeeded for 9d 0h 0m 0s.
+              description: The backups may not be restorable. Read the log of the latest hansard-backup-drill Job.
   - interval: 4m
     input_series:
       - {series: 'hansard_build_info{instance="n0",name="node0",site="boston"}', values: '1x160'}
@@ -50,7 +50,7 @@ tests:
       - {series: 'hansard_node_disk_free_bytes{instance="n0"}', values: '100000000000-20000000x160'}
       - {series: 'hansard_node_disk_free_bytes{instance="n1"}', values: '100000000000x160'}
       - {series: 'hansard_node_disk_free_bytes{instance="n2"}', values: '10000000000-20000000x160'}
-      # Replaced: it takes 40 GB in within half an hour, and then what all take.
+      # A replacement node receives 40 GB in half an hour, and then grows at the normal rate.
       - {series: 'hansard_node_disk_free_bytes{instance="new"}', values: '100000000000-5000000000x8 60000000000-20000000x152'}
       - {series: 'hansard_node_snapshot_taken_bytes_total{instance="new"}', values: '0+5000000000x8 40000000000x152'}
       # From the fifth hour on it loses 10 GB an hour, and is full in the fifteenth.
@@ -70,13 +70,13 @@ tests:
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardDiskFillsUp.md
               summary: The disk of node2 in boston will be full on 1970-01-02 09:20:00 +0000 UTC.
-              description: Grow its volume before. Below 512 MiB the node takes no more messages.
+              description: Enlarge the volume. The node stops accepting messages below 512 MiB of free space.
           - exp_labels: {severity: ticket, instance: runs-full, name: node4, site: denver}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardDiskFillsUp.md
               summary: The disk of node4 in denver will be full on 1970-01-01 15:00:00 +0000 UTC.
-              description: Grow its volume before. Below 512 MiB the node takes no more messages.
-  # Nobody takes backups. Elsewhere they are taken: by a worker, and by a CronJob. Of two places one has stopped, and one has never worked.
+              description: Enlarge the volume. The node stops accepting messages below 512 MiB of free space.
+  # One cluster has no backups, and others use a worker or a CronJob. One schedule has stopped, and one never worked.
   - interval: 5m
     input_series:
       - {series: 'hansard_node_leaders{instance="n0"}', values: '13x100'}
@@ -101,7 +101,7 @@ tests:
           - {labels: '{alertname="HansardWorkerStandsStill",severity="ticket",worker="backup-wrong"}', value: 1}
           - {labels: '{alertname="HansardBackupsStopped",severity="page",worker="backup-bucket"}', value: 1}
           - {labels: '{alertname="HansardBackupsStopped",severity="page",worker="backup-wrong"}', value: 1}
-  # On Kubernetes: backups that stopped, those that never worked, and good ones. In another office the node leads `meta` alone, and hears of no worker.
+  # CronJobs that stopped, never worked, or work. In another office, the node leads only `meta` and reports no worker.
   - interval: 5m
     input_series:
       - {series: 'kube_cronjob_created{cronjob="hansard-backup",namespace="stopped"}', values: '0x100'}
@@ -125,7 +125,7 @@ tests:
       - {series: 'kube_cronjob_created{cronjob="hansard-backup",namespace="hansard"}', values: '0x100'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HansardNoBackups"}', eval_time: 8h, exp_samples: []}
-  # Two offices take backups in namespaces of one name, and Denver's stop. A disk hangs there, and a router of 0.1 is left over.
+  # Two offices use the same namespace. Denver's backups stop, a disk hangs there, and a 0.1 router is still running.
   - interval: 1m
     input_series:
       - {series: 'kube_cronjob_status_last_successful_time{cluster="b",cronjob="hansard-backup",namespace="hansard"}', values: '0+60x90'}
@@ -145,8 +145,8 @@ tests:
           - {labels: '{alertname="HansardLogQueueLong",cluster="d"}', value: 1}
           - {labels: '{alertname="HansardBackupMissing",cluster="d"}', value: 1}
           - {labels: '{alertname="HansardReleasesMixed"}', value: 1}
-  # No schedule has ever reached the nodes. The only node is away for an hour in the night, which does not have the day begin anew.
-  # In the 30th hour backups work.
+  # No schedule has registered. The only node is down for an hour, which must not reset the timer. Backups start working
+  # in the 30th hour.
   - interval: 5m
     input_series:
       - {series: 'hansard_node_leaders{instance="n0"}', values: '13x200 stale _x11 13x180'}
@@ -160,10 +160,10 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardNoBackupsForADay.md
-              summary: For a day nobody has taken a backup of this cluster, as far as anything tells.
-              description: A disaster would take all that was said. No schedule of backups reaches the nodes, or there is none.
+              summary: No backup schedule has been detected for a day.
+              description: A disaster could lose all messages. Set up a schedule, or check that it can reach the nodes.
       - {eval_time: 30h, alertname: HansardNoBackupsForADay, exp_alerts: []}
-  # The only schedule is forgotten after three hours, and none takes its place.
+  # The only schedule is removed after three hours, and is not replaced.
   - interval: 5m
     input_series:
       - {series: 'hansard_node_leaders{instance="n0"}', values: '13x340'}
@@ -173,7 +173,7 @@ tests:
       - expr: ALERTS{alertname="HansardNoBackupsForADay"}
         eval_time: 28h
         exp_samples: [{labels: 'ALERTS{alertname="HansardNoBackupsForADay",alertstate="firing",severity="page"}', value: 1}]
-  # A company that has switched both off; and one whose CronJob takes the backups.
+  # One company has disabled both alerts, and another uses the CronJob.
   - interval: 5m
     input_series:
       - {series: 'hansard_node_leaders{instance="n0"}', values: '13x320'}
@@ -186,7 +186,7 @@ tests:
       - {series: 'kube_cronjob_created{cronjob="hansard-backup",namespace="hansard"}', values: '0x320'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertname=~"HansardNoBackups.*"}[2d])', eval_time: 26h, exp_samples: []}
-  # The identity provider is away from the third hour on.
+  # The identity provider is down from the third hour.
   - interval: 5m
     input_series:
       - {series: 'hansard_router_keys_age_seconds{instance="r0"}', values: '0x36 0+300x250'}

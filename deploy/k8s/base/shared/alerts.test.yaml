@@ -19,10 +19,10 @@ tests:
           - exp_labels: {severity: page, shard: aa, name: "3"}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardShardWithoutLeader.md
-              summary: Shard 3 has no leader and takes no messages.
+              summary: Shard 3 has no leader and cannot accept messages.
               description: >-
-                Two of its three voters can't reach each other. `hansard cluster status` names the nodes that are not reachable: bring
-                one back; nothing else restores a quorum.
+                The shard needs two of its three voters. Find the unreachable nodes with `hansard cluster status`, and
+                bring them back with their existing disks.
   - interval: 1m
     input_series:
       - {series: 'hansard_node_shard_name{shard="aa",name="0",instance="n0"}', values: '1x30'}
@@ -107,7 +107,7 @@ tests:
           - {labels: '{alertname="HansardNotReady"}', value: 1}
           - {labels: '{alertname="HansardDescriptorsShort"}', value: 1}
           - {labels: '{alertname="HansardFsyncSlow"}', value: 1}
-  # Processes that end again and again, under systemd and as a container; and one that is none of ours.
+  # Crash loops under systemd and in a container, and one of an unrelated process.
   - interval: 1m
     input_series:
       - {series: 'process_start_time_seconds{instance="n0"}', values: '1 _ _ 2 _ _ 3 _ _ 4 _x20'}
@@ -125,13 +125,13 @@ tests:
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardRestarts.md
               summary: n0 keeps restarting.
-              description: A node ends on a storage error rather than guess. Its log says which, and what to do.
+              description: Check the log for storage errors, and check whether the process ran out of memory.
           - exp_labels: {severity: ticket, instance: "10.0.0.7:7502", pod: hansard-router-x}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardRestarts.md
               summary: hansard-router-x keeps restarting.
-              description: A node ends on a storage error rather than guess. Its log says which, and what to do.
-  # A replaced node takes its shards in, one after the other; the second has waited for ten minutes when it is there.
+              description: Check the log for storage errors, and check whether the process ran out of memory.
+  # A replacement node receives its shards in turn. The second shard waits for ten minutes.
   - interval: 1m
     input_series:
       - {series: 'hansard_node_snapshot_taken_bytes_total{instance="n2"}', values: '0+1500000000x20 30000000000x20'}
@@ -141,14 +141,14 @@ tests:
       - {series: 'hansard_node_shard_applied_index{instance="n2",shard="bb"}', values: '0x20 2000000+10x20'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertname=~"HansardReplicaStuck|HansardApplyBehind",alertstate="firing"}[1h])', eval_time: 40m, exp_samples: []}
-  # People are refused what they may not do, five times a second.
+  # Five requests per second are refused for lack of permission.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_upstream_failures_total{instance="r0",reason="NOT_MEMBER"}', values: '0+300x30'}
       - {series: 'hansard_router_upstream_failures_total{instance="r0",reason="NO_LEADER"}', values: '0x10 2x20'}
     alert_rule_test:
       - {eval_time: 20m, alertname: HansardUpstreamFailures, exp_alerts: []}
-  # One router of two ends for good; a node does, too, and something else.
+  # One of two routers stops permanently, as do a node and an unrelated process.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_links{instance="r0"}', values: '3x100'}
@@ -170,7 +170,7 @@ tests:
       - {series: 'process_start_time_seconds{instance="r0"}', values: '0x40'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertname="HansardRouterDirectoryStale",alertstate="firing"}[1h])', eval_time: 10m, exp_samples: []}
-  # An ordinary hour: n1 gets a new release and is away for a minute, n0 leads its shard meanwhile, and a full backup takes half an hour.
+  # Normal operation: n1 is down for a minute to upgrade, n0 takes over its shard, and a full backup takes 30 min.
   - interval: 15s
     input_series:
       - {series: 'up{instance="n1"}', values: '1x20 0x3 1x216'}
@@ -201,9 +201,9 @@ tests:
       - {series: 'process_start_time_seconds{instance="r0"}', values: '-9000x240'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[2h])', eval_time: 1h, exp_samples: []}
-      # What is on its way shows: two releases may run side by side for two days.
+      # The alert is only pending, because releases may be mixed for two days.
       - {expr: 'count by (alertname) (ALERTS)', eval_time: 1h, exp_samples: [{labels: '{alertname="HansardReleasesMixed"}', value: 1}]}
-  # One node of three dies with all its series, and takes the only voter along that shard 7 had left.
+  # One of three nodes disappears with all its series. It held the last voter of shard 7.
   - interval: 15s
     input_series:
       - {series: 'hansard_node_leaders{instance="n0"}', values: '7x60'}
@@ -228,7 +228,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HansardNodeDown",alertstate="firing",node="c",severity="page"}', value: 1}
           - {labels: 'ALERTS{alertname="HansardShardsNotLed",alertstate="firing",severity="page"}', value: 1}
-  # Everything is gone, or Prometheus is cut off.
+  # All processes are down, or Prometheus cannot reach them.
   - interval: 15s
     input_series:
       - {series: 'hansard_node_leaders{instance="n0"}', values: '13x4 stale'}
@@ -283,8 +283,8 @@ tests:
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardSignaturesOld.md
               summary: The virus scanner's signatures are 3d 1h 30m 0s old.
-              description: It finds nothing newer. Look why they are not updated; with clamd that is freshclam's work.
-  # Five nodes in four offices: none has all shards, and each knows who leads them. Then one is cut off, and goes on hearing itself.
+              description: The scanner may miss new malware. Check its update service (freshclam for ClamAV).
+  # Five nodes in four offices. None hosts all shards, but each knows all leaders. Then one node is partitioned.
   - interval: 1m
     input_series:
       - {series: 'hansard_node_shards{instance="n0"}', values: '13x30'}
@@ -309,7 +309,8 @@ tests:
         eval_time: 25m
         exp_samples:
           - {labels: 'ALERTS{alertname="HansardNodeDown",alertstate="firing",node="e",id="05",site="denver",severity="page"}', value: 1}
-  # The Prometheus of one office of three, whose nodes have the same names. Others lead shards 8 and 9. Then Denver's node ends, and later all but Boston's.
+  # The local Prometheus of one of three offices with equal node names. Other offices lead shards 8 and 9. Denver's node
+  # stops, and later all nodes except Boston's.
   - interval: 1m
     input_series:
       - {series: 'hansard_node_shards{instance="n0"}', values: '13x60'}
@@ -338,8 +339,8 @@ tests:
           - {labels: '{alertname="HansardShardsNotLed"}', value: 1}
           - {labels: '{alertname="HansardShardWithoutLeader",name="8"}', value: 1}
           - {labels: '{alertname="HansardShardWithoutLeader",name="9"}', value: 1}
-  # One Prometheus for two offices, whose nodes have one name and one address: others know the second by a part of its id, too. That one's disk fills up,
-  # and it is cut off from the rest.
+  # One Prometheus covers two offices whose nodes share a name and address. The second node, registered with an id
+  # suffix, fills its disk and is partitioned.
   - interval: 1m
     input_series:
       - {series: 'hansard_build_info{cluster="b",instance="10.0.0.7:7401",process="node",name="hansard-node-0",site="boston"}', values: '1x40'}
@@ -364,7 +365,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="HansardNodeNotAccepting",name="hansard-node-0",site="denver"}', value: 1}
           - {labels: '{alertname="HansardNodeDown",node="hansard-node-0-0000002a",site="denver"}', value: 1}
-  # Nobody has told these nodes apart, neither by name nor by site, as up to 0.1.0. One ends.
+  # The nodes share a name and site, as was possible up to 0.1.0. One of them stops.
   - interval: 1m
     input_series:
       - {series: 'hansard_build_info{instance="n0",process="node",name="node",site="default"}', values: '1x20'}
@@ -379,7 +380,7 @@ tests:
       - expr: count by (id) (ALERTS{alertname="HansardNodeDown",alertstate="firing"})
         eval_time: 15m
         exp_samples: [{labels: '{id="3"}', value: 1}]
-  # A good day in two offices, with all that rules ask for.
+  # Two healthy offices, with every metric that the rules use.
   - interval: 1m
     input_series:
       - {series: 'up{cluster="b",instance="n"}', values: '1x90'}
@@ -444,7 +445,7 @@ tests:
       - {series: 'hansard_router_flood_messages_total{cluster="b",instance="r"}', values: '0+60x90'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[2h])', eval_time: 90m, exp_samples: []}
-  # The Prometheus of an office that has routers alone, and of one that has nodes alone.
+  # One office has only routers, and another has only nodes.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_links{instance="r0"}', values: '3x20'}
@@ -459,7 +460,7 @@ tests:
       - {series: 'hansard_node_links{instance="n0"}', values: '2x20'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 15m, exp_samples: []}
-  # Routers are rolled out while the identity provider is away: the first of the new ones is not ready, and the old one serves. In the end none does.
+  # A router rollout during an identity provider outage. The old router serves at first, and finally none is ready.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_links{instance="r0"}', values: '3x40'}
@@ -486,8 +487,8 @@ tests:
           - exp_labels: {severity: ticket, instance: r0, name: router1, site: boston}
             exp_annotations:
               runbook_url: https://docs.example.com/hansard/runbook/HansardDescriptorsShort.md
-              summary: router1 in boston has 100% of the descriptors open that it may have.
-              description: Without any it takes no connections, and fails its probes. Raise the hard limit of its machine, or add routers.
+              summary: router1 in boston is using 100% of its file descriptor limit.
+              description: At the limit, new connections and health checks fail. Raise the hard limit, or add routers.
   - interval: 1m
     input_series:
       - {series: 'node_systemd_unit_state{name="hansard-backup-drill@bucket.service",state="failed",instance="m0"}', values: '0x5 1x15'}
@@ -497,7 +498,7 @@ tests:
       - expr: count by (alertname, name) (ALERTS{alertname="HansardUnitFailed",alertstate="firing"})
         eval_time: 15m
         exp_samples: [{labels: '{alertname="HansardUnitFailed",name="hansard-backup-drill@bucket.service"}', value: 1}]
-  # `issuer` has a slash too many: all are refused, and their clients try again. Before, programs came with tokens that had ended, or that nobody knows any more.
+  # Programs first present expired or unknown tokens. Then `issuer` gets an extra slash, and all tokens are rejected.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_tokens_admitted_total{instance="r0"}', values: '0+6x10 60x20'}
@@ -512,7 +513,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="HansardSignInsRefused",severity="page"}', value: 1}
           - {labels: '{alertname="HansardIssuerWrong",severity="page"}', value: 1}
-  # One router of two has a wrong setting, and refuses a third of all who come.
+  # One of two routers is misconfigured, and rejects a third of all clients.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_tokens_admitted_total{instance="r0"}', values: '0+120x12'}
@@ -524,7 +525,7 @@ tests:
       - expr: ALERTS{alertname="HansardSignInsRefused"}
         eval_time: 12m
         exp_samples: [{labels: 'ALERTS{alertname="HansardSignInsRefused",alertstate="firing",severity="page"}', value: 1}]
-  # The client's secret at the provider has ended: who is in stays in, and nobody comes in. People who mistype passwords are no reason to wake anybody.
+  # The OIDC client secret has expired, so new sign-ins fail. Mistyped passwords must not page.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_tokens_admitted_total{instance="r0"}', values: '0+60x60'}
@@ -535,7 +536,7 @@ tests:
       - expr: ALERTS{alertstate="firing",alertname!~"HansardNo.*"}
         eval_time: 50m
         exp_samples: [{labels: 'ALERTS{alertname="HansardSignInsRefused",alertstate="firing",severity="page"}', value: 1}]
-  # The provider was away when the whole cluster was started, at night: a few programs try again and again. Before, a router had no keys for a moment.
+  # A router briefly has no keys. Later, the cluster starts during a provider outage, and a few programs keep retrying.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_tokens_rejected_total{instance="r0",reason="no_keys"}', values: '0x5 4x25 4+1x30'}
@@ -544,7 +545,7 @@ tests:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing",alertname!~"HansardNo(Nodes|Routers)"})
         eval_time: 50m
         exp_samples: [{labels: '{alertname="HansardNoKeys",severity="page"}', value: 1}]
-  # The store of files hangs; elsewhere one call in a while breaks.
+  # One file store hangs, and another fails occasionally.
   - interval: 1m
     input_series:
       - {series: 'hansard_router_file_store_troubles_total{instance="r0"}', values: '0x8 1x22 1+2x20'}
@@ -553,7 +554,8 @@ tests:
       - expr: ALERTS{alertstate="firing",alertname!~"HansardNo.*"}
         eval_time: 45m
         exp_samples: [{labels: 'ALERTS{alertname="HansardFileStoreAway",alertstate="firing",severity="page"}', value: 1}]
-  # Bangalore is cut off with a lease of 20 minutes. Denver hears meta, and has lost the copy of a shard. Boston is well.
+  # Bangalore is isolated with a 20-minute lease. Denver reaches meta but has lost an off-site replica. Boston is
+  # healthy.
   - interval: 1m
     input_series:
       - {series: 'hansard_build_info{instance="n1",process="node",name="n1",site="denver"}', values: '1x30'}

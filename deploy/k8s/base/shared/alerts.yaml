@@ -1,13 +1,16 @@
-# Prometheus rules. Every alert says what is at stake, and its page in docs/runbook what to do. `page`: somebody must act now. `ticket`:
-# within the day. Where you keep the pages is set once by `components/runbook`, or by the Helm chart's `runbookUrl`; for a Prometheus that
-# reads this file, by sed -i 's,https://docs.example.com/hansard/runbook,ADDRESS,' alerts.yaml
-# One Prometheus may see all offices, or each office have its own: what a rule says of the whole cluster it takes from what any node knows of the others.
-# Addresses may be the same in two offices, whose figures then differ by the label `cluster`; so may names of nodes, which `site` and `id` tell apart.
+# Prometheus alert rules. Severity `page` means act now, and `ticket` means act within the day.
+#
+# Each alert links to its runbook in docs/runbook. Set the base URL with `components/runbook`, with the Helm value
+# `runbookUrl`, or directly in a copy of this file:
+#   sed -i 's,https://docs.example.com/hansard/runbook,ADDRESS,' alerts.yaml
+#
+# The rules work with one central Prometheus or one per office, because each node reports on the whole cluster. The
+# label `cluster` distinguishes equal addresses in different offices, and `site` and `id` distinguish equal node names.
 groups:
   - name: hansard-shards
     rules:
       - alert: HansardShardWithoutLeader
-        # Its leader may be a node that this Prometheus does not see: then some node here knows leaders of all shards.
+        # This Prometheus may not scrape the leader, so the alert is suppressed if any node knows all leaders.
         expr: >-
           ((sum by (shard) (hansard_node_shard_leads) == 0) unless on () max(hansard_node_known_leaders) >= max(hansard_node_shards))
           * on (shard) group_left (name) max by (shard, name) (hansard_node_shard_name{name!="-"})
@@ -15,26 +18,27 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardShardWithoutLeader.md
-          summary: Shard {{ $labels.name }} has no leader and takes no messages.
+          summary: Shard {{ $labels.name }} has no leader and cannot accept messages.
           description: >-
-            Two of its three voters can't reach each other. `hansard cluster status` names the nodes that are not reachable: bring
-            one back; nothing else restores a quorum.
+            The shard needs two of its three voters. Find the unreachable nodes with `hansard cluster status`, and bring
+            them back with their existing disks.
       - alert: HansardShardsNotLed
         expr: max(hansard_node_shards) - max(hansard_node_known_leaders) > 0
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardShardsNotLed.md
-          summary: "{{ $value }} of the cluster's shards have no leader that any node hears."
-          description: Where all nodes of a shard are gone, this alone tells it. Bring nodes back until each shard has two of its three.
+          summary: "{{ $value }} of the cluster's shards have no reachable leader."
+          description: Their rooms are unavailable. Bring nodes back until each shard has two of its three voters.
       - alert: HansardShardLeaderChanges
         expr: (max by (shard) (changes(hansard_node_shard_term[10m])) > 4) * on (shard) group_left (name) max by (shard, name) (hansard_node_shard_name{name!="-"})
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardShardLeaderChanges.md
-          summary: Shard {{ $labels.name }} keeps electing leaders.
-          description: Each election stalls the shard for up to 3 s. Look for slow disks, starved CPUs and lossy links.
+          summary: Shard {{ $labels.name }} keeps electing new leaders.
+          description: >-
+            Each election pauses the shard for up to 3 s. Check for slow disks, CPU starvation and packet loss.
       - alert: HansardReplicaBehind
         expr: (max by (shard) (hansard_node_shard_replication_lag_entries) > 10000) * on (shard) group_left (name) max by (shard, name) (hansard_node_shard_name{name!="-"})
         for: 10m
@@ -43,10 +47,10 @@ groups:
           runbook_url: https://docs.example.com/hansard/runbook/HansardReplicaBehind.md
           summary: A replica of shard {{ $labels.name }} is {{ $value }} entries behind.
           description: >-
-            The shard has a quorum without it, but can't lose another. Look for a node that is down, and at the disks and networks
-            of those that are up.
+            The shard works, but may not tolerate another failure. Check for a stopped node, a slow disk or a slow
+            network.
       - alert: HansardReplicaStuck
-        # A replica that is new applies nothing until its snapshot is there.
+        # A new replica applies nothing until it has received its snapshot.
         expr: >-
           (hansard_node_shard_apply_lag_entries > 64 and changes(hansard_node_shard_applied_index[10m]) == 0
           unless on (cluster, instance) increase(hansard_node_snapshot_taken_bytes_total[10m]) > 0)
@@ -55,9 +59,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardReplicaStuck.md
-          summary: Node {{ $labels.name }} in {{ $labels.site }} lacks {{ $value }} entries of shard {{ $labels.shard }}, and gets no further.
-          description: >-
-            The shard can't lose another replica. The log of that node, and the body of its `/readyz`, say what it lacks.
+          summary: Node {{ $labels.name }} in {{ $labels.site }} is stalled with {{ $value }} unapplied entries of shard {{ $labels.shard }}.
+          description: The shard may not tolerate another failure. Check the node's log and its `/readyz` response.
       - alert: HansardApplyBehind
         expr: >-
           (hansard_node_shard_apply_lag_entries > 10000
@@ -67,13 +70,15 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardApplyBehind.md
-          summary: Node {{ $labels.name }} in {{ $labels.site }} is {{ $value }} entries behind in applying shard {{ $labels.shard }}.
+          summary: Node {{ $labels.name }} in {{ $labels.site }} has {{ $value }} unapplied entries of shard {{ $labels.shard }}.
           description: >-
-            What it leads is acked late, and it can't take over quickly. Its CPU or its disk is slow, or it is catching up after a restart.
+            Acknowledgements and leader changes may be slow. Check the node's CPU and disk, unless it is catching up
+            after a restart.
   - name: hansard-nodes
     rules:
       - alert: HansardNodeDown
-        # Somebody misses it, and nobody else hears it: a node that is cut off hears itself. Where its name was taken, others know it by that and a part of its id.
+        # Ignores a node's report about itself, because a partitioned node can still reach itself. A node with a
+        # duplicate name is registered with part of its id as a suffix.
         expr: >-
           group by (node, id, site) (hansard_node_hears == 0)
           unless on (node, id, site) (label_replace(hansard_node_hears == 1, "name", "$1", "node", "(.+?)(-[0-9a-f]{8})?")
@@ -82,10 +87,10 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNodeDown.md
-          summary: No other node hears {{ $labels.node }}{{ with $labels.site }} in {{ . }}{{ end }}.
-          description: Nothing is lost, but the next loss stops the shards that have voters on both. Bring it back, or replace it.
+          summary: Node {{ $labels.node }}{{ with $labels.site }} in {{ . }}{{ end }} is unreachable.
+          description: No data is lost, but a second node failure could stop shards. Restart or replace the node.
       - alert: HansardOfficeAlone
-        # Only the office's own nodes can say it: for the others they are down.
+        # Only the office's own nodes can report this. To other offices, they appear to be down.
         expr: >-
           group by (site) (hansard_node_office_alone == 1
           or (hansard_node_shard_alone == 1) * on (cluster, instance) group_left (site) hansard_build_info)
@@ -93,27 +98,28 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardOfficeAlone.md
-          summary: The office {{ $labels.site }} is up, and goes on alone.
-          description: What is said there has no copy outside. Mend the line to the other offices before its lease ends.
+          summary: Office {{ $labels.site }} is running but isolated.
+          description: >-
+            Its new messages have no off-site replica. Restore the WAN link before the office's lease expires.
       - alert: HansardLeaseEnds
         expr: max by (site) (hansard_node_office_lease_left_seconds) < max by (site) (hansard_node_office_lease_seconds) / 4
         for: 30s
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardLeaseEnds.md
-          summary: The lease of {{ $labels.site }} has {{ $value | humanizeDuration }} left.
-          description: When it is over, the rooms of that office take nothing until it hears `meta` again.
+          summary: The lease of isolated office {{ $labels.site }} expires in {{ $value | humanizeDuration }}.
+          description: The office will then refuse messages until it reconnects. Restore the WAN link.
       - alert: HansardNoNodes
-        # An office may have routers alone, which reach the nodes of others.
+        # An office may have only routers, which connect to nodes in other offices.
         expr: absent(hansard_node_leaders) unless on () max(hansard_router_links) > 0
         for: 2m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNoNodes.md
-          summary: There is no figure of any node.
-          description: All are down, or Prometheus does not reach them; then no other alert can fire.
+          summary: Prometheus has no metrics from any node.
+          description: All nodes are down, or Prometheus cannot reach them. Other node alerts cannot fire.
       - alert: HansardNodesNotWatched
-        # Of each site of which it has any; or of all, though routers reach them.
+        # Checks each site that has a scraped node. Also fires if routers reach nodes but none is scraped.
         expr: >-
           count by (site) (max by (node, id, site) (hansard_node_hears) == 1)
           - on (site) count by (site) (hansard_node_leaders * on (cluster, instance) group_left (site) hansard_build_info) > 0
@@ -122,10 +128,10 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNodesNotWatched.md
-          summary: "{{ $value }} nodes run{{ with $labels.site }} in {{ . }}{{ end }} of which Prometheus has no figures."
-          description: Alerts don't see them. Look at Prometheus's targets, and at the NetworkPolicy.
+          summary: Prometheus does not scrape {{ $value }} of the running nodes{{ with $labels.site }} in {{ . }}{{ end }}.
+          description: Most alerts cannot fire for these nodes. Check the scrape targets and the NetworkPolicy.
       - alert: HansardNotReady
-        # Or a router that is gone, which no other process misses. HansardNodeDown tells of nodes.
+        # Also covers stopped routers, which no other process reports. HansardNodeDown covers stopped nodes.
         expr: >-
           (hansard_ready == 0) * on (cluster, instance) group_left (name, site) hansard_build_info
           or up == 0 and on (cluster, instance) max_over_time(hansard_router_links[7d:1h])
@@ -133,19 +139,22 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNotReady.md
-          summary: "{{ or $labels.name $labels.pod $labels.instance }}{{ with $labels.site }} in {{ . }}{{ end }} has not been ready for a quarter of an hour."
-          description: The body of its `/readyz` says what it lacks, and so does its log. If nothing answers, it has ended. Rolling updates wait for it.
+          summary: "{{ or $labels.name $labels.pod $labels.instance }}{{ with $labels.site }} in {{ . }}{{ end }} has not been ready for 15 minutes."
+          description: >-
+            Rolling updates wait for this process. Check that it is running, and read its `/readyz` response and its
+            log.
       - alert: HansardNodeNotAccepting
         expr: (hansard_node_accepting == 0) * on (cluster, instance) group_left (name, site) hansard_build_info
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNodeNotAccepting.md
-          summary: Node {{ $labels.name }} in {{ $labels.site }} takes no more messages, its disk is nearly full.
-          description: Grow its volume. Reads go on; writes are refused with STORAGE_FULL.
+          summary: Node {{ $labels.name }} in {{ $labels.site }} refuses messages because its disk is almost full.
+          description: >-
+            Enlarge the volume. Reads still work. Writes fail with STORAGE_FULL if all voters of a shard are full.
       - alert: HansardDiskFillsUp
-        # The time at which nothing is left: within a day if it goes on as for three hours, or within a week as for a day. Hours in which the
-        # node took snapshots in don't count: who is new or was away fills the disk with what it lacks, and then no more.
+        # The value is the time at which the disk will be full: within a day by the 3-hour trend, or within a week by
+        # the 1-day trend. Windows with incoming snapshots are ignored, because that growth is temporary.
         expr: >-
           (time() - hansard_node_disk_free_bytes / (deriv(hansard_node_disk_free_bytes[3h]) < 0) < time() + 86400
           unless on (cluster, instance) increase(hansard_node_snapshot_taken_bytes_total[3h]) > 0
@@ -157,7 +166,7 @@ groups:
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDiskFillsUp.md
           summary: The disk of {{ $labels.name }} in {{ $labels.site }} will be full on {{ $value | humanizeTimestamp }}.
-          description: Grow its volume before. Below 512 MiB the node takes no more messages.
+          description: Enlarge the volume. The node stops accepting messages below 512 MiB of free space.
       - alert: HansardFsyncSlow
         expr: >-
           (histogram_quantile(0.99, sum by (cluster, instance, le) (rate(hansard_node_fsync_seconds_bucket[5m]))) > 0.1)
@@ -166,30 +175,32 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardFsyncSlow.md
-          summary: One sync in a hundred takes the disk of {{ $labels.name }} in {{ $labels.site }} {{ $value | humanizeDuration }} or longer.
-          description: Each message waits for the syncs of two nodes. Look for others who write to that disk, and at its health.
+          summary: The p99 fsync latency of {{ $labels.name }} in {{ $labels.site }} is {{ $value | humanizeDuration }}.
+          description: >-
+            Every message waits for an fsync on two nodes. Check the disk's health, and look for competing writers.
       - alert: HansardClockOff
         expr: (abs(hansard_node_clock_seconds - timestamp(hansard_node_clock_seconds)) > 2) * on (cluster, instance) group_left (name, site) hansard_build_info
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardClockOff.md
-          summary: The clock of {{ $labels.name }} in {{ $labels.site }} is {{ $value | humanizeDuration }} off.
+          summary: The clock of {{ $labels.name }} in {{ $labels.site }} is off by {{ $value | humanizeDuration }}.
           description: >-
-            Nothing is lost by it: times in the record increase whatever clocks say. But what this node stamps is wrong, and beyond 10 s
-            from most other nodes' clocks it leads nothing. Look at its time synchronisation.
+            Timestamps may be wrong, but message order is preserved. Beyond 10 s from most other nodes, the node stops
+            leading shards. Check its time synchronisation.
       - alert: HansardClocksNotBelieved
         expr: max(hansard_node_clocks_disbelieved_seconds) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardClocksNotBelieved.md
-          summary: Most clocks are {{ $value | humanizeDuration }} ahead of what the cluster believes.
+          summary: Most node clocks are {{ $value | humanizeDuration }} ahead of the trusted cluster time.
           description: >-
-            Until they are mended, or believed after a day, no text is erased by its age and no act takes effect by itself that was not due
-            before. Compare them with a clock of your own.
+            Hansard accepts the new time after a day. If the clocks are wrong, correct them before then, or retention
+            may erase messages too early.
       - alert: HansardLogQueueLong
-        # Each shard has only a few entries under way, so the queue stays short even before a disk that hangs; and a sync that never ends is in no histogram.
+        # The second condition detects a hung disk. Its queue stays short, because each shard has few entries in flight,
+        # and an unfinished fsync appears in no histogram.
         expr: >-
           (hansard_node_log_queue_depth > 100 or hansard_node_log_queue_depth > 0 and increase(hansard_node_fsyncs_total[5m]) == 0)
           * on (cluster, instance) group_left (name, site) hansard_build_info
@@ -197,16 +208,16 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardLogQueueLong.md
-          summary: The log writer of {{ $labels.name }} in {{ $labels.site }} can't keep up.
-          description: The disk's fsync is slow or hangs, or the node has more load than it can take. Acks are late.
+          summary: The Raft log writer of {{ $labels.name }} in {{ $labels.site }} cannot keep up.
+          description: Messages are acknowledged late. The disk is slow or hung, or the node is overloaded.
       - alert: HansardRestarts
-        # A process that ends again and again is away most of the time, and its other figures with it.
+        # Uses max_over_time because a process in a crash loop has no metrics most of the time.
         expr: changes(process_start_time_seconds[30m]) > 2 and on (cluster, instance) max_over_time(hansard_build_info[30m])
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardRestarts.md
           summary: "{{ or $labels.pod $labels.instance }} keeps restarting."
-          description: A node ends on a storage error rather than guess. Its log says which, and what to do.
+          description: Check the log for storage errors, and check whether the process ran out of memory.
   - name: hansard-processes
     rules:
       - alert: HansardCertificateEnds
@@ -215,42 +226,43 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardCertificateEnds.md
-          summary: A certificate of {{ $labels.name }} in {{ $labels.site }} ends in {{ $value | humanizeDuration }}.
-          description: Renew it. New files are taken up within seconds, without a restart.
+          summary: A certificate of {{ $labels.name }} in {{ $labels.site }} expires in {{ $value | humanizeDuration }}.
+          description: Renew the certificate. Processes reload it within seconds, without a restart.
       - alert: HansardCertificateEndsSoon
         expr: (hansard_certificate_left_seconds < 2 * 86400) * on (cluster, instance) group_left (name, site) hansard_build_info
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardCertificateEndsSoon.md
-          summary: A certificate of {{ $labels.name }} in {{ $labels.site }} ends in {{ $value | humanizeDuration }}.
+          summary: A certificate of {{ $labels.name }} in {{ $labels.site }} expires in {{ $value | humanizeDuration }}.
           description: >-
-            From then on everybody refuses this process. Certificates that were issued together end together, and the cluster with them.
+            Renew the certificate now. Connections fail after expiry, and the whole cluster can stop if its certificates
+            were issued together.
       - alert: HansardDescriptorsShort
         expr: (process_open_fds / process_max_fds > 0.8) * on (cluster, instance) group_left (name, site) hansard_build_info
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDescriptorsShort.md
-          summary: "{{ $labels.name }} in {{ $labels.site }} has {{ $value | humanizePercentage }} of the descriptors open that it may have."
-          description: Without any it takes no connections, and fails its probes. Raise the hard limit of its machine, or add routers.
+          summary: "{{ $labels.name }} in {{ $labels.site }} is using {{ $value | humanizePercentage }} of its file descriptor limit."
+          description: At the limit, new connections and health checks fail. Raise the hard limit, or add routers.
       - alert: HansardReleasesMixed
-        # Nodes and routers of 0.1 don't tell their release, and count as one more.
+        # Release 0.1 does not report its version, and counts as one additional release.
         expr: count(count by (version) (hansard_build_info or on (cluster, instance) (hansard_node_leaders or hansard_router_links))) > 1
         for: 2d
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardReleasesMixed.md
           summary: "{{ $value }} releases have been running side by side for two days."
-          description: An upgrade was not brought to its end. The cluster's feature level waits for it.
+          description: Finish the upgrade. The feature level cannot rise until all nodes run the new release.
       - alert: HansardWorkerStandsStill
         expr: max by (worker) (hansard_node_worker_still_seconds) > 3600
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardWorkerStandsStill.md
-          summary: The worker {{ $labels.worker }} has not gone on with the record for {{ $value | humanizeDuration }}.
-          description: Nothing waits for it, and nothing is lost. Look whether its process runs, and what it says.
-      # `hansard worker backup` has a cursor from its start on, of which leaders tell; one who leads `meta` alone has none.
-      # Whoever backs up otherwise, or not at all, switches this alert and the next off by recording `hansard:backups_unwatched`: see its page.
+          summary: Worker {{ $labels.worker }} has been stalled for {{ $value | humanizeDuration }}.
+          description: Its output is out of date, but no data is lost. Check that it is running, and read its log.
+      # `hansard worker backup` registers cursors at startup. The leaders of all shards except `meta` report them. To
+      # disable this alert and the next, record `hansard:backups_unwatched` as the runbook describes.
       - alert: HansardNoBackups
         expr: >-
           absent(hansard_node_worker_still_seconds{worker=~"backup.*"}) and on () sum(hansard_node_leaders) > 1
@@ -259,9 +271,9 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNoBackups.md
-          summary: Nobody takes backups of this cluster, as far as anything tells.
-          description: A disaster would take all that was said.
-      # Shards were led here for more than 144 times ten minutes. With `for: 1d` each election or restart would have the day begin anew.
+          summary: No backup schedule has been detected for this cluster.
+          description: Without backups, a disaster would lose all messages. Set up a backup schedule.
+      # Counts 144 ten-minute samples with leaders. With `for: 1d`, each election or restart would reset the timer.
       - alert: HansardNoBackupsForADay
         expr: >-
           count_over_time((sum(hansard_node_leaders) > 1)[2d:10m]) > 144
@@ -271,18 +283,18 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNoBackupsForADay.md
-          summary: For a day nobody has taken a backup of this cluster, as far as anything tells.
-          description: A disaster would take all that was said. No schedule of backups reaches the nodes, or there is none.
-      # Drills and services of the Debian package, by node_exporter with --collector.systemd.
+          summary: No backup schedule has been detected for a day.
+          description: A disaster could lose all messages. Set up a schedule, or check that it can reach the nodes.
+      # Covers the Debian package's units. Needs node_exporter with --collector.systemd.
       - alert: HansardUnitFailed
         expr: node_systemd_unit_state{name=~"hansard-.+",state="failed"} == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardUnitFailed.md
-          summary: "{{ $labels.name }} has failed on {{ $labels.instance }}."
-          description: systemd does not start it again by itself. Its log says why.
-      # The two CronJobs of components/backup, by the figures of kube-state-metrics. One that has never succeeded counts from its creation.
+          summary: Unit {{ $labels.name }} has failed on {{ $labels.instance }}.
+          description: systemd will not restart the unit. Read its log with journalctl.
+      # The CronJob alerts need kube-state-metrics. A CronJob that has never succeeded is measured from its creation.
       - alert: HansardBackupMissing
         expr: >-
           time() - (max by (cluster, namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup"})
@@ -290,9 +302,9 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardBackupMissing.md
-          summary: No backup has been taken for {{ $value | humanizeDuration }}.
-          description: A disaster would take all that was said since. The log of the CronJob's last pod says why.
-      # Of each schedule by itself, those that have never worked included. The tickets above came hours ago.
+          summary: No backup has succeeded for {{ $value | humanizeDuration }}.
+          description: A disaster would lose all messages since the last backup. Read the log of the latest Job.
+      # Escalates the tickets above. Fires per schedule, including one that has never succeeded.
       - alert: HansardBackupsStopped
         expr: >-
           max by (worker) (hansard_node_worker_still_seconds{worker=~"backup.*"}) > 6 * 3600
@@ -301,8 +313,8 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardBackupsStopped.md
-          summary: What was said in the last {{ $value | humanizeDuration }} is in no backup{{ with $labels.worker }} of {{ . }}{{ end }}.
-          description: A disaster would take it. The log of what takes the backups says why it fails.
+          summary: No backup{{ with $labels.worker }} of schedule {{ . }}{{ end }} has succeeded for {{ $value | humanizeDuration }}.
+          description: A disaster would lose all messages since the last backup. Read the backup worker's or Job's log.
       - alert: HansardBackupDrillMissing
         expr: >-
           time() - (max by (cluster, namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup-drill"})
@@ -310,8 +322,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardBackupDrillMissing.md
-          summary: No backup has been restored in a drill for {{ $value | humanizeDuration }}.
-          description: Nobody knows whether the backups are good. The log of the drill's last pod says what it found.
+          summary: No backup restore test has succeeded for {{ $value | humanizeDuration }}.
+          description: The backups may not be restorable. Read the log of the latest hansard-backup-drill Job.
       - alert: HansardDigestsNotSent
         expr: >-
           sum(increase(hansard_digests_failed_total[1h])) > 5
@@ -320,41 +332,42 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDigestsNotSent.md
-          summary: The company's mail server takes no e-mails to people who are away.
-          description: Nothing is lost but these e-mails. Look at the mail server, and at smtp_user and smtp_password.
+          summary: Digest e-mails cannot be sent.
+          description: Chat is not affected. Check the mail server, and the settings smtp_user and smtp_password.
       - alert: HansardCheckpointsBehind
         expr: max by (shard) (hansard_node_checkpoint_behind_seconds) > 60
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardCheckpointsBehind.md
-          summary: Nobody has signed how the record of shard {{ $labels.shard }} stands for {{ $value | humanizeDuration }}.
-          description: Messages pass, and nothing is lost; what was said since can't be proved until most of its nodes sign.
+          summary: Shard {{ $labels.shard }} has had no new signed checkpoint for {{ $value | humanizeDuration }}.
+          description: >-
+            Messages are delivered, but new audit log entries have no proofs until a majority of the voters sign.
       - alert: HansardSearchBehind
         expr: max by (worker) (hansard_node_search_behind_seconds) > 300
         for: 10m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardSearchBehind.md
-          summary: The search index {{ $labels.worker }} lacks what was said in the last {{ $value | humanizeDuration }}.
-          description: People don't find new messages there. It catches up by itself, unless it is gone.
+          summary: Search index {{ $labels.worker }} is {{ $value | humanizeDuration }} behind.
+          description: Searches miss recent messages. Check that the search worker is running and catching up.
       - alert: HansardScannerAway
         expr: max(hansard_scan_away_seconds) > 300
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardScannerAway.md
-          summary: No virus scanner looks into files, and people can't open new ones.
+          summary: The virus scanner is unavailable, so users cannot open new files.
           description: >-
-            It does not answer, or would let viruses pass: the log of `hansard worker scan`, or of the node with `scan`, says what to change.
-            Messages go on, and files wait.
+            The scanner does not respond or failed its self-test. Read the log of `hansard worker scan`, or of the node
+            with the `scan` setting. Messages are not affected.
       - alert: HansardFilesWait
         expr: max(hansard_scan_oldest_waiting_seconds) > 900
         for: 5m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardFilesWait.md
-          summary: A file has waited for the virus scanner for {{ $value | humanizeDuration }}.
-          description: Nobody can open it until then. The scanner is away or too slow, or the store of files is.
+          summary: A file has been waiting for a virus scan for {{ $value | humanizeDuration }}.
+          description: Users cannot open it yet. Check whether the scanner or the file store is down or slow.
       - alert: HansardSignaturesOld
         expr: max(hansard_scan_signatures_age_seconds) > 3 * 86400
         for: 1h
@@ -362,28 +375,28 @@ groups:
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardSignaturesOld.md
           summary: The virus scanner's signatures are {{ $value | humanizeDuration }} old.
-          description: It finds nothing newer. Look why they are not updated; with clamd that is freshclam's work.
+          description: The scanner may miss new malware. Check its update service (freshclam for ClamAV).
   - name: hansard-routers
     rules:
       - alert: HansardNoRouters
-        # An office may have nodes alone, which routers of others reach.
+        # An office may have only nodes, which serve routers in other offices.
         expr: absent(hansard_router_links) unless on () max(hansard_node_links) > 0
         for: 2m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNoRouters.md
-          summary: There is no figure of any router.
-          description: All are down, and nobody can connect; or Prometheus does not reach them.
+          summary: Prometheus has no metrics from any router.
+          description: Either all routers are down and users cannot connect, or Prometheus cannot reach them.
       - alert: HansardRoutersNotReady
         expr: max(hansard_ready and on (cluster, instance) hansard_router_links) == 0
         for: 5m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardRoutersNotReady.md
-          summary: No router is ready, and nobody can come in.
-          description: The body of a router's `/readyz` says what it lacks; mostly the cluster, or the keys of the identity provider.
+          summary: No router is ready, so users cannot connect.
+          description: Read a router's `/readyz` response. Usually the nodes or the identity provider are unreachable.
       - alert: HansardRouterDirectoryStale
-        # One that has just begun may wait for a cluster that is being founded.
+        # Ignores a newly started router, which may be waiting for the cluster to bootstrap.
         expr: >-
           (hansard_router_directory_age_seconds > 10 and on (cluster, instance) time() - process_start_time_seconds > 300)
           * on (cluster, instance) group_left (name, site) hansard_build_info
@@ -391,30 +404,33 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardRouterDirectoryStale.md
-          summary: Router {{ $labels.name }} in {{ $labels.site }} has no fresh news of the cluster, and admits nobody.
+          summary: Router {{ $labels.name }} in {{ $labels.site }} has stale cluster metadata and refuses clients.
           description: >-
-            Revocations could be missed, so after 30 s it closes its sessions too. Look whether `meta` has a leader, and whether the
-            router reaches the nodes.
+            The router could miss revocations, so it also closes its sessions after 30 s. Check that the `meta` shard
+            has a leader, and that the router can reach the nodes.
       - alert: HansardFeedHoles
         expr: (increase(hansard_router_feed_holes_total[15m]) > 0) * on (cluster, instance) group_left (name, site) hansard_build_info
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardFeedHoles.md
-          summary: Router {{ $labels.name }} in {{ $labels.site }} saw a hole in a room's feed.
-          description: It reads the room again from storage, so nobody misses anything; but this is a fault. Keep the logs and report it.
+          summary: Router {{ $labels.name }} in {{ $labels.site }} detected a gap in a room's entries.
+          description: >-
+            The router reloaded the room, so users missed nothing. This is a bug. Save the logs and report it.
       - alert: HansardUpstreamFailures
-        # The other reasons are answers, to people who may not do something or ask for what is not there.
+        # Other reasons are normal responses, such as "permission denied" or "not found".
         expr: >-
           sum(rate(hansard_router_upstream_failures_total{reason=~"OUTCOME_UNKNOWN|NO_LEADER|DEADLINE_EXCEEDED|OVERLOADED|STORAGE_FULL|INTERNAL"}[5m])) > 1
         for: 5m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardUpstreamFailures.md
-          summary: Calls to nodes fail, {{ $value | humanize }} a second.
-          description: People see "unknown" and retry. Look at the shards' leaders, and at the links between routers and nodes.
+          summary: "{{ $value | humanize }} requests per second from routers to nodes are failing."
+          description: >-
+            Messages are delayed while clients retry. Check the shard leaders, and the network between routers and
+            nodes.
       - alert: HansardSignInsRefused
-        # Tokens that have ended, were revoked or are unknown to the cluster that gives them, and wrong passwords, are people's own affair.
-        # Each router is judged by itself, as one with a wrong setting shuts an office out.
+        # Ignores user errors: wrong passwords, and expired, revoked or unknown tokens. Evaluates each router
+        # separately, because one misconfigured router can lock out an office.
         expr: >-
           sum(sum by (cluster, instance) (rate(hansard_router_tokens_rejected_total{reason!~"expired|revoked|unknown|malformed|other_purpose"}[5m]))
           unless sum by (cluster, instance) (rate(hansard_router_tokens_rejected_total{reason!~"expired|revoked|unknown|malformed|other_purpose"}[5m]))
@@ -424,47 +440,51 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardSignInsRefused.md
-          summary: Most people who come to one or more routers are refused, {{ $value | humanize }} a second.
-          description: A setting of the routers does not fit the identity provider, or the provider fails. Their logs say which, and what to set.
+          summary: Sign-ins are failing on one or more routers ({{ $value | humanize }} per second).
+          description: >-
+            A router setting does not match the identity provider, or the provider is failing. Read the routers' logs.
       - alert: HansardIssuerWrong
         expr: max(hansard_router_issuer_wrong) > 0
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardIssuerWrong.md
-          summary: The identity provider calls itself something else than the setting `issuer`, and none of its tokens is taken.
-          description: A router's log says what it calls itself. Set exactly that.
+          summary: The `issuer` setting does not match the identity provider, so its tokens are rejected.
+          description: Set `issuer` to exactly the value that the provider reports, which is in the routers' logs.
       - alert: HansardKeysNotFetched
         expr: (increase(hansard_router_jwks_failures_total[1h]) > 3) * on (cluster, instance) group_left (name, site) hansard_build_info
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardKeysNotFetched.md
-          summary: Router {{ $labels.name }} in {{ $labels.site }} can't read the keys that sign tokens.
-          description: All routers go on with those that they had, refuse tokens that are signed by newer ones, and admit nobody by such tokens after a day.
+          summary: Router {{ $labels.name }} in {{ $labels.site }} cannot fetch the token signing keys.
+          description: >-
+            Routers use cached keys, and reject tokens signed with newer ones. After 24 hours, they reject all tokens
+            from the identity provider.
       - alert: HansardKeysEnd
         expr: max(hansard_router_keys_age_seconds) > 18 * 3600
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardKeysEnd.md
-          summary: The identity provider has not told its keys for {{ $value | humanizeDuration }}.
-          description: After a day nobody is admitted by its tokens any more, since one of the keys may have been withdrawn.
+          summary: The identity provider's signing keys have not been refreshed for {{ $value | humanizeDuration }}.
+          description: After 24 hours, routers reject all the provider's tokens. Restore their access to the provider.
       - alert: HansardNoKeys
-        # For longer than a router takes at its start.
+        # The delay ignores rejections while a router starts.
         expr: sum(increase(hansard_router_tokens_rejected_total{reason="no_keys"}[5m])) > 0
         for: 6m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardNoKeys.md
-          summary: Routers have no keys of the identity provider, and admit nobody by its tokens.
-          description: It has told none for a day, or was away when the whole cluster was started. Routers' logs say why it can't be asked.
+          summary: Routers have no signing keys from the identity provider, and reject its tokens.
+          description: >-
+            The provider has been unreachable for 24 hours, or since the cluster started. Read the routers' logs.
       - alert: HansardFileStoreAway
         expr: sum(increase(hansard_router_file_store_troubles_total[10m])) > 5
         for: 2m
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardFileStoreAway.md
-          summary: The store of files fails or hangs, and people can neither send nor open any.
-          description: Messages go on. Routers' logs say what the store answers, if it does.
+          summary: The file store is failing, so users cannot upload or open files.
+          description: Text messages are not affected. Look for file store errors in the routers' logs.
       - alert: HansardDirectoryNotRead
         expr: >-
           sum(increase(hansard_router_ldap_failures_total[15m])) > 5
@@ -473,29 +493,33 @@ groups:
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardDirectoryNotRead.md
-          summary: The company's directory can't be read by LDAP, and nobody can sign in by its passwords.
-          description: Who is in goes on, also who leaves the company now. A router's log says why it can't be read.
+          summary: LDAP is failing, so users cannot sign in with their LDAP passwords.
+          description: Existing sessions continue, even for users who leave the company. Read the routers' logs.
       - alert: HansardLeaversHeld
         expr: max(hansard_router_ldap_leavers_held) > 0
         for: 2m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardLeaversHeld.md
-          summary: "{{ $value }} people are gone from the company's directory at once, and nobody is locked out."
-          description: If they have left, an operator says so by `hansard operator release`. If not, the directory or what is read of it was changed by mistake.
+          summary: "{{ $value }} users were removed from LDAP at once, and have not been deactivated."
+          description: >-
+            If they have left, allow the deactivation with `hansard operator release ID`. Otherwise, check the directory
+            and the LDAP settings.
       - alert: HansardAccountStopped
         expr: max(hansard_node_accounts_stopped) > 0
         labels: {severity: page}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardAccountStopped.md
-          summary: "{{ $value }} accounts have sent the same to many people within minutes, which was stopped."
-          description: It may be a stolen account, or the company's directory that would lock out many at once. `hansard operator stopped` says whose it is, and where the link leads.
+          summary: Bulk messages or a mass deactivation were blocked for {{ $value }} account(s).
+          description: >-
+            An account may be stolen, or LDAP or SCIM tried to deactivate too many users. Run `hansard operator stopped`
+            for details.
       - alert: HansardAccountFloods
-        # Some thousand messages within minutes, beyond what people type.
+        # Equals 3,000 messages above the per-account rate within five minutes.
         expr: sum(rate(hansard_router_flood_messages_total[5m])) > 10
         for: 1m
         labels: {severity: ticket}
         annotations:
           runbook_url: https://docs.example.com/hansard/runbook/HansardAccountFloods.md
-          summary: Somebody writes {{ $value | humanize }} messages a second more than people type.
-          description: All of it is kept for ever. `hansard operator busiest` says who it is.
+          summary: Accounts are sending {{ $value | humanize }} messages per second above the per-account rate.
+          description: Every message takes up space in the audit log. Find the sender with `hansard operator busiest`.

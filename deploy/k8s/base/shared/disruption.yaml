@@ -1,4 +1,4 @@
-# One node at a time, over all sites: every shard keeps its quorum while Kubernetes drains machines.
+# Allows one node to be down across all sites, so that every shard keeps its quorum while machines are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -8,15 +8,15 @@ metadata:
     app.kubernetes.io/component: node
 spec:
   maxUnavailable: 1
-  # A node that is not ready still votes, and leads other shards than the one that it lacks: it counts. While all others are ready it may
-  # be evicted, so that a broken one blocks no drain.
+  # A node that is not ready still votes and may lead shards, so the budget applies to it. It can be evicted while all
+  # other nodes are ready, so a broken node does not block the drain of its machine.
   unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       app.kubernetes.io/name: hansard
       app.kubernetes.io/component: node
 ---
-# One router at a time: its clients go to the others, which need room for them.
+# Allows one router to be down, because the others must have capacity for its clients.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -26,7 +26,7 @@ metadata:
     app.kubernetes.io/component: router
 spec:
   maxUnavailable: 1
-  # One that is not ready serves nobody.
+  # A router that is not ready serves no clients.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -1,12 +1,12 @@
-# Where a machine is full, others go before nodes: each that goes costs the shards one of three votes. Routers only make their
-# people connect anew.
+# Nodes have the higher priority, because evicting one costs its shards one of three voters. Evicting a router only
+# makes its clients reconnect.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
   name: hansard-node
   labels: {app.kubernetes.io/name: hansard}
 value: 1000000
-description: Keeps a part of Hansard's record.
+description: Hansard nodes, which store the audit log.
 ---
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
@@ -14,4 +14,4 @@ metadata:
   name: hansard-router
   labels: {app.kubernetes.io/name: hansard}
 value: 900000
-description: Holds people's connections to Hansard.
+description: Hansard routers, which hold client connections.

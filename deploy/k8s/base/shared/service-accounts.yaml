@@ -1,4 +1,4 @@
-# Neither talks to the Kubernetes API, so neither gets a token.
+# Nodes and routers do not use the Kubernetes API, so they get no token.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

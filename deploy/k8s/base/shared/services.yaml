@@ -1,4 +1,4 @@
-# The nodes' names. Nodes must find each other before any of them is ready, and while one recovers.
+# DNS names for the nodes. Includes pods that are not ready, because nodes need each other to start and recover.
 apiVersion: v1
 kind: Service
 metadata:
@@ -20,7 +20,7 @@ spec:
       port: 7401
       targetPort: health
 ---
-# The nodes that are ready: for people and dashboards. Routers keep a link to every node by its name.
+# The ready nodes, for workers, operators and dashboards. Routers connect to each node by name instead.
 apiVersion: v1
 kind: Service
 metadata:
@@ -37,7 +37,7 @@ spec:
       port: 7400
       targetPort: rpc
 ---
-# Where clients come in. Put your load balancer or ingress here; both listeners are long-lived streams.
+# The entry point for clients. Point your load balancer or ingress here. Both ports carry long-lived streams.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# What there is in each site: nodes with their disks, and routers.
+# The resources of one site: nodes, their volumes, and routers.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard

@@ -1,5 +1,5 @@
-# The nodes. An ordinal is an address, not an identity: a pod that finds its disk empty draws a new node id and joins as
-# a newcomer, so no wiped disk ever votes with an old name.
+# A pod's ordinal determines its address, not its identity. A pod with an empty disk generates a new node id and joins
+# as a new node, so a wiped disk never votes under an old id.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -10,14 +10,14 @@ metadata:
 spec:
   serviceName: hansard-node
   replicas: 3
-  # All at once: a founding needs every seed to answer, and a cluster that lost its power needs a quorum.
+  # Starts all pods together: bootstrap needs every seed, and a cold start needs a quorum.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
-  # Ready for so long before the next one is taken down.
+  # How long a pod must be ready before a rollout replaces the next one.
   minReadySeconds: 15
   revisionHistoryLimit: 5
-  # Nothing that Kubernetes does by itself deletes a record.
+  # Never deletes a data volume automatically.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -38,9 +38,9 @@ spec:
       serviceAccountName: hansard-node
       priorityClassName: hansard-node
       automountServiceAccountToken: false
-      # HANSARD_… variables that Kubernetes makes up for Services would look like settings.
+      # Service links would add HANSARD_… variables that look like settings.
       enableServiceLinks: false
-      # SIGTERM is the drain: no new leaderships, hand over those that are held, flush, exit. This is far more than it takes.
+      # On SIGTERM, a node transfers its leaderships, flushes its data and exits. This normally takes seconds.
       terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
@@ -97,18 +97,18 @@ spec:
           ports:
             - {name: rpc, containerPort: 7400, protocol: TCP}
             - {name: health, containerPort: 7401, protocol: TCP}
-          # Started: the log is replayed. Ten minutes for the largest.
+          # Succeeds once the Raft log is replayed. Allows ten minutes for a large log.
           startupProbe:
             grpc: {port: 7401, service: startup}
             periodSeconds: 5
             failureThreshold: 120
-          # Live: this process is not stuck. Never about quorum, which no restart brings back.
+          # Detects a hung process. Ignores quorum, which a restart cannot restore.
           livenessProbe:
             grpc: {port: 7401, service: liveness}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Ready: caught up with its shards, and not draining.
+          # Succeeds if the node has caught up with its shards and is not shutting down.
           readinessProbe:
             grpc: {port: 7401, service: readiness}
             periodSeconds: 5

@@ -1,4 +1,4 @@
-# The routers: no disk, no state, any number.
+# Routers are stateless, so you can run any number of them.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -33,7 +33,7 @@ spec:
       priorityClassName: hansard-router
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # SIGTERM is the drain: each client is told to come back at a paced, jittered rate, so that a rollout is no storm.
+      # On SIGTERM, a router asks its clients to reconnect gradually, which avoids a reconnect storm.
       terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
@@ -86,19 +86,19 @@ spec:
               value: /etc/hansard/tls/tls.key
             - name: HANSARD_TLS_CA
               value: /etc/hansard/tls/ca.crt
-            # What clients see; see components/tls-at-ingress for load balancers that end TLS themselves.
+            # The public certificate. If your load balancer terminates TLS, use components/tls-at-ingress.
             - name: HANSARD_CLIENT_TLS_CERT
               value: /etc/hansard/public/tls.crt
             - name: HANSARD_CLIENT_TLS_KEY
               value: /etc/hansard/public/tls.key
-            # How people sign in by an identity provider, or by the company's directory: see components/sign-in.
+            # Credentials for OIDC and LDAP sign-in. See components/sign-in.
             - name: HANSARD_OIDC_CLIENT_SECRET
               valueFrom:
                 secretKeyRef: {name: hansard-sign-in, key: HANSARD_OIDC_CLIENT_SECRET, optional: true}
             - name: HANSARD_LDAP_PASSWORD
               valueFrom:
                 secretKeyRef: {name: hansard-sign-in, key: HANSARD_LDAP_PASSWORD, optional: true}
-            # Where files are kept in a bucket: see components/antivirus.
+            # Credentials for the file store's bucket. See components/antivirus.
             - name: AWS_ACCESS_KEY_ID
               valueFrom:
                 secretKeyRef: {name: hansard-files-keys, key: AWS_ACCESS_KEY_ID, optional: true}
@@ -110,7 +110,7 @@ spec:
             - {name: ws, containerPort: 7501, protocol: TCP}
             - {name: health, containerPort: 7502, protocol: TCP}
           lifecycle:
-            # Load balancers learn of the end a moment after the pod does; until then it still admits.
+            # Keeps accepting clients until load balancers have noticed that the pod is terminating.
             preStop:
               sleep: {seconds: 5}
           startupProbe:
@@ -122,7 +122,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Ready: its news of the cluster and of revocations is fresh, and it is not draining.
+          # Succeeds if the router's cluster metadata and revocations are current, and it is not shutting down.
           readinessProbe:
             grpc: {port: 7502, service: readiness}
             periodSeconds: 5

@@ -1,4 +1,5 @@
-# People send files, which a clamd looks into before anybody can open them: docs/kubernetes.md. The ConfigMap hansard-scan says where they are kept.
+# Enables file attachments, which a bundled clamd scans before users can open them. Set the file store in the ConfigMap
+# hansard-scan. See docs/operate/kubernetes-components.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:
@@ -6,7 +7,7 @@ components:
 resources:
   - scan.yaml
 patches:
-  # Each file waits for the verdict.
+  # Blocks each file until it has been scanned.
   - target: {kind: Deployment, name: hansard-files}
     patch: |
       - {op: replace, path: /spec/template/spec/containers/0/args, value: [worker, files]}

@@ -1,4 +1,4 @@
-# `hansard worker scan`, with a clamd of its own and what brings it signatures. Files wait while it is away, and nothing else does: one is enough.
+# Runs `hansard worker scan` with clamd and freshclam. One replica is enough, because an outage only delays new files.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -106,7 +106,7 @@ spec:
         - name: clamd
           image: clamav/clamav:1.4
           command: [clamd, --config-file=/etc/clamd/clamd.conf]
-          # All signatures are in memory.
+          # clamd keeps all signatures in memory.
           resources:
             requests: {cpu: 500m, memory: 2Gi}
             limits: {memory: 4Gi}
@@ -130,11 +130,11 @@ spec:
           emptyDir: {}
         - name: socket
           emptyDir: {}
-        # Files are here while clamd looks at them.
+        # Temporary storage for files during a scan.
         - name: scratch
           emptyDir: {}
 ---
-# The sizes are for files of 256 MiB, as routers take them; `hansard worker scan` says which to raise for larger ones.
+# These limits suit the default maximum file size of 256 MiB. For larger files, the worker logs which ones to raise.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -160,7 +160,7 @@ data:
     DatabaseMirror database.clamav.net
     NotifyClamd /etc/clamd/clamd.conf
 ---
-# It speaks to nodes, and to the store of files and the signatures' mirrors, wherever they are.
+# Allows connections to the nodes, the file store and the signature mirrors.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -190,7 +190,7 @@ spec:
       ports:
         - {protocol: TCP, port: 443}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

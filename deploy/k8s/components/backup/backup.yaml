@@ -1,4 +1,4 @@
-# What was said since the last backup; once a day everything.
+# Takes incremental backups, and a full backup once a day.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -73,7 +73,7 @@ spec:
                 secretName: hansard-worker-tls
                 defaultMode: 0440
 ---
-# Restores the newest backup, and compares every record with what it was. A drill that fails is a failed Job.
+# Restores the newest backup and verifies each shard's audit log. The Job fails if verification fails.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -141,7 +141,7 @@ spec:
                 - {name: scratch, mountPath: /scratch}
                 - {name: cluster-key, mountPath: /etc/hansard/key, readOnly: true}
           volumes:
-            # Room for the whole state of the cluster: patch in a volume where nodes' own disks have none to spare.
+            # Must hold all the cluster's data. Use a dedicated volume if the machine's own disk is too small.
             - name: scratch
               emptyDir: {}
             # Needed only for encrypted backups.
@@ -151,7 +151,7 @@ spec:
                 defaultMode: 0440
                 optional: true
 ---
-# Workers speak to nodes, and to the bucket, wherever it is.
+# Allows workers to connect to the nodes and the bucket.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -181,7 +181,7 @@ spec:
       ports:
         - {protocol: TCP, port: 443}
 ---
-# Nodes hear workers, too.
+# Allows the nodes to accept connections from workers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

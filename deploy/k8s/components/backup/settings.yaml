@@ -7,10 +7,10 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 data:
-  # s3://BUCKET/PREFIX?region=REGION&endpoint=https://HOST. Workers are let out to port 443 alone: for a bucket at another one add an
-  # egress rule to the NetworkPolicy hansard-worker. A cluster that was restored needs another place than the one before.
+  # Format: s3://BUCKET/PREFIX?region=REGION&endpoint=https://HOST. For a port other than 443, add an egress rule to the
+  # NetworkPolicy hansard-worker. A restored cluster needs a new store.
   STORE: s3://hansard-backup?region=us-east-1
-  # Any node that is ready tells where the others are.
+  # The worker discovers the other nodes through any ready node.
   NODES: hansard-node-ready:7400
   # How long backups are kept.
   KEEP: 30d

@@ -1,5 +1,5 @@
-# The authority signs itself. It keeps its key when it is renewed: each process believes the authority that its own Secret names, and
-# Secrets are renewed at different times. With a key that changed, nodes and routers would refuse each other until the last one was.
+# A self-signed CA that keeps its key on renewal. Each process trusts the CA in its own Secret, and the Secrets are
+# renewed at different times. With a new key, nodes and routers would reject each other until all were renewed.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -21,7 +21,7 @@ spec:
   secretName: hansard-authority
   isCA: true
   commonName: Hansard cluster authority
-  # Ten years, renewed a year before.
+  # Valid for ten years, and renewed one year before expiry.
   duration: 87600h
   renewBefore: 8760h
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}

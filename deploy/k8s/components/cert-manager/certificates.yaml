@@ -1,4 +1,4 @@
-# Whoever holds a certificate with the router's name can speak for every person; a worker's reads every record.
+# Protect these Secrets. A router certificate can impersonate any user, and a worker certificate can read all messages.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -1,5 +1,5 @@
-# Certificates for nodes and routers from an authority of their own, made and renewed by cert-manager 1.12 or newer, in the place of
-# `make-secrets.sh`. The certificate that clients see is yours to issue: the Secret hansard-router-public.
+# Uses cert-manager 1.12 or later, instead of `make-secrets.sh`, to issue and renew internal certificates from a private
+# CA. You must still provide the public certificate in the Secret hansard-router-public.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,4 +1,4 @@
-# `hansard worker digest`. One is enough.
+# Runs `hansard worker digest`. One replica is enough.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -98,7 +98,7 @@ metadata:
     app.kubernetes.io/component: worker
 automountServiceAccountToken: false
 ---
-# It speaks to nodes, and to the mail server, wherever it is.
+# Allows connections to the nodes and the mail server.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -132,7 +132,7 @@ spec:
         - {protocol: TCP, port: 587}
         - {protocol: TCP, port: 2525}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# People who are away are told by e-mail that something waits: docs/digest.md. settings.yaml says by which mail server; its password is HANSARD_SMTP_PASSWORD in the
-# Secret hansard-digest-keys.
+# Sends absent users e-mails about unread messages. Set the mail server in settings.yaml, and put HANSARD_SMTP_PASSWORD
+# in the Secret hansard-digest-keys. See docs/operate/digest.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,4 +1,4 @@
-# `hansard worker files`, which deletes the files of messages that were erased, and uploads that nobody sent. One is enough.
+# Runs `hansard worker files`, which deletes unsent uploads and the files of erased messages. One replica is enough.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -81,7 +81,7 @@ metadata:
     app.kubernetes.io/component: worker
 automountServiceAccountToken: false
 ---
-# It speaks to nodes, and to the store of files, wherever it is.
+# Allows connections to the nodes and the file store.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -111,7 +111,7 @@ spec:
       ports:
         - {protocol: TCP, port: 443}
 ---
-# Routers take files in and give them out.
+# Allows routers to reach the file store for uploads and downloads.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -134,7 +134,7 @@ spec:
       ports:
         - {protocol: TCP, port: 443}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,6 @@
-# People send files, which anybody who sees the message can open at once: nobody looks into them for viruses. With a scanner use `antivirus` or `icap` in the
-# place of this. settings.yaml says where files are kept, for routers as well; the keys of a bucket are in the Secret hansard-files-keys: docs/kubernetes.md.
+# Enables file attachments without virus scanning. For scanning, use `antivirus` or `icap` instead. Set the file store
+# in settings.yaml, and put the bucket's credentials in the Secret hansard-files-keys. See
+# docs/operate/kubernetes-components.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

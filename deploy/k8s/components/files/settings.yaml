@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 data:
-  # For routers and workers. They are let out to port 443 alone: for a store at another one see docs/kubernetes.md.
+  # The file store for routers and workers. For a port other than 443, see docs/operate/kubernetes-components.md.
   HANSARD_FILES: s3://hansard-files?region=us-east-1
-  # Any node that is ready tells where the others are.
+  # The worker discovers the other nodes through any ready node.
   HANSARD_NODES: hansard-node-ready:7400

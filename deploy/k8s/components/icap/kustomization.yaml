@@ -1,5 +1,5 @@
-# People send files, which a scanner of the company's looks into before anybody can open them: by ICAP, or a clamd elsewhere. The ConfigMap hansard-scan says
-# where it listens (HANSARD_SCANNER) and where files are kept: docs/kubernetes.md.
+# Enables file attachments, which your own ICAP or clamd server scans before users can open them. Set HANSARD_SCANNER
+# and the file store in the ConfigMap hansard-scan. See docs/operate/kubernetes-components.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:
@@ -10,7 +10,7 @@ patches:
   - target: {kind: ConfigMap, name: hansard-scan}
     patch: |
       - {op: add, path: /data/HANSARD_SCANNER, value: icap://scanner.example.com:1344/avscan}
-  # No clamd of our own.
+  # Removes the bundled clamd.
   - patch: '{$patch: delete, apiVersion: v1, kind: ConfigMap, metadata: {name: hansard-clamd, namespace: hansard}}'
   - patch: |
       apiVersion: apps/v1

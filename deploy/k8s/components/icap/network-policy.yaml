@@ -1,4 +1,4 @@
-# The scanner is somewhere in the company: ICAP has port 1344, clamd 3310.
+# Allows connections to the external scanner: port 1344 for ICAP, and 3310 for clamd.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-# Browsers, WebSocket, calls by HTTP, and files.
+# Serves the web client, WebSockets, the HTTP API and files.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -10,7 +10,7 @@ metadata:
   annotations:
     nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
     nginx.ingress.kubernetes.io/proxy-send-timeout: "3600"
-    # Files go through as they come, whatever their size.
+    # Streams files without buffering or a size limit.
     nginx.ingress.kubernetes.io/proxy-body-size: "0"
     nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
 spec:

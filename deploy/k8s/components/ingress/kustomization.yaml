@@ -1,6 +1,7 @@
-# For an ingress controller, which ends TLS with the certificate in the Secret hansard-router-public. An Ingress can't tell gRPC from the rest, so programs and `hansard`
-# have a name of their own, which the certificate has to have, too. Put in your class and your names by patches, and into `components/tls-at-ingress` the
-# namespace in which the controller runs. The annotations are those of ingress-nginx: look up what yours calls them.
+# Serves clients through an ingress controller, which terminates TLS with the Secret hansard-router-public. An Ingress
+# cannot distinguish gRPC from other traffic, so gRPC uses a second host name that the certificate must also cover.
+# Patch in your IngressClass and host names, and set the controller's namespace in `components/tls-at-ingress`. The
+# annotations are for ingress-nginx; adapt them for other controllers.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

@@ -1,5 +1,5 @@
-# Routers fetch the keys that sign tokens from the identity provider, instead of reading them from the Secret
-# hansard-jwks. Set HANSARD_JWKS in your overlay to the provider's https URL, and narrow the policy to its addresses.
+# Makes routers fetch token signing keys from the identity provider instead of the Secret hansard-jwks. In your overlay,
+# set HANSARD_JWKS to the provider's HTTPS URL, and restrict the NetworkPolicy to its addresses.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

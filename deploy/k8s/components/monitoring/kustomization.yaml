@@ -1,5 +1,5 @@
-# For the Prometheus operator (kube-prometheus-stack): what to scrape, and the alert rules. For Grafana's sidecar: the dashboards.
-# Give them the labels that yours look for.
+# Installs a PodMonitor and alert rules for the Prometheus operator (kube-prometheus-stack), and dashboards for
+# Grafana's sidecar. Add the labels that your Prometheus and Grafana select.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

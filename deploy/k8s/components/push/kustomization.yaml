@@ -1,4 +1,5 @@
-# Phones and desktops with no page open are notified: docs/push.md. The Secret hansard-push-keys has vapid.key, and HANSARD_PROXY if there is a proxy.
+# Enables push notifications. Put vapid.key, and HANSARD_PROXY if you use a proxy, in the Secret hansard-push-keys. See
+# docs/operate/push.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

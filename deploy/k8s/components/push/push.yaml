@@ -1,4 +1,4 @@
-# `hansard worker push`. One is enough.
+# Runs `hansard worker push`. One replica is enough.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -105,7 +105,7 @@ metadata:
     app.kubernetes.io/component: worker
 automountServiceAccountToken: false
 ---
-# It speaks to nodes, and to push services or a proxy, wherever they are.
+# Allows connections to the nodes, and to push services or a proxy.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -138,7 +138,7 @@ spec:
         - {protocol: TCP, port: 3128}
         - {protocol: TCP, port: 8080}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: worker
 data:
-  # Where push services reach you.
+  # Your contact address for the operators of push services.
   HANSARD_CONTACT: mailto:it@example.com
-  # Any node that is ready tells where the others are.
+  # The worker discovers the other nodes through any ready node.
   HANSARD_NODES: hansard-node-ready:7400

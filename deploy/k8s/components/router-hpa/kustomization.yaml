@@ -1,4 +1,4 @@
-# More routers under load. Use it beside `base/site`; the Deployment's own count is then the autoscaler's.
+# Scales routers with load. Use it with `base/site`. The autoscaler then controls the Deployment's replica count.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,11 +1,11 @@
-# Where the alerts of `components/monitoring` lead: put in where you keep docs/runbook. Copy this folder to your overlay for that, and name
-# it there after `components/monitoring`.
+# Sets the runbook links of the alerts. Copy this folder into your overlay, and list it after `components/monitoring`.
+# Set `address` to the URL at which you publish docs/runbook.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 configMapGenerator:
   - name: hansard-runbook
     options:
-      # It is for the replacement below alone, and never applied.
+      # Used only by the replacement below, and never applied to the cluster.
       annotations: {config.kubernetes.io/local-config: "true"}
     literals:
       - address=https://docs.example.com/hansard/runbook
@@ -14,5 +14,5 @@ replacements:
     targets:
       - select: {kind: PrometheusRule, name: hansard}
         fieldPaths: [spec.groups.*.rules.*.annotations.runbook_url]
-        # What is before it is replaced: all alerts begin so.
+        # Replaces the part of the URL before the alert's name, which always starts with "Hansard".
         options: {delimiter: /Hansard}

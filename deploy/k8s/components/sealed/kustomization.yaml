@@ -1,7 +1,7 @@
-# Nodes seal what they store with the cluster's key, from the Secret hansard-cluster-key (see docs/security.md):
+# Encrypts the nodes' data at rest with the key in the Secret hansard-cluster-key:
 #   hansard key make cluster.key
 #   kubectl -n hansard create secret generic hansard-cluster-key --from-file=cluster.key
-# Keep a copy in escrow before anything is sealed with it.
+# Make an escrow copy first: without the key, the data is unreadable. See docs/operate/enable-encryption.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,5 @@
-# People find what was said: docs/search.md. One index serves all sites, one in each is quicker; it is made anew from the record whenever it is lost.
+# Enables search. One index can serve all sites, but one per site is faster. A lost index is rebuilt from the audit log.
+# See docs/operate/search.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

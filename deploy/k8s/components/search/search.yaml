@@ -1,4 +1,4 @@
-# `hansard worker search`. It goes to the nodes by itself, which ask it over that connection.
+# Runs `hansard worker search`. The worker connects to the nodes, and receives queries over those connections.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/component: worker
 spec:
   replicas: 1
-  # Two of one name would share a folder.
+  # Two pods must not use the index directory at the same time.
   strategy:
     type: Recreate
   selector:
@@ -42,7 +42,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args: [worker, search, --folder=/var/lib/hansard/search]
           env:
-            # Any node that is ready tells where the others are.
+            # The worker discovers the other nodes through any ready node.
             - name: HANSARD_NODES
               value: hansard-node-ready:7400
             - name: HANSARD_TLS_CERT
@@ -71,7 +71,8 @@ spec:
             secretName: hansard-worker-tls
             defaultMode: 0440
 ---
-# A quarter of what the record takes. Whoever reads it reads most of what was said: docs/search.md#run-an-index.
+# Needs about a quarter of the audit log's size. Anyone who can read this volume can reconstruct most messages. See
+# docs/operate/search.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -119,7 +120,7 @@ spec:
       ports:
         - {protocol: TCP, port: 7400}
 ---
-# Nodes hear it.
+# Allows the nodes to accept connections from this worker.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,6 +1,6 @@
-# People sign in at the company's identity provider, by its directory (LDAP), or by passwords of their own, and no `jwks.json` is needed: docs/kubernetes.md#sign-in
-# has the settings. The Secret hansard-sign-in holds HANSARD_OIDC_CLIENT_SECRET and HANSARD_LDAP_PASSWORD; what else is in it are files in
-# /etc/hansard/sign-in, such as the company's own authority for HANSARD_JWKS_CA and HANSARD_LDAP_CA.
+# Enables sign-in with OIDC, LDAP or Hansard passwords, without `jwks.json`. Put HANSARD_OIDC_CLIENT_SECRET and
+# HANSARD_LDAP_PASSWORD in the Secret hansard-sign-in. Its keys are also mounted as files in /etc/hansard/sign-in, so it
+# can hold a CA for HANSARD_JWKS_CA or HANSARD_LDAP_CA. See docs/operate/kubernetes-sign-in.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

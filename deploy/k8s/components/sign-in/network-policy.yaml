@@ -1,5 +1,5 @@
-# Routers reach the provider by https, and the directory by LDAP, also Active Directory's global catalog. Narrow it to their addresses, or add the port
-# of one that has another.
+# Allows routers to use HTTPS and LDAP, including Active Directory's global catalog. Restrict this policy to your
+# servers' addresses, and add any non-standard ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# For load balancers and ingresses that end TLS themselves: routers speak plaintext to clients, and their Service says so. Only the
-# ingress's namespace may then reach the client listeners; name yours in the patch of the NetworkPolicy.
+# For a load balancer or ingress that terminates TLS. Routers serve plaintext, so only the ingress's namespace may reach
+# their client ports. Set that namespace in the NetworkPolicy patch below.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -26,7 +26,7 @@ patches:
             volumes:
               - name: public
                 $patch: delete
-  # Proxies take it from port and protocol whether to speak TLS to the routers.
+  # Proxies use the port and protocol to decide whether to connect with TLS.
   - target: {kind: Service, name: hansard-router}
     patch: |
       - op: replace

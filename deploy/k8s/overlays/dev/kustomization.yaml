@@ -1,4 +1,4 @@
-# A cluster for trying things out: three small nodes and two routers, wherever they fit, such as on kind.
+# A test cluster, for example on kind: three small nodes and two routers, on any machines.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard
@@ -8,7 +8,7 @@ configMapGenerator:
   - name: hansard-node
     behavior: merge
     literals:
-      # 280 MiB with the caches of 12 shards, so that a node keeps well within its 1 GiB.
+      # The caches total 280 MiB with 12 shards, well within the node's 1 GiB limit.
       - HANSARD_BLOCK_CACHE_BYTES=100663296
       - HANSARD_WRITE_BUFFER_BYTES=100663296
       - HANSARD_LOG_CACHE_BYTES=41943040
@@ -24,6 +24,6 @@ patches:
   - target: {kind: StatefulSet, name: hansard-node}
     patch: |
       - {op: replace, path: /spec/volumeClaimTemplates/0/spec/resources/requests/storage, value: 2Gi}
-      # kind's provisioner knows no ReadWriteOncePod.
+      # kind's provisioner does not support ReadWriteOncePod.
       - {op: replace, path: /spec/volumeClaimTemplates/0/spec/accessModes, value: [ReadWriteOnce]}
       - {op: replace, path: /spec/template/spec/topologySpreadConstraints/1/whenUnsatisfiable, value: ScheduleAnyway}

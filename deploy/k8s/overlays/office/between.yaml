@@ -1,4 +1,4 @@
-# The address at which the other offices reach this office's nodes: one Service for each pod, under the name that HANSARD_ADVERTISE gives it.
+# Exposes this office's nodes to the other offices: one Service per pod, under its HANSARD_ADVERTISE host name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,13 +7,13 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: node
   annotations:
-    # For external-dns; else make the name by hand.
+    # Without external-dns, create this DNS record manually.
     external-dns.alpha.kubernetes.io/hostname: hansard-node-boston-0.chat.example.com
 spec:
   type: LoadBalancer
-  # The policy below goes by the others' addresses.
+  # Preserves source addresses, which the NetworkPolicy below checks.
   externalTrafficPolicy: Local
-  # Also before it is ready: nodes found the cluster together.
+  # Nodes must reach each other to bootstrap the cluster, before they are ready.
   publishNotReadyAddresses: true
   selector:
     statefulset.kubernetes.io/pod-name: hansard-node-boston-0
@@ -42,7 +42,8 @@ spec:
       port: 7400
       targetPort: rpc
 ---
-# Nodes hear the nodes, routers and workers of all offices. Put in the addresses from which these come, and to which they go.
+# Allows the nodes, routers and workers of all offices to reach the nodes. Enter your offices' source and destination
+# address ranges.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# One of several offices, each of which has a Kubernetes cluster of its own: docs/offices-install.md. Copy it for each, and make the changes
-# that the page lists.
+# One office with its own Kubernetes cluster. Copy this overlay for each office, and adapt it as described in
+# docs/operate/offices/install.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard
@@ -12,26 +12,27 @@ configMapGenerator:
   - name: hansard-node
     behavior: merge
     literals:
-      # The founders. The same in all offices, with names that are known in all of them.
+      # The initial nodes. Use the same list in all offices, with host names that resolve in all of them.
       - HANSARD_SEEDS=hansard-node-boston-0.chat.example.com:7400,hansard-node-boston-1.chat.example.com:7400,hansard-node-denver-0.chat.example.com:7400,hansard-node-denver-1.chat.example.com:7400,hansard-node-bangalore-0.chat.example.com:7400,hansard-node-bangalore-1.chat.example.com:7400
       - HANSARD_BOOTSTRAP_EXPECT=6
-      # The office's own nodes are reached directly, not by their load balancers.
+      # Connects to this office's nodes directly, bypassing their load balancers.
       - HANSARD_REACH=hansard-node-boston-0.chat.example.com:7400=hansard-node-boston-0.hansard-node:7400,hansard-node-boston-1.chat.example.com:7400=hansard-node-boston-1.hansard-node:7400
-      # A node waits for those of other offices that stop as well. The pods' 120 s of grace leave 30 s for the drain itself.
+      # A stopping node waits for nodes that are restarting in other offices. This leaves 30 s of the 120 s grace period
+      # for its own shutdown.
       - HANSARD_DRAIN_WAIT_S=90
   - name: hansard-router
     behavior: merge
     literals:
-      # The same in all offices.
+      # Use the same list in all offices.
       - HANSARD_NODES=hansard-node-boston-0.chat.example.com:7400,hansard-node-boston-1.chat.example.com:7400,hansard-node-denver-0.chat.example.com:7400,hansard-node-denver-1.chat.example.com:7400,hansard-node-bangalore-0.chat.example.com:7400,hansard-node-bangalore-1.chat.example.com:7400
       - HANSARD_PUBLIC_URL=https://chat.example.com
-      # As for the nodes.
+      # Use the same value as for the nodes.
       - HANSARD_REACH=hansard-node-boston-0.chat.example.com:7400=hansard-node-boston-0.hansard-node:7400,hansard-node-boston-1.chat.example.com:7400=hansard-node-boston-1.hansard-node:7400
-      # The office's own name, by which clients tell it from the others.
+      # This office's own host name, which lets clients distinguish it from the other offices.
       - HANSARD_ADVERTISE_GRPC=https://boston.chat.example.com:8443
       - HANSARD_ADVERTISE_WS=wss://boston.chat.example.com/v1/connect
 patches:
-  # The workers of whatever components are listed in this file stand in this office, too.
+  # Assigns the workers of any components listed in this file to this office.
   - target: {kind: Deployment, name: hansard-(digest|files|push|scan|search)}
     patch: |
       - op: add

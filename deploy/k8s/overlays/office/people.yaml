@@ -1,5 +1,5 @@
-# Where people come in: the public name leads to this address in this office, and the office's own name does everywhere. With
-# components/gateway or components/ingress leave it out.
+# The entry point for clients. Inside this office, the shared public host name should resolve to this Service. The
+# office's own host name should resolve to it everywhere. Omit this file with components/gateway or components/ingress.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,11 +8,11 @@ metadata:
     app.kubernetes.io/name: hansard
     app.kubernetes.io/component: router
   annotations:
-    # For external-dns; else make the name by hand.
+    # Without external-dns, create this DNS record manually.
     external-dns.alpha.kubernetes.io/hostname: boston.chat.example.com
 spec:
   type: LoadBalancer
-  # Routers bound handshakes and wrong passwords by their clients' addresses.
+  # Preserves client addresses, which routers use to limit handshakes and wrong passwords.
   externalTrafficPolicy: Local
   selector:
     app.kubernetes.io/name: hansard

@@ -1,7 +1,7 @@
-# Production in three zones: a StatefulSet and a Deployment for each, so that every node knows its site, its disk stays in
-# its zone, and a zone can be lost whole. Replace the zones' names and the storage class by yours in a/, b/ and c/.
+# A production cluster that tolerates the loss of one of three zones. Each zone has its own StatefulSet and Deployment,
+# so each node has a fixed site and its volume stays there. Set your zone names and storage class in a/, b/ and c/.
 #
-# Five nodes instead of three: two replicas in two of the zones.
+# For five nodes, use two replicas in two of the zones.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard
@@ -20,7 +20,7 @@ configMapGenerator:
     literals:
       - HANSARD_NODES=hansard-node-a-0.hansard-node:7400,hansard-node-b-0.hansard-node:7400,hansard-node-c-0.hansard-node:7400
 patches:
-  # A client is best served in its own zone.
+  # Prefers a router in the client's zone.
   - target: {kind: Service, name: hansard-router}
     patch: |
       - {op: add, path: /spec/trafficDistribution, value: PreferClose}

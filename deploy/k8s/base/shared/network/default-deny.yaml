@@ -1,4 +1,4 @@
-# Nothing in this namespace talks to anybody, but for what the other policies allow.
+# Denies all traffic in this namespace that no other policy allows.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -9,8 +9,8 @@ spec:
   podSelector: {}
   policyTypes: [Ingress, Egress]
 ---
-# Names, wherever a cluster keeps them: in pods, or in a cache on each machine. Such a cache answers at an address of its own, or at
-# that of the cluster's DNS Service, which differs, but is never one of the internet.
+# Allows DNS queries to DNS pods and node-local caches. A cache listens on its own address or on that of the DNS
+# Service, which varies between clusters but is never on the internet.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -34,7 +34,7 @@ spec:
         - ipBlock: {cidr: 169.254.20.10/32}
         - ipBlock: {cidr: 169.254.169.254/32}
         - ipBlock: {cidr: 169.254.10.10/31}
-        # Where Services have their addresses; the last but one are GKE's own.
+        # Common Service address ranges. 34.118.224.0/20 is GKE's.
         - ipBlock: {cidr: 10.0.0.0/8}
         - ipBlock: {cidr: 172.16.0.0/12}
         - ipBlock: {cidr: 192.168.0.0/16}
@@ -44,7 +44,7 @@ spec:
       ports:
         - {protocol: UDP, port: 53}
         - {protocol: TCP, port: 53}
-    # OpenShift's pods listen at another port than their Service.
+    # OpenShift's DNS pods listen on a different port from their Service.
     - to:
         - namespaceSelector:
             matchLabels:
@@ -53,8 +53,7 @@ spec:
         - {protocol: UDP, port: 5353}
         - {protocol: TCP, port: 5353}
 ---
-# Scrapes come in and traces go out, from and to the namespace "monitoring" only. Probes come from the kubelet, which
-# network policies do not govern.
+# Allows scrapes from, and traces to, the namespace "monitoring". NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

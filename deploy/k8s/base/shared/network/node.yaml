@@ -1,4 +1,4 @@
-# Nodes hear nodes and routers, and speak to nodes.
+# Nodes accept connections from nodes and routers, and connect to other nodes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-# Routers hear everybody on the two client listeners, and speak to nodes.
+# Routers accept connections from anywhere on the two client ports, and connect to nodes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

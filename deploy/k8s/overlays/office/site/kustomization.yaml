@@ -1,7 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard
-# So that no two offices have nodes of one name.
+# Keeps node names unique across offices.
 nameSuffix: -boston
 resources:
   - ../../../base/site
@@ -13,7 +13,7 @@ patches:
       metadata:
         name: hansard-node
       spec:
-        # Each needs its Service in between.yaml, and its line in HANSARD_REACH.
+        # Each replica needs a Service in between.yaml and an entry in HANSARD_REACH.
         replicas: 2
         template:
           spec:

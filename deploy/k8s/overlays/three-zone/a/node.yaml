@@ -4,7 +4,7 @@ metadata:
   name: hansard-node
 spec:
   replicas: 1
-  # Three StatefulSets know nothing of each other and would all roll at once; `roll.sh` takes one pod at a time.
+  # The three StatefulSets would otherwise update simultaneously. Use `roll.sh` to replace one pod at a time.
   updateStrategy:
     $patch: replace
     type: OnDelete
@@ -32,7 +32,7 @@ spec:
           app.kubernetes.io/component: node
       spec:
         accessModes: [ReadWriteOncePod]
-        # Local or replicated SSD whose fsync is quick and honest: it is on the path of every message.
+        # Use local or replicated SSDs with fast, durable fsync. Every message waits for an fsync.
         storageClassName: fast-ssd
         resources:
           requests:
