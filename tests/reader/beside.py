@@ -5,6 +5,7 @@ import email.policy
 import hashlib
 import json
 import pathlib
+import re
 from typing import Any
 
 from wrong import Wrong
@@ -12,6 +13,7 @@ from wrong import Wrong
 FROM_NOW_RULES = (25, 130)
 SHARED_HISTORY_RULE = 172
 CHANGES = {"edit": "edited", "redaction": "redacted"}
+USER_TEXT_MARK = re.compile(r"(\A|[\n\r\v\f\x85\u2028\u2029])\| ")
 LEFT_BY_PROGRAMS = {"Thumbs.db", "desktop.ini"}
 
 
@@ -59,11 +61,13 @@ class States:
                 raise Wrong(f"{place}: it says that it is {line['state']}, and by the other lines it is {state}")
 
 
-def members(lines: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
+def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str, Any]]]:
     """Who was in each room when, by its entries; the newest role counts."""
     rooms: dict[str, list[dict[str, Any]]] = {}
     # Who comes into a room that will be made private comes while it is public.
     still_public = {line["room"] for line in lines if line["kind"] == "made_private"}
+    if layout >= 1:
+        still_public |= {line["room"] for line in lines if line["kind"] == "room_created" and line.get("visibility") == "public"}
     shared_from: dict[str, int] = {}
     for line in lines:
         spells, actor, person = rooms.setdefault(line["room"], []), line["actor"], line.get("person")
@@ -111,7 +115,7 @@ def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
             line = json.loads(text or "{}")
             if "seq" in line:
                 lines[line["room"], line["seq"]] = line
-    if manifest.get("person") is None and manifest.get("collection") is None and members(list(lines.values())) != manifest["members"]:
+    if manifest.get("person") is None and manifest.get("collection") is None and members(list(lines.values()), manifest.get("layout", 0)) != manifest["members"]:
         raise Wrong("manifest.json: who was in rooms when is not what the lines say")
     if dict(sorted(lines.keys())) != manifest["last_seqs"]:
         raise Wrong("manifest.json: the newest seqs of rooms are not those of the lines")
@@ -129,8 +133,15 @@ def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
         mail = email.message_from_bytes(path.read_bytes(), policy=email.policy.default)
         line = lines.get((path.parent.name, int(path.stem)))
         text = (mail.get_body(("plain",)) or mail).get_content().replace("\r\n", "\n")
-        if line is None or mail["X-Hansard-Leaf"] != line["leaf"] or line.get("content", {}).get("text", "").replace("\r\n", "\n") not in text:
-            raise Wrong(f"{path}: no line says that")
+        if manifest.get("layout", 0) >= 1:
+            text = USER_TEXT_MARK.sub(r"\1", text)
+        if line is None or mail["X-Hansard-Leaf"] != line["leaf"]:
+            raise Wrong(f"{path}: it corresponds to no entry")
+        content = line.get("content", {})
+        if any(content.get(field, "").replace("\r\n", "\n") not in text for field in ("text", "name", "topic", "reason", "reaction")):
+            raise Wrong(f"{path}: its text does not match the entry")
+        if "picture" in content and bytes.fromhex(content["picture"]) not in [part.get_payload(decode=True) for part in mail.iter_attachments()]:
+            raise Wrong(f"{path}: its picture does not match the entry")
     sums = folder / "SHA256SUMS"
     if not sums.exists() or hashlib.sha256(sums.read_bytes()).hexdigest() != manifest["sums"]:
         raise Wrong("SHA256SUMS is not the one of the manifest")

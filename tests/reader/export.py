@@ -25,11 +25,12 @@ META = "0" * 32
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 VALUES = {"text": 1, "name": 2, "topic": 3, "reason": 4, "reaction": 5, "mentions": 6, "groups": 7, "all": 8, "automatic": 9, "gone": 13,
           "files": 14, "verdict": 15, "confirmed": 16, "written": 17, "reviewer": 18, "rules": 19, "through": 20,
-          "origin": 24, "branch": 25, "due": 26, "call": 27, "recovered": 28, "lost_office": 29, "lost_since": 30}
+          "origin": 24, "branch": 25, "due": 26, "call": 27, "recovered": 28, "lost_office": 29, "lost_since": 30, "picture": 31}
 ROLES = {"owner": 1, "member": 2, "guest": 3}
 VISIBILITIES = {"public": 1, "private": 2, "direct": 3, "group": 4}
 FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rule", "room", "seq", "person", "target_seq", "role", "visibility", "refused", "node",
-          "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "leaf", "kind_number", "salt", "commitment"}
+          "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "content_text", "leaf", "kind_number", "salt", "commitment"}
+PROFILE_KINDS = {"account_created", "account_changed", "face_set", "emoji_added", "emoji_removed", "custom_group_created", "custom_group_renamed", "contact_asked"}
 
 Line = dict[str, Any]
 
@@ -230,11 +231,31 @@ def check_words(place: str, line: Line) -> None:
     withheld = line["kind"] in ("refused", "claimed", "slot_claimed", "deferred") and line["level"] >= 2 and line["shard"] != META
     if "commitment" in line and "blackened" not in line and line["state"] != ("withheld" if withheld else "erased"):
         raise Wrong(f"{place}: its text is missing, and nothing says that it was erased")
-    if line["shard"] == META and line["kind"] != "refused":
+    if "refused" in line:
+        kind = record.numbers("`kind_number`").get(line["refused"]["action_number"])
+    texts = []
+    if line["shard"] == META and "commitment" in line:
+        if kind not in PROFILE_KINDS or "salt" in line:
+            raise Wrong(f"{place}: the content is missing, but this entry cannot be erased")
+    elif line["shard"] == META and (line["kind"] != "refused" or "content_text" in line):
         try:
-            record.said(line["kind"], content(line))
+            texts = record.user_text(kind, record.said(kind, content(line)))
         except ValueError as error:
             raise Wrong(f"{place}: {error}") from error
+    if line.get("content_text", texts) != texts:
+        raise Wrong(f"{place}: content_text does not match the content")
+
+
+def check_profile_erasures(path: pathlib.Path) -> None:
+    """In a complete export, each entry of meta without content has a later entry that erased it."""
+    missing = {}
+    for place, line in lines(path):
+        if "commitment" in line:
+            missing[line["index"]] = place
+        elif line["kind"] == "profile_erased":
+            missing.pop(line["target_seq"], None)
+    if missing:
+        raise Wrong(f"{missing[min(missing)]}: the content is missing, but no entry records an erasure")
 
 
 def check_record(
@@ -291,8 +312,14 @@ def check(folder: pathlib.Path, known: Known) -> str:
         path = folder / f"{shard}.jsonl"
         if shard == META and not whole:
             chosen, path = path, proof / "meta.jsonl"
-            if set(chosen.read_text(encoding="utf-8").split("\n")) - set(path.read_text(encoding="utf-8").split("\n")):
-                raise Wrong(f"{chosen.name}: not all of its entries are among those that a checkpoint proves")
+            # An entry may have been erased between the writing of the two files, which leaves its hash unchanged.
+            proved = {line["leaf"] for _, line in lines(path)}
+            for place, line in lines(chosen):
+                check_words(place, line)
+                if leaf(line).hex() != line["leaf"] or line["leaf"] not in proved:
+                    raise Wrong(f"{place}: no checkpoint proves this entry")
+        elif shard == META:
+            check_profile_erasures(path)
         hashes = proof / f"{shard}.hashes"
         data = hashes.read_bytes() if hashes.exists() else b""
         fill = iter([data[at : at + 32] for at in range(0, len(data), 32)])

@@ -10,11 +10,10 @@ use std::task::{self, Poll};
 use anyhow::{Context, Result};
 use hansard_client::v1::{ExportMessagesRequest, Look, MessagePlace};
 use hansard_client::{Client, ClientError, FilePlace, Message, Name};
-use hansard_domain::ShardId;
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::tree::Hash;
 use hansard_evidence::{Subtree, TlogProof, cover, includes, inclusion, range_hash};
-use hansard_export::collection::{self, Cluster, End, Options, Written, ends, hashes, lines, messages, signers};
+use hansard_export::collection::{self, Cluster, End, Options, Signed, Written, hashes, lines, messages, signed};
 use hansard_export::production::Numbers;
 use hansard_export::{Folder, Writer, attached};
 use tokio::io::AsyncWrite;
@@ -113,7 +112,7 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let (cluster, look, room, seq) = (&ByClient(client), args.look.look(), args.room, args.seq);
     let wanted = vec![MessagePlace { room: room.clone(), seq }];
     let entries = messages(cluster, ExportMessagesRequest { look, messages: wanted, ..Default::default() }).await?;
-    let mut ends = ends(cluster, &entries).await?;
+    let Signed { mut ends, ledger, .. } = signed(cluster, &entries).await?;
     let all = entries.into_values().flat_map(BTreeMap::into_values);
     let entry =
         all.into_iter().find(|entry| entry.header.seq == Some(seq)).context("the server did not return the message")?;
@@ -132,9 +131,7 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
         return Err(Failure::refused("the message is not in the audit log that the nodes signed").into());
     }
     let file = args.file.unwrap_or_else(|| PathBuf::from(format!("{room}-{seq}.tlog-proof")));
-    let (line, meta) =
-        (String::from_utf8(lines([&entry], None)?)?, ends.get(&ShardId::META).map_or(0, |end| end.checkpoint.size));
-    let (_, ledger) = signers(cluster, meta).await?;
+    let line = String::from_utf8(lines([&entry], None)?)?;
     let extra = Some(proof_extra(&line, &ledger.voters(shard)));
     let proof = TlogProof { extra, index, hashes: proof, note };
     std::fs::write(&file, proof.to_string()).with_context(|| format!("cannot write {}", file.display()))?;

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
-use hansard_domain::{Content, Kind, ShardId, Visibility};
+use hansard_domain::read::labels::placeholder;
+use hansard_domain::{Body, Content, Kind, ShardId, Visibility};
 use hansard_export::line;
 use hansard_export::members::{Members, Spell, Step};
 use hansard_export::production::Title;
@@ -25,7 +26,10 @@ pub(crate) async fn read(
                 let (Some(room), Some(seq), true) = (header.room, header.seq, next <= *end) else { continue };
                 let room = room.to_string();
                 let Some(last_seq) = last_seqs.get(&room) else { continue };
-                let name = || entry.content().and_then(|content| Content::decode(&content).ok()?.name);
+                let name = || match entry.body {
+                    Body::Erased(_) => header.room.map(placeholder),
+                    Body::Kept { .. } => entry.content().and_then(|content| Content::decode(&content).ok()?.name),
+                };
                 if header.kind == Kind::RoomCreated {
                     let [is_direct, is_group] =
                         [Visibility::Direct, Visibility::Group].map(|of| header.visibility == Some(of));
@@ -52,6 +56,7 @@ pub(crate) async fn read(
                         target_seq: header.target,
                         person: header.person.map(|person| person.to_string()),
                         role: header.role.map(|role| line::role(role).to_owned()),
+                        visibility: header.visibility.map(|visibility| line::visibility(visibility).to_owned()),
                     });
                 }
             }

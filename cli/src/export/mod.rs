@@ -12,6 +12,7 @@ mod lines_file;
 pub(crate) mod members;
 #[cfg(test)]
 mod numbers;
+pub(crate) mod profiles;
 pub(crate) mod proofs;
 
 use std::collections::{BTreeMap, BTreeSet};

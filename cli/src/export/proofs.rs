@@ -18,15 +18,48 @@ use tokio::time::{Instant, sleep};
 /// How long a checkpoint may take that covers what was there when the export began: they are made within a second.
 const PATIENCE: Duration = Duration::from_secs(15);
 
+/// The interval between requests for a newer checkpoint.
+const POLL: Duration = Duration::from_millis(100);
+
 /// Where a record ends for an export, and the checkpoint that says so.
 pub(crate) struct End {
     pub(crate) size: u64,
     pub(crate) note: Option<String>,
 }
 
-/// Finds for each record a checkpoint that covers all that was acknowledged before the call. `meta` comes last, since
-/// it says which nodes may sign the others.
+/// Finds a checkpoint for each shard that covers everything acknowledged before the call, and whose signers match the
+/// checkpoint of `meta`.
 pub(crate) async fn ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
+    let (mut ledger, mut next, mut deadline) = (Ledger::default(), 0, None);
+    loop {
+        let ends = latest_ends(record).await?;
+        let size = ends[&ShardId::META].size;
+        let mut follow = record.follow(ShardId::META, next);
+        while next < size {
+            for entry in follow.next().await?.into_iter().filter(|entry| entry.header.index < size) {
+                next = entry.header.index + 1;
+                if Ledger::is_told_by(entry.header.kind) {
+                    // An invalid entry must still be exported, so that verification can report it.
+                    let _ = ledger.take(entry.header.kind, &entry.content().unwrap_or_default());
+                }
+            }
+        }
+        if ends.values().filter_map(|end| end.note.as_deref()).all(|note| proofs::is_accepted(&ledger, note)) {
+            return Ok(ends);
+        }
+        if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + PATIENCE) {
+            eprintln!(
+                "note: this export will fail verification, because a checkpoint is not signed with the current keys \
+                 of its voters; run it again with the same --folder"
+            );
+            return Ok(ends);
+        }
+        sleep(POLL).await;
+    }
+}
+
+/// `meta` comes last, since it defines which nodes may sign the others.
+async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
     let shards = record.shards().await?;
     let others = shards.iter().filter(|shard| **shard != ShardId::META);
     let mut ends = BTreeMap::new();
@@ -50,7 +83,7 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
                 continue;
             }
         }
-        sleep(Duration::from_millis(100)).await;
+        sleep(POLL).await;
     }
     Ok((shard, end))
 }

@@ -6,9 +6,10 @@ use std::fmt;
 use chrono::DateTime;
 use data_encoding::HEXLOWER;
 use hansard_domain::level::COMMITMENTS_ALONE;
+use hansard_domain::meta::accounts::social::is_profile_kind;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Commitment, Content, Header, Kind, Refusal, Role, Salt, Sealed, ShardId, Visibility};
-use hansard_export::line::{role, visibility};
+use hansard_export::line::{content_kind, content_text, role, visibility};
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
@@ -43,6 +44,8 @@ struct Line<'a> {
     #[serde(default, deserialize_with = "values")]
     content: BTreeMap<String, String>,
     content_hex: Option<&'a str>,
+    /// Absent from the lines of earlier releases.
+    content_text: Option<Vec<String>>,
     leaf: &'a str,
     kind_number: Option<u16>,
     salt: Option<&'a str>,
@@ -154,6 +157,9 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
             content.ok_or("`content` has an unknown field")?.encode()
         }
     };
+    if line.content_text.is_some_and(|texts| texts != content_text(&header, &content)) {
+        return Err("`content_text` does not match the entry's content: it was changed afterwards".to_owned());
+    }
     let body = match (line.salt, line.commitment) {
         (Some(salt), None) => Body::Kept { salt: Salt(hash("salt", salt)?), content: Sealed::clear(content) },
         (None, Some(commitment)) => Body::Erased(Commitment(hash("commitment", commitment)?)),
@@ -168,6 +174,9 @@ fn fits(state: &str, has_commitment: bool, header: &Header) -> bool {
     let withheld = matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred);
     match state {
         "withheld" => has_commitment && withheld && header.level >= COMMITMENTS_ALONE && header.shard != ShardId::META,
+        "erased" if header.shard == ShardId::META => {
+            has_commitment && content_kind(header).is_some_and(is_profile_kind)
+        }
         "erased" => has_commitment && header.kind.is_erasable() && header.seq.is_some(),
         "edited" => !has_commitment && header.kind.is_message(),
         "redacted" => !has_commitment && header.seq.is_some(),

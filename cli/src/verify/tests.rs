@@ -1,5 +1,7 @@
 //! Tests with exports that were tampered with, in every possible way.
 
+mod key_change;
+mod profiles;
 mod sample;
 mod tampers;
 
@@ -134,7 +136,7 @@ fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
         lines.swap(1, 2);
         lines
     });
-    assert!(swapped.contains("entry 2 stands where 1 was to come"), "{swapped}");
+    assert!(swapped.contains("found entry 2, but expected entry 1"), "{swapped}");
     let cut = tampered(&|mut lines| {
         let last = lines.pop().unwrap();
         lines.push(last[..40].to_owned());

@@ -21,7 +21,7 @@ use super::RESTART_DELAY;
 use crate::exit::Exit;
 use crate::export::format::{self, FormatName};
 use crate::export::proofs::{self, End};
-use crate::export::{Export, attachments, changes, directory, held_texts, members};
+use crate::export::{Export, attachments, changes, directory, held_texts, members, profiles};
 use crate::output::print;
 use crate::output::progress::with_progress;
 use crate::settings::worker::{WorkerArgs, open_file_store};
@@ -94,7 +94,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
             // It ends with an error, or with the process.
             hansard_record::run(&record, worker.clone(), Until::Stopped).await?;
         }
-        let ends = read_to_end(&record, &worker, &args.folder, manifest.has_whole_rooms()).await?;
+        let ends = read_to_end(&record, &worker, &args.folder, &manifest).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let proved = proofs::write(&record, &args.folder, &ends, partly).await?;
         // Files come before the formats, some of which hold them.
@@ -161,7 +161,7 @@ async fn read_to_end(
     record: &Record,
     worker: &Arc<Export>,
     folder: &Path,
-    whole_rooms: bool,
+    manifest: &Manifest,
 ) -> Result<BTreeMap<ShardId, End>> {
     for left in (0..MAX_PASSES).rev() {
         let ends = proofs::ends(record).await?;
@@ -170,10 +170,13 @@ async fn read_to_end(
         let how_far = || format!("read {} of {entries} entries", worker.read().min(entries));
         with_progress(hansard_record::run_to(record, worker.clone(), &read_to), how_far).await?;
         let settle = || {
-            let shards = read_to.keys().filter(|shard| whole_rooms && **shard != ShardId::META);
+            let shards = read_to.keys().filter(|shard| manifest.has_whole_rooms() && **shard != ShardId::META);
             shards.map(|shard| changes::settle(&file_of(folder, *shard))).sum::<Result<u64>>()
         };
-        let gone = block_in_place(settle)?;
+        let mut gone = block_in_place(settle)?;
+        if manifest.is_whole() {
+            gone += block_in_place(|| profiles::unexplained(folder))?.len() as u64;
+        }
         if gone == 0 {
             return Ok(ends);
         }
@@ -192,7 +195,10 @@ async fn write_people(
     manifest: &mut Manifest,
     read_to: &BTreeMap<ShardId, u64>,
 ) -> Result<People> {
-    let directory = directory::read(record, read_to[&ShardId::META]).await?;
+    let directory = match manifest.is_whole() {
+        true => block_in_place(|| profiles::directory(folder))?,
+        false => directory::read(record, read_to[&ShardId::META]).await?,
+    };
     let mut named = block_in_place(|| people::named_in(folder, read_to.keys().copied()))?;
     named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
     let people = directory.people(Some(&named));

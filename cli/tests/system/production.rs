@@ -90,7 +90,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
         "I offer 1.42, as [blackened: privilege]",
         "[file] [blackened: third person]",
         "apples 1.60",
-        "<caption>Kept back</caption>",
+        "<caption>Masked content</caption>",
     ] {
         assert!(found.contains(mark), "{mark}: {found}");
     }

@@ -57,7 +57,7 @@ pub fn there(folder: &Path, shard: ShardId) -> Result<(Present, Vec<String>)> {
                 continue;
             }
             if sums::hash(folder, &name)? != HEXLOWER.encode(&file.sha256) {
-                wrong.push(format!("{name} is not the file that came with message {seq} of room {room}"));
+                wrong.push(format!("{name} does not match the attachment of message {seq} in room {room}"));
             }
             message.note(place, &mut present);
         }

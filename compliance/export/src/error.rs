@@ -17,12 +17,10 @@ pub enum ExportError {
     #[error("{0}")]
     NotFound(String),
     /// No checkpoint covers what was to be exported.
-    #[error(
-        "the nodes have not signed yet how the record stands: try again, or see the alert HansardCheckpointsBehind"
-    )]
+    #[error("no signed checkpoint covers these entries yet; try again, or see the alert HansardCheckpointsBehind")]
     Unsigned,
     /// The cluster's answer makes no sense to this release.
-    #[error("{0}: use the cluster's release, or report this")]
+    #[error("{0}; use the same release as the cluster, or report a bug")]
     Unreadable(String),
     /// Something failed on the way.
     #[error("{doing}")]

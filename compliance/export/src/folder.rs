@@ -76,7 +76,7 @@ impl<'a> Folder<'a> {
     }
 
     pub(crate) fn open(self, name: &str) -> Result<Box<dyn BufRead + Send>> {
-        let opening = || format!("opening {}", self.shown(name));
+        let opening = || format!("cannot open {}", self.shown(name));
         Ok(match self {
             Self::Disk(folder) => {
                 Box::new(BufReader::with_capacity(PIECE, File::open(folder.join(name)).doing(opening)?))
@@ -90,7 +90,7 @@ impl<'a> Folder<'a> {
 
     pub(crate) fn lines(self, name: &str) -> Result<impl Iterator<Item = Result<String>> + use<>> {
         let shown = self.shown(name);
-        Ok(self.open(name)?.lines().map(move |line| line.doing(|| format!("reading {shown}"))))
+        Ok(self.open(name)?.lines().map(move |line| line.doing(|| format!("cannot read {shown}"))))
     }
 
     /// Begins a file anew.
@@ -225,7 +225,10 @@ impl Write for Writer<'_> {
 }
 
 fn no_room(path: &Path, error: &io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("writing {}: make room, and start again: {error}", path.display()))
+    io::Error::new(
+        error.kind(),
+        format!("cannot write {} (check the free disk space and retry): {error}", path.display()),
+    )
 }
 
 #[cfg(test)]

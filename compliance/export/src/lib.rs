@@ -33,7 +33,7 @@ use hansard_domain::ShardId;
 
 pub use self::error::ExportError;
 pub use self::folder::{Folder, Memory, Writer};
-pub use self::manifest::{Manifest, Part, RELEASE};
+pub use self::manifest::{LAYOUT, Manifest, Part, RELEASE};
 
 /// What the file with a shard's entries is called.
 fn lines_of(shard: ShardId) -> String {

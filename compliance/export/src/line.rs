@@ -4,10 +4,14 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, SecondsFormat};
 use data_encoding::HEXLOWER;
+use hansard_domain::meta::MetaAction;
+use hansard_domain::meta::accounts::social::SocialAction;
+use hansard_domain::meta::accounts::{AccountAction, Attribute};
+use hansard_domain::meta::book::BookAction;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::tree::Hash;
-use hansard_domain::{Body, Content, ContentState, Kind, Refusal, Role, ShardId, Visibility};
+use hansard_domain::{Body, Content, ContentState, Header, Kind, Refusal, Role, ShardId, Visibility};
 use serde::Serialize;
 
 use crate::blackened::Remainder;
@@ -53,6 +57,9 @@ struct Line<'a> {
     /// Content that is no text: what the cluster says of itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     content_hex: Option<String>,
+    /// The user-written text in `content_hex`, for keyword searches.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    content_text: Vec<String>,
     leaf: String,
     /// With it, and what follows, the leaf can be computed again.
     kind_number: u16,
@@ -100,7 +107,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         None if erased => Default::default(),
         None => {
             let (index, shard) = (header.index, header.shard);
-            return Err(format!("entry {index} of shard {shard} is sealed with a key that is not here"));
+            return Err(format!("entry {index} of shard {shard} is encrypted with an unavailable key"));
         }
     };
     let (content, blackened) = match left {
@@ -144,6 +151,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         epoch: header.epoch,
         state: match entry.state {
             _ if erased
+                && header.shard != ShardId::META
                 && matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred) =>
             {
                 "withheld"
@@ -158,6 +166,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         blackened: &blackened,
         content: content.iter().flat_map(|content| content.named()).collect(),
         content_hex: (content.is_none() && !bytes.is_empty()).then(|| HEXLOWER.encode(&bytes)),
+        content_text: content_text(header, &bytes),
         leaf: HEXLOWER.encode(leaf),
         kind_number: header.kind.number(),
         salt,
@@ -166,6 +175,37 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
     serde_json::to_writer(&mut *out, &line).map_err(|error| error.to_string())?;
     out.push(b'\n');
     Ok(())
+}
+
+/// The kind that determines the layout of an entry's content. A refusal has the content of the refused action.
+pub fn content_kind(header: &Header) -> Option<Kind> {
+    header.refused.map_or(Some(header.kind), |refused| Kind::from_number(refused.action))
+}
+
+/// The user-written text in an entry of `meta`. Verifiers recompute it, so it must not change for existing entries.
+pub fn content_text(header: &Header, content: &[u8]) -> Vec<String> {
+    use Attribute::{AbsenceAnswer, AbsenceNote, Name, Office, TimeZone, Title};
+    let kind = content_kind(header).filter(|_| header.shard == ShardId::META);
+    let mut texts = match kind.and_then(|kind| MetaAction::of_entry(kind, content).ok()) {
+        Some(MetaAction::Account(
+            AccountAction::MakeAccount { attributes, .. }
+            | AccountAction::ChangeAccount { changes: attributes, .. }
+            | AccountAction::AcceptInvitation { attributes, .. },
+        )) => {
+            let fields = [Name, Title, Office, TimeZone, AbsenceNote, AbsenceAnswer];
+            Vec::from(fields.map(|field| attributes.text(field).to_owned()))
+        }
+        Some(MetaAction::Account(AccountAction::Social(
+            SocialAction::CreateGroup { name, .. }
+            | SocialAction::RenameGroup { name, .. }
+            | SocialAction::AddEmoji { name, .. }
+            | SocialAction::RemoveEmoji { name },
+        ))) => vec![name],
+        Some(MetaAction::Book(BookAction::AskContact { name, reason, .. })) => vec![name, reason],
+        _ => Vec::new(),
+    };
+    texts.retain(|text| !text.is_empty());
+    texts
 }
 
 pub fn time(time_us: i64) -> String {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{ErrorContext, ExportError, Result};
 use crate::folder::Folder;
-use crate::members::{Members, Spell};
+use crate::members::{Members, Spell, Step};
 use crate::production::{Numbers, Remark, Title};
 use crate::{lines_of, sums};
 
@@ -18,6 +18,9 @@ pub(crate) const NAME: &str = "manifest.json";
 
 /// The release that writes it.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
+
+/// The version of the derived files and member lists that this program writes.
+pub const LAYOUT: u32 = 1;
 
 /// In most lines, and in none that says who is in a room.
 const SAYS_SOMETHING: &str = "\"kind\":\"message\"";
@@ -64,6 +67,9 @@ pub struct Manifest {
     /// The release that has written it; none: one of the first two.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub release: String,
+    /// The [`LAYOUT`] of the program that wrote it; 0 if that program recorded none.
+    #[serde(default)]
+    pub layout: u32,
     /// The request by which the cluster noted the export before anything was read: what was on the record then is there. None: it noted none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub noted: String,
@@ -112,9 +118,13 @@ impl Manifest {
         let collection = Some(name.to_owned());
         match folder.into() {
             Folder::Disk(folder) => Self::begin_with(folder, cluster, (BTreeSet::new(), None, collection)),
-            Folder::Memory(_) => {
-                Ok(Self { cluster: cluster.to_owned(), collection, release: RELEASE.to_owned(), ..Self::default() })
-            }
+            Folder::Memory(_) => Ok(Self {
+                cluster: cluster.to_owned(),
+                collection,
+                release: RELEASE.to_owned(),
+                layout: LAYOUT,
+                ..Self::default()
+            }),
         }
     }
 
@@ -124,7 +134,7 @@ impl Manifest {
         cluster: &str,
         chosen: (BTreeSet<String>, Option<String>, Option<String>),
     ) -> Result<Self> {
-        fs::create_dir_all(folder).doing(|| format!("making {}", folder.display()))?;
+        fs::create_dir_all(folder).doing(|| format!("cannot create {}", folder.display()))?;
         let (rooms, person, collection) = chosen;
         let wanted = Self {
             cluster: cluster.to_owned(),
@@ -132,27 +142,28 @@ impl Manifest {
             person,
             collection,
             release: RELEASE.to_owned(),
+            layout: LAYOUT,
             ..Self::default()
         };
         match fs::read(folder.join(NAME)) {
             Ok(text) => {
                 let path = folder.join(NAME);
                 let found: Self =
-                    serde_json::from_slice(&text).doing(|| format!("{} is no manifest", path.display()))?;
+                    serde_json::from_slice(&text).doing(|| format!("{} is not a valid manifest", path.display()))?;
                 let chosen =
                     |of: &Self| (of.cluster.clone(), of.rooms.clone(), of.person.clone(), of.collection.clone());
                 if chosen(&found) != chosen(&wanted) {
-                    let what = "holds an export of another cluster, or of other rooms, people or messages: choose another folder";
+                    let what = "contains an export of a different cluster or selection; choose another folder";
                     return Err(ExportError::Refused(format!("{} {what}", folder.display())));
                 }
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 if fs::read_dir(folder)?.next().is_some() {
-                    let what = "is not empty, and holds no export: choose another folder";
+                    let what = "is not empty and does not contain an export; choose another folder";
                     return Err(ExportError::Refused(format!("{} {what}", folder.display())));
                 }
             }
-            Err(error) => return Err(error).doing(|| format!("reading {}", folder.join(NAME).display())),
+            Err(error) => return Err(error).doing(|| format!("cannot read {}", folder.join(NAME).display())),
         }
         wanted.write(folder.into())?;
         Ok(wanted)
@@ -164,8 +175,8 @@ impl Manifest {
     /// There is none.
     pub fn read(folder: &Path) -> Result<Self> {
         let path = folder.join(NAME);
-        let text = fs::read(&path).doing(|| format!("reading {}", path.display()))?;
-        serde_json::from_slice(&text).doing(|| format!("{} is no manifest", path.display()))
+        let text = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+        serde_json::from_slice(&text).doing(|| format!("{} is not a valid manifest", path.display()))
     }
 
     /// Says that the export is complete, once it was counted and all other files are there.
@@ -205,7 +216,7 @@ impl Manifest {
         }
         let absent = |room: &&String| self.has_whole_rooms() && !self.last_seqs.contains_key(*room);
         if let Some(room) = self.rooms.iter().find(absent) {
-            return Err(ExportError::NotFound(format!("room {room} is not on the record")));
+            return Err(ExportError::NotFound(format!("room {room} is not in the audit log")));
         }
         Ok(self)
     }
@@ -223,12 +234,12 @@ impl Manifest {
         for line in folder.lines(&name)? {
             let line = line?;
             let number = lines + 1;
-            let damaged = || format!("line {number} of {path} is damaged: move the file away, and start again");
+            let damaged = || format!("line {number} of {path} is damaged; move the file away and retry");
             let Line { index, room, seq, kind, target_seq } = serde_json::from_str(&line).doing(damaged)?;
             let fits = if self.is_whole() { index == next } else { index >= next };
             if !fits {
-                let what = format!("{path}: entry {index} stands where {next} was to come");
-                return Err(ExportError::Refused(format!("{what}: move the file away, and start again")));
+                let what = format!("{path}: found entry {index}, but expected entry {next}");
+                return Err(ExportError::Refused(format!("{what}; move the file away and retry")));
             }
             (lines, next) = (lines + 1, index + 1);
             if let Some((room, seq)) = room.zip(seq) {
@@ -237,7 +248,12 @@ impl Manifest {
                 let lost = target_seq.filter(|_| kind == Kind::RoomRestored.name()).map_or(0, |kept| seq - kept - 1);
                 (counted.entries, counted.last) = (counted.entries + 1 + lost, seq.max(counted.last));
                 if !line.contains(SAYS_SOMETHING) {
-                    counted.members.take(&serde_json::from_str(&line).doing(damaged)?);
+                    let mut step: Step = serde_json::from_str(&line).doing(damaged)?;
+                    if self.layout == 0 {
+                        // That layout lists no later readers in public rooms.
+                        step.visibility = None;
+                    }
+                    counted.members.take(&step);
                 }
             }
         }
@@ -262,7 +278,7 @@ impl Manifest {
         let text = serde_json::to_vec_pretty(self)?;
         let Folder::Disk(folder) = folder else { return folder.put(NAME, &text) };
         let (path, fresh) = (folder.join(NAME), folder.join("manifest.new"));
-        let mut file = File::create(&fresh).doing(|| format!("making {}", fresh.display()))?;
+        let mut file = File::create(&fresh).doing(|| format!("cannot create {}", fresh.display()))?;
         file.write_all(&text)?;
         file.sync_all()?;
         fs::rename(&fresh, &path)?;
@@ -295,7 +311,7 @@ mod tests {
         assert!(whole.complete && whole.last_seqs == BTreeMap::from([("r".to_owned(), 2)]));
         assert_eq!(whole.shards[&shard.to_string()], Part { read_to: 3, lines: 3 });
         let why = |text: String| complete(&text).unwrap_err();
-        assert!(why(line(0, 1) + &line(2, 2)).contains("entry 2 stands where 1 was to come"));
+        assert!(why(line(0, 1) + &line(2, 2)).contains("found entry 2, but expected entry 1"));
         assert!(why(line(0, 1)).contains("ends at entry 1 of 3"));
         assert!(why(line(0, 1) + &line(1, 3) + &line(2, 4)).contains("1 of 4 entries are missing"));
         assert!(why("{\n".to_owned()).contains("line 1"));

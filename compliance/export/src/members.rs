@@ -21,8 +21,7 @@ pub struct Spell {
     pub to_seq: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// The room is private, and they could also read what was said before they came, from this seq on: its history was
-    /// shared then, or it was still public.
+    /// The first seq that they could read from before they joined, because the room was public or shared its history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads_from_seq: Option<u64>,
 }
@@ -48,6 +47,7 @@ pub struct Step {
     pub target_seq: Option<u64>,
     pub person: Option<String>,
     pub role: Option<String>,
+    pub visibility: Option<String>,
 }
 
 impl Step {
@@ -68,6 +68,7 @@ pub struct Members {
     shared_from: Option<u64>,
     /// The spells from which the rule book kept nothing. If the room is made private, they began while it was public.
     unrestricted: Vec<usize>,
+    is_public: bool,
 }
 
 impl Members {
@@ -76,6 +77,7 @@ impl Members {
         let role = step.role.as_deref();
         match step.kind.as_str() {
             "room_created" => {
+                self.is_public = step.visibility.as_deref() == Some("public");
                 self.enter(&step.actor, role.unwrap_or("owner"), step);
                 if let Some(person) = &step.person {
                     self.enter(person, role.unwrap_or("owner"), step);
@@ -103,15 +105,26 @@ impl Members {
                     "owner".clone_into(&mut self.spells[*at].role);
                 }
             }
-            "made_private" => self.unrestricted.iter().for_each(|at| self.spells[*at].reads_from_seq = Some(1)),
+            "made_private" => {
+                self.open_history();
+                self.is_public = false;
+            }
             "history_shared" => self.shared_from = step.target_seq,
             _ => {}
         }
     }
 
     /// All spells, in the order in which they began.
-    pub fn into_spells(self) -> Vec<Spell> {
+    pub fn into_spells(mut self) -> Vec<Spell> {
+        if self.is_public {
+            self.open_history();
+        }
         self.spells
+    }
+
+    /// Records that the members so far joined a public room, and could read all of it.
+    fn open_history(&mut self) {
+        self.unrestricted.iter().for_each(|at| self.spells[*at].reads_from_seq = Some(1));
     }
 
     fn enter(&mut self, person: &str, role: &str, step: &Step) {
@@ -202,6 +215,7 @@ mod tests {
                 target_seq: None,
                 person: person.map(str::to_owned),
                 role: role.map(str::to_owned),
+                visibility: None,
             });
         }
         let spells = members.into_spells();

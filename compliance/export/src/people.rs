@@ -45,9 +45,11 @@ impl People {
     pub fn open(folder: &Path) -> Result<Option<Self>> {
         let path = folder.join(NAME);
         match fs::read(&path) {
-            Ok(text) => Ok(Some(serde_json::from_slice(&text).doing(|| format!("{} names nobody", path.display()))?)),
+            Ok(text) => Ok(Some(
+                serde_json::from_slice(&text).doing(|| format!("{} is not a valid list of users", path.display()))?,
+            )),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error).doing(|| format!("reading {}", path.display())),
+            Err(error) => Err(error).doing(|| format!("cannot read {}", path.display())),
         }
     }
 

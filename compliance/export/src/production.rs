@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::Result;
 use crate::folder::Folder;
+use crate::formats::quoting::note;
 use crate::lines_of;
 
 /// Digits of a number, at least.
@@ -55,7 +56,9 @@ pub(crate) struct EntryNumbers(HashMap<(String, u64), String>);
 pub fn prefix(text: &str) -> Result<String, String> {
     let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     if text.is_empty() || text.len() > LONGEST || !text.chars().all(fits) {
-        return Err(format!("it has 1 to {LONGEST} letters, digits, dashes, dots and underscores, such as ACME"));
+        return Err(format!(
+            "must consist of 1 to {LONGEST} letters, digits, hyphens, dots or underscores, for example ACME"
+        ));
     }
     // Else nobody could tell where the number begins.
     Ok(if text.ends_with(|c: char| c.is_ascii_digit()) { format!("{text}-") } else { text.to_owned() })
@@ -64,9 +67,11 @@ pub fn prefix(text: &str) -> Result<String, String> {
 impl Remark {
     /// In words, a line each.
     pub fn told(&self) -> String {
-        let note = if self.note.is_empty() { String::new() } else { format!("\n[note] {}", self.note) };
-        let tags = if self.tags.is_empty() { String::new() } else { format!("\n[tags] {}", self.tags.join(", ")) };
-        note + &tags
+        let line = |label: &str, value: &str| match value {
+            "" => String::new(),
+            value => format!("\n{}", note(&format!("[{label}] {value}"))),
+        };
+        line("note", &self.note) + &line("tags", &self.tags.join(", "))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use hansard_domain::ShardId;
+use hansard_evidence::{Checkpoint, Ledger, Note};
 
 use crate::error::Result;
 use crate::file_of;
@@ -47,4 +48,11 @@ pub fn put<'a>(folder: impl Into<Folder<'a>>, shard: ShardId, note: &str, gaps: 
 /// Writes the entries of `meta` that say who may sign.
 pub fn put_ledger<'a>(folder: impl Into<Folder<'a>>, lines: &[u8]) -> Result<()> {
     folder.into().put(LEDGER, lines)
+}
+
+/// Whether a verifier with this ledger accepts a signed checkpoint. Shards are signed independently of `meta`, so a
+/// checkpoint can be older or newer than a change of keys or voters. The nodes then sign again within a second.
+pub fn is_accepted(ledger: &Ledger, note: &str) -> bool {
+    let Ok(note) = Note::parse(note) else { return false };
+    Checkpoint::parse(&note.text).is_ok_and(|checkpoint| ledger.check(&note, &checkpoint, None).is_ok())
 }

@@ -35,17 +35,17 @@ pub(crate) fn write(folder: Folder<'_>) -> Result<String> {
 /// What is wrong with a folder, whose manifest has this hash.
 pub fn check(folder: &Path, known: &str) -> Result<Vec<String>> {
     let path = folder.join(NAME);
-    let Ok(text) = fs::read(&path) else { return Ok(vec![format!("{NAME} is missing, or can't be read")]) };
+    let Ok(text) = fs::read(&path) else { return Ok(vec![format!("{NAME} is missing or unreadable")]) };
     if HEXLOWER.encode(digest::digest(&digest::SHA256, &text).as_ref()) != known {
-        return Ok(vec![format!("{NAME} is not the one that was written with the manifest")]);
+        return Ok(vec![format!("{NAME} does not match its hash in the manifest")]);
     }
-    let text = String::from_utf8(text).doing(|| format!("{} is no text", path.display()))?;
+    let text = String::from_utf8(text).doing(|| format!("{} is not valid UTF-8", path.display()))?;
     let mut sums: BTreeMap<&str, &str> =
         text.lines().filter_map(|line| line.split_once("  ")).map(|(hash, path)| (path, hash)).collect();
     let (folder, mut wrong) = (Folder::from(folder), Vec::new());
     for path in files(folder)? {
         match sums.remove(path.as_str()) {
-            None => wrong.push(format!("{path} was put in: it is no part of the export")),
+            None => wrong.push(format!("{path} was added: it is not part of the export")),
             Some(sum) if hash(folder, &path)? != sum => wrong.push(format!("{path} was changed afterwards")),
             Some(_) => {}
         }
@@ -69,7 +69,7 @@ fn files_on_disk(folder: &Path) -> Result<Vec<String>> {
     let (mut found, mut folders) = (Vec::new(), vec![String::new()]);
     while let Some(below) = folders.pop() {
         let place = folder.join(&below);
-        for entry in fs::read_dir(&place).doing(|| format!("reading {}", place.display()))? {
+        for entry in fs::read_dir(&place).doing(|| format!("cannot read {}", place.display()))? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
             if name.starts_with('.') || LEFT_BY_PROGRAMS.contains(&name.as_str()) {
@@ -90,7 +90,7 @@ fn files_on_disk(folder: &Path) -> Result<Vec<String>> {
 /// The SHA-256 of a file, in hex.
 pub fn hash<'a>(folder: impl Into<Folder<'a>>, name: &str) -> Result<String> {
     let folder = folder.into();
-    let reading = || format!("reading {}", folder.shown(name));
+    let reading = || format!("cannot read {}", folder.shown(name));
     let (mut file, mut hash) = (folder.open(name)?, digest::Context::new(&digest::SHA256));
     let mut piece = vec![0; 1 << 18];
     loop {

@@ -41,7 +41,7 @@ impl<W: Write> Archive<W> {
 
     /// Begins a file of this size and checksum: where its bytes go next.
     pub(crate) fn add(&mut self, name: &str, size: u64, crc: u32) -> io::Result<&mut W> {
-        let len = u16::try_from(name.len()).expect("its name is short");
+        let len = u16::try_from(name.len()).expect("file names are short");
         // Version 2.0, names in UTF-8, stored, 1 January 1980.
         let mut common: Vec<u8> = [20_u16, 0x0800, 0, 0, 0x0021].iter().flat_map(|field| field.to_le_bytes()).collect();
         common.extend([crc, short(size), short(size)].iter().flat_map(|field| field.to_le_bytes()));
@@ -73,5 +73,5 @@ impl<W: Write> Archive<W> {
 
 /// A size or a place in an archive.
 fn short(bytes: u64) -> u32 {
-    u32::try_from(bytes).expect("what goes into an archive is bounded")
+    u32::try_from(bytes).expect("the size of an archive is bounded")
 }

@@ -94,7 +94,7 @@ const TAMPERS: &[Tamper] = &[
                 lines.join("\n") + "\n"
             });
         },
-        "stands where",
+        "but expected entry",
     ),
     (
         "a time is changed",
@@ -115,7 +115,7 @@ const TAMPERS: &[Tamper] = &[
         &|at| change(at.join("manifest.json"), |text| text.replacen("\"owner\"", "\"guest\"", 1)),
         "manifest.json",
     ),
-    ("an edit is dropped", &|at| line_of(at, "\"kind\":\"edit\"", |_| String::new()), "was to come"),
+    ("an edit is dropped", &|at| line_of(at, "\"kind\":\"edit\"", |_| String::new()), "but expected entry"),
     (
         "a room's last seq is changed",
         &|at| {
@@ -184,7 +184,7 @@ const TAMPERS: &[Tamper] = &[
             fs::write(prices(at), "apples;1.60\n").unwrap();
             sums_anew(at);
         },
-        "is not the file that came with message 4",
+        "does not match the attachment of message 4",
     ),
     ("a file is deleted", &|at| fs::remove_file(prices(at)).unwrap(), "000000004-1.csv is missing"),
     (
@@ -195,11 +195,7 @@ const TAMPERS: &[Tamper] = &[
         "000000010.eml",
     ),
     ("a page is changed", &|at| change(page(at), |text| text.replace("1.42", "1.24")), ".html"),
-    (
-        "an e-mail is invented",
-        &|at| fs::copy(mail(at, 10), mail(at, 11)).map(drop).unwrap(),
-        "000000011.eml was put in",
-    ),
+    ("an e-mail is invented", &|at| fs::copy(mail(at, 10), mail(at, 11)).map(drop).unwrap(), "000000011.eml was added"),
     ("a day is deleted", &|at| fs::remove_dir_all(at.join("rsmf").join(ROOM.to_string())).unwrap(), ".rsmf is missing"),
     ("the proof is removed", &|at| fs::remove_dir_all(at.join("proof")).unwrap(), "checkpoint is missing"),
     (
@@ -289,7 +285,7 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
             text.replacen("Z29vZGJ5ZQ==", "eWVz", 1).replace("goodbye", "yes")
         });
         sums_anew(&folder);
-        assert!(wrong(&folder, &TrustedState::default()).contains("does not say what the lines say"), "{name}");
+        assert!(wrong(&folder, &TrustedState::default()).contains("does not match the entries"), "{name}");
     }
 }
 
@@ -408,7 +404,10 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     assert!(report.kept_back().concat().contains(&format!("seq 3 of room {ROOM}: privilege")), "{report:?}");
     assert_eq!(reads(&[folder.clone(), whole.clone()], &[]), [true; 2]);
     let page = fs::read_to_string(folder.join("html/index.html")).unwrap();
-    assert!(page.contains("<caption>Kept back</caption>") && page.contains("<td dir=\"auto\">privilege"), "{page}");
+    assert!(
+        page.contains("<caption>Masked content</caption>") && page.contains("<td dir=\"auto\">privilege"),
+        "{page}"
+    );
 
     // Its line does not say either that the message was edited.
     let mut unedited = talk.clone();

@@ -81,9 +81,9 @@ fn exports_say_what_a_room_was_called_and_who_could_read_it() {
         cid.run(line);
     }
 
-    let subject = format!("Subject: =?utf-8?B?{}?=", BASE64.encode(b"Group talk of ann, ben, cid"));
+    let subject = format!("Subject: =?utf-8?B?{}?=", BASE64.encode(b"Group DM with ann, ben, cid"));
     let all = exported(&cluster, "all", &[]);
-    let entries = ["<title>orbit", "[opened a group talk]", "[renamed the room] launch", "[archived the room]"];
+    let entries = ["<title>orbit", "[started a group DM]", "[renamed the room] launch", "[archived the room]"];
     assert_has(&page(&all, &talk), &entries, &[]);
     assert_has(&mail(&all, &talk, &early), &[&subject, "could read it] dan"], &[]);
     assert_has(&mail(&all, &talk, &scheduled), &["[scheduled for", "surprise"], &[&ann.api.id, "could read"]);
@@ -162,7 +162,7 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     assert_eq!(["ben", "cid"].map(|name| ann.json(&format!("directory {name}"))[0]["face"] == ""), [true, false]);
     ben.sees("scheduled", &[], &["home address"]);
     let present =
-        ["a case of wine", "erased for good by", "[scheduled at", "asked to confirm", "confirmed having read"];
+        ["a case of wine", "permanently erased by", "[scheduled at", "requested confirmation", "confirmed having read"];
     assert_has(&page(&exported(&cluster, "all", &[]), &room), &present, &["home address", "phone number"]);
 
     alice.api.ok("OperatorService/CutPerson", serde_json::json!({"person": cid.api.id, "reason": "left the company"}));

@@ -13,7 +13,7 @@ use hansard_evidence::gaps;
 use hansard_proto::v1::{ExportMessagesRequest, Look};
 use prost::{Message, Name};
 
-pub use self::recorded::{End, Entries, ends, hashes, messages, signers};
+pub use self::recorded::{End, Entries, Signed, hashes, messages, signed};
 use crate::attached::{self, Present, place_of};
 use crate::blackened::{Blackened, is_black};
 use crate::error::{ExportError, Result};
@@ -110,7 +110,7 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
 fn blackened((text, name): &(String, String), folder: Folder<'_>, entries: &[&RecordEntry]) -> Result<Blackened> {
     let found = Blackened::of_text(text, entries).map_err(|wrong| ExportError::Refused(format!("{name}, {wrong}")))?;
     if folder.is_used() {
-        let what = "is not empty, and what is to be kept back may be in it: choose another folder";
+        let what = "is not empty, and may contain unmasked text; choose another folder";
         return Err(ExportError::Refused(format!("{} {what}", folder.shown("").trim_end_matches('/'))));
     }
     Ok(found)
@@ -132,9 +132,8 @@ async fn write_proved<C: Cluster>(
     entries: &Entries,
     blackened: Option<&Blackened>,
 ) -> Result<(Manifest, BTreeSet<ShardId>), C::Error> {
-    let ends = ends(cluster, entries).await?;
+    let Signed { ends, signers, ledger } = signed(cluster, entries).await?;
     let meta = &ends.get(&ShardId::META).ok_or(ExportError::Unsigned)?.checkpoint;
-    let (signers, ledger) = signers(cluster, meta.size).await?;
     let manifest = Manifest::begin_collection(folder, &meta.origin.cluster.to_string(), collection)?;
     let mut read_to: BTreeMap<ShardId, u64> = ledger.shards().map(|shard| (shard, 0)).collect();
     read_to.extend(ends.iter().map(|(shard, end)| (*shard, end.checkpoint.size)));
@@ -169,18 +168,18 @@ async fn write_files<C: Cluster>(
             let name = place_of(room, *seq, place, &file.name);
             let mut into = folder.create(&name)?;
             let mut why = match is_black(&file) {
-                true => Some("it is blackened".to_owned()),
+                true => Some("it is masked".to_owned()),
                 false => cluster.download(look, &message, place, &mut into).await?,
             };
             into.sync().map_err(ExportError::from)?;
             if why.is_none() && sums::hash(folder, &name)? != HEXLOWER.encode(&file.sha256) {
-                why = Some("what came is not what was sent".to_owned());
+                why = Some("the download does not match the recorded hash".to_owned());
             }
             match why {
                 None => message.note(place, &mut present),
                 Some(why) => {
                     folder.remove(&name)?;
-                    left_out.push(format!("file {place} of message {seq} in room {room} is left out: {why}"));
+                    left_out.push(format!("omitted file {place} of message {seq} in room {room}: {why}"));
                 }
             }
         }

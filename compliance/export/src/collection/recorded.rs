@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Cluster;
 use crate::error::{ExportError, Result};
+use crate::proofs::is_accepted;
 
 /// Hashes that a router answers at once.
 const HASHES: usize = 1_000;
@@ -34,6 +35,16 @@ pub struct End {
     pub checkpoint: Checkpoint,
     /// The same, signed.
     pub note: String,
+}
+
+/// Checkpoints, with the keys and voters that verify them.
+pub struct Signed {
+    /// The checkpoint of each shard.
+    pub ends: BTreeMap<ShardId, End>,
+    /// The entries of `meta` that define keys and voters, up to its checkpoint.
+    pub signers: BTreeMap<u64, RecordEntry>,
+    /// The result of those entries.
+    pub ledger: Ledger,
 }
 
 fn unreadable(error: impl ToString) -> ExportError {
@@ -63,12 +74,12 @@ pub async fn messages<C: Cluster>(cluster: &C, mut request: v1::ExportMessagesRe
     }
     let named = missing.iter().take(NAMED).map(|at| format!("\n  seq {} of room {}", at.seq, at.room));
     let more = if missing.len() > NAMED { format!("\n  and {} more", missing.len() - NAMED) } else { String::new() };
-    let what = "nothing was written: no scope of yours in this case shows";
+    let what = "nothing was exported, because these messages are outside your scopes in this case:";
     Err(ExportError::Refused(format!("{what}{}{more}", named.collect::<String>())).into())
 }
 
-/// Checkpoints that cover all these entries.
-pub async fn ends<C: Cluster>(cluster: &C, entries: &Entries) -> Result<BTreeMap<ShardId, End>, C::Error> {
+/// Waits for checkpoints that cover these entries, and whose signers match the checkpoint of `meta`.
+pub async fn signed<C: Cluster>(cluster: &C, entries: &Entries) -> Result<Signed, C::Error> {
     let (until, request) = (Instant::now() + PATIENCE, v1::GetCheckpointsRequest::default());
     loop {
         let told: v1::GetCheckpointsResponse =
@@ -81,7 +92,11 @@ pub async fn ends<C: Cluster>(cluster: &C, entries: &Entries) -> Result<BTreeMap
         let covers = |shard: &ShardId, last: u64| ends.get(shard).is_some_and(|end| end.checkpoint.size > last);
         let last = |of: &BTreeMap<u64, RecordEntry>| of.last_key_value().map_or(0, |(index, _)| *index);
         if covers(&ShardId::META, 0) && entries.iter().all(|(shard, of)| covers(shard, last(of))) {
-            return Ok(ends);
+            let size = ends[&ShardId::META].checkpoint.size;
+            let (signers, ledger) = signers(cluster, size).await?;
+            if entries.keys().chain([&ShardId::META]).all(|shard| is_accepted(&ledger, &ends[shard].note)) {
+                return Ok(Signed { ends, signers, ledger });
+            }
         }
         if Instant::now() > until {
             return Err(ExportError::Unsigned.into());
@@ -101,13 +116,13 @@ pub async fn hashes<C: Cluster>(cluster: &C, shard: ShardId, wanted: &[Subtree])
         found.extend(told.hashes.as_chunks().0);
     }
     if found.len() != wanted.len() {
-        return Err(unreadable(format!("a router told {} hashes of {}", found.len(), wanted.len())).into());
+        return Err(unreadable(format!("the router returned {} of {} hashes", found.len(), wanted.len())).into());
     }
     Ok(found)
 }
 
 /// What says who may sign, up to where the checkpoint of `meta` stands.
-pub async fn signers<C: Cluster>(cluster: &C, size: u64) -> Result<(BTreeMap<u64, RecordEntry>, Ledger), C::Error> {
+async fn signers<C: Cluster>(cluster: &C, size: u64) -> Result<(BTreeMap<u64, RecordEntry>, Ledger), C::Error> {
     let (mut found, mut ledger, mut request) = (BTreeMap::new(), Ledger::default(), v1::ListSignersRequest::default());
     loop {
         let page: v1::ListSignersResponse = cluster.call("hansard.v1.AuditService/ListSigners", &request).await?;

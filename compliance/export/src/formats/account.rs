@@ -26,16 +26,28 @@ struct Line {
     kind_number: u16,
     actor: String,
     content_hex: Option<String>,
+    #[serde(default)]
+    content_text: Vec<String>,
+    #[serde(default)]
+    state: String,
 }
 
 /// What an export has of it.
 pub(super) fn read(folder: Folder<'_>) -> Result<Vec<AccountEvent>> {
     let mut found = Vec::new();
     for line in folder.lines(&lines_of(ShardId::META))? {
-        let Ok(Line { time, kind, kind_number, actor, content_hex }) = serde_json::from_str(&line?) else { continue };
+        let Ok(Line { time, kind, kind_number, actor, content_hex, content_text, state }) =
+            serde_json::from_str(&line?)
+        else {
+            continue;
+        };
         let content = content_hex.and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok()).unwrap_or_default();
         let action = Kind::from_number(kind_number).and_then(|kind| MetaAction::of_entry(kind, &content).ok());
-        let details = action.map(|action| details(&action)).unwrap_or_default();
+        let details = match action.map(|action| details(&action)).filter(|details| !details.is_empty()) {
+            Some(details) => details,
+            None if state == "erased" => "(erased)".to_owned(),
+            None => content_text.join("; "),
+        };
         let colon = if details.is_empty() { "" } else { ": " };
         found.push(AccountEvent { time, actor, what: format!("{}{colon}{details}", kind.replace('_', " ")) });
     }
@@ -69,6 +81,9 @@ fn social_details(action: &SocialAction) -> String {
         }
         SocialAction::ChangeMembers { group, add, remove } => {
             format!("{} added to and {} removed from {group}", add.len(), remove.len())
+        }
+        SocialAction::EraseProfile { index, ground, .. } => {
+            format!("entry {index} ({})", if ground.is_empty() { "expired" } else { ground.as_str() })
         }
         SocialAction::EndGroup { group } => group.to_string(),
         SocialAction::AddEmoji { name, .. } | SocialAction::RemoveEmoji { name } => name.clone(),

@@ -3,10 +3,11 @@
 use std::collections::HashMap;
 
 use data_encoding::HEXLOWER;
-use hansard_domain::{File, RequestId, Verdict};
+use hansard_domain::{PersonId, RequestId, Verdict};
 use serde::Deserialize;
 
 use super::Entry;
+use super::quoting::{note, quote};
 use crate::blackened::is_black;
 use crate::line;
 use crate::people::People;
@@ -63,17 +64,17 @@ impl Changes {
         let done = match entry.state.as_str() {
             "edited" => "edited",
             "redacted" => "deleted",
-            "erased" => "erased for good",
+            "erased" => "permanently erased",
             _ => return String::new(),
         };
         let by = entry.changed_by_seq;
         let Some(change) = self.later.get(&(entry.room.clone(), by)) else {
-            return if by > 0 { format!("[{done} in {by}]") } else { format!("[{done}]") };
+            return if by > 0 { format!("[{done} in entry {by}]") } else { format!("[{done}]") };
         };
         let Change { time, actor, content, .. } = change;
         let why = content.reason.as_deref().filter(|why| !why.is_empty());
         let why = why.map_or_else(String::new, |why| format!(": {why}"));
-        format!("[{done} by {} at {}, in {by}{why}]", people.name(actor, time), utc(time))
+        format!("[{done} by {} at {}, in entry {by}{why}]", people.name(actor, time), utc(time))
     }
 }
 
@@ -90,108 +91,118 @@ pub(super) fn written(entry: &Entry) -> Option<String> {
     entry.text("written").parse().ok().map(line::time)
 }
 
-/// Describes an entry as readable text.
+/// Describes an entry as readable text: the text of a message, followed by one note per line.
 pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> String {
-    let (text, target) = (entry.text("text"), entry.target_seq.unwrap_or_default());
-    let name = |person: &str| people.name(person, &entry.time);
-    let whom = || entry.person.as_deref().map_or_else(String::new, name);
-    let why = |said: String| match entry.text("reason") {
-        "" => said,
-        reason => format!("{said}: {reason}"),
-    };
-    let time_of = |value| entry.text(value).parse().ok().map(|time_us| utc(&line::time(time_us)));
-    let due = || time_of("due").unwrap_or_else(|| "a time".to_owned());
-    match entry.kind.as_str() {
-        "message" => {
-            let answers = entry.target_seq.map(|target| format!("[in answer to {target}]"));
-            let said = (entry.state != "erased").then(|| text.to_owned());
-            // Names come last: one that turns the direction of writing turns nothing else.
-            let file = |file: File| {
-                if is_black(&file) {
-                    return format!("[file] {}", file.name);
-                }
-                format!("[file of {} bytes, SHA-256 {}] {}", file.bytes, HEXLOWER.encode(&file.sha256), file.name)
-            };
-            let released = written(entry).map(|written| {
-                let reviewer = name(entry.text("reviewer"));
-                format!(
-                    "[written at {}, held for review, and released by {reviewer} at {}]",
-                    utc(&written),
-                    utc(&entry.time)
-                )
-            });
-            let recovered =
-                time_of("recovered").map(|written| format!("[written at {written}, and recovered after a failover]"));
-            let scheduled =
-                changes.scheduled(entry).map(|by| format!("[scheduled at {}, in {}]", utc(&by.time), by.seq));
-            let told = Some(changes.told(entry, people)).filter(|told| !told.is_empty());
-            let files = entry.files().into_iter().map(file);
-            let call =
-                entry.content.get("call").map(|_| "[started a call, whose words are not on the record]".to_owned());
-            said.into_iter()
-                .chain(call)
-                .chain(files)
-                .chain(answers)
-                .chain(scheduled)
-                .chain(released)
-                .chain(recovered)
-                .chain(told)
-                .collect::<Vec<_>>()
-                .join("\n")
+    let is_erased = entry.state == "erased";
+    let notes = match entry.kind.as_str() {
+        "message" => message_notes(entry, people, changes),
+        "scheduled" if is_erased => vec!["[scheduled a message]".to_owned(), changes.told(entry, people)],
+        kind => {
+            let mut notes = vec![match entry.text("reason") {
+                "" => event_note(entry, people),
+                reason => format!("{}: {reason}", event_note(entry, people)),
+            }];
+            if kind != "topic" && !entry.text("topic").is_empty() {
+                notes.push(format!("[topic] {}", entry.text("topic")));
+            }
+            notes
         }
-        "scheduled" if entry.state == "erased" => format!("[scheduled a message]\n{}", changes.told(entry, people)),
+    };
+    let text = (entry.kind == "message" && !is_erased).then(|| quote(entry.text("text")));
+    text.into_iter().chain(notes.iter().map(|line| note(line))).collect::<Vec<_>>().join("\n")
+}
+
+/// Formats a content field that holds a time.
+fn time_field(entry: &Entry, field: &str) -> Option<String> {
+    entry.text(field).parse().ok().map(|time_us| utc(&line::time(time_us)))
+}
+
+fn message_notes(entry: &Entry, people: &People, changes: &Changes) -> Vec<String> {
+    let mut notes = Vec::new();
+    if entry.content.contains_key("call") {
+        notes.push("[started a call; its audio and video are not in the audit log]".to_owned());
+    }
+    // The name comes last, so that a change of writing direction in it affects nothing else.
+    notes.extend(entry.files().into_iter().map(|file| match is_black(&file) {
+        true => format!("[file] {}", file.name),
+        false => format!("[file of {} bytes, SHA-256 {}] {}", file.bytes, HEXLOWER.encode(&file.sha256), file.name),
+    }));
+    notes.extend(entry.target_seq.map(|target| format!("[in reply to message {target}]")));
+    notes.extend(changes.scheduled(entry).map(|by| format!("[scheduled at {}, in entry {}]", utc(&by.time), by.seq)));
+    if let Some(written) = time_field(entry, "written") {
+        let (reviewer, time) = (people.name(entry.text("reviewer"), &entry.time), utc(&entry.time));
+        notes.push(format!("[written at {written}, held for review, and released by {reviewer} at {time}]"));
+    }
+    if let Some(written) = time_field(entry, "recovered") {
+        notes.push(format!("[written at {written}, and recovered after a failover]"));
+    }
+    notes.extend(Some(changes.told(entry, people)).filter(|change| !change.is_empty()));
+    notes
+}
+
+/// Describes an entry other than a message, without its reason.
+fn event_note(entry: &Entry, people: &People) -> String {
+    let (text, target) = (entry.text("text"), entry.target_seq.unwrap_or_default());
+    let whom = || entry.person.as_deref().map_or_else(String::new, |person| people.name(person, &entry.time));
+    let due = || time_field(entry, "due").unwrap_or_else(|| "an unknown time".to_owned());
+    let is_repeated = || entry.actor == PersonId::SYSTEM.to_string();
+    match entry.kind.as_str() {
         _ if matches!(entry.state.as_str(), "erased" | "withheld") => "[erased]".to_owned(),
-        "edit" => format!("[message {target} now reads] {text}"),
-        "redaction" => why(format!("[deleted message {target}]")),
+        "edit" => format!("[edited message {target}] {text}"),
+        "redaction" => format!("[deleted message {target}]"),
         "reaction" => format!("[reacted to message {target}] {}", entry.text("reaction")),
-        "reaction_ended" => format!("[took a reaction to message {target} away] {}", entry.text("reaction")),
+        "reaction_ended" => format!("[removed a reaction from message {target}] {}", entry.text("reaction")),
         "room_created" if !entry.text("origin").is_empty() => {
             format!("[opened a branch of room {}] {}", entry.text("origin"), entry.text("name"))
         }
-        "branch_linked" => format!("[the talk went on in branch {}] {}", entry.text("branch"), entry.text("name")),
-        "room_created" if entry.visibility.as_deref() == Some("group") => "[opened a group talk]".to_owned(),
+        "branch_linked" => {
+            format!("[the conversation continued in branch {}] {}", entry.text("branch"), entry.text("name"))
+        }
+        "room_created" if entry.visibility.as_deref() == Some("group") => "[started a group DM]".to_owned(),
         "room_created" => match entry.text("name") {
-            "" => format!("[opened a direct talk with {}]", whom()),
+            "" => format!("[started a direct conversation with {}]", whom()),
             room => format!("[created the room] {room}"),
         },
+        "topic" if is_repeated() => format!("[kept the topic that {} set] {}", whom(), entry.text("topic")),
+        "renamed" if is_repeated() => format!("[kept the room name that {} set] {}", whom(), entry.text("name")),
         "topic" => format!("[set the topic] {}", entry.text("topic")),
         "renamed" => format!("[renamed the room] {}", entry.text("name")),
         "archived" => "[archived the room]".to_owned(),
-        "unarchived" => "[brought the room back from the archive]".to_owned(),
+        "unarchived" => "[unarchived the room]".to_owned(),
         "made_private" => "[made the room private]".to_owned(),
-        "history_shared" => format!("[let new members read what was said before, back to entry {target}]"),
-        "history_unshared" => "[no longer lets new members read what was said before]".to_owned(),
-        "posting_restricted" => "[lets only owners post]".to_owned(),
-        "posting_opened" => "[lets everybody post again]".to_owned(),
-        "call_joined" => format!("[went to the call of message {target}]"),
-        "acknowledgement_asked" => format!("[asked to confirm message {target} until {}]", due()),
+        "history_shared" => format!("[shared the history with new members, from entry {target}]"),
+        "history_unshared" => "[stopped sharing the history with new members]".to_owned(),
+        "posting_restricted" => "[restricted posting to owners]".to_owned(),
+        "posting_opened" => "[allowed all members to post]".to_owned(),
+        "call_joined" => format!("[joined the call in message {target}]"),
+        "acknowledgement_asked" => format!("[requested confirmation of message {target} by {}]", due()),
         "acknowledged" => format!("[confirmed having read message {target}]"),
-        "acknowledgement_reminded" => format!("[reminded those who had not confirmed message {target}]"),
-        "scheduled" => format!("[scheduled for {}; no other member sees this entry] {text}", due()),
-        "schedule_cancelled" => format!("[took scheduled message {target} back]"),
-        "schedule_failed" => why(format!("[scheduled message {target} was not sent]")),
+        "acknowledgement_reminded" => format!("[reminded the members who had not confirmed message {target}]"),
+        "scheduled" => format!("[scheduled for {}; hidden from other members] {text}", due()),
+        "schedule_cancelled" => format!("[cancelled scheduled message {target}]"),
+        "schedule_failed" => format!("[scheduled message {target} was not sent]"),
         "room_restored" if !entry.text("lost_office").is_empty() => format!(
             "[messages written in the office {} between {} and {} may be lost]",
             entry.text("lost_office"),
-            time_of("lost_since").unwrap_or_default(),
+            time_field(entry, "lost_since").unwrap_or_default(),
             utc(&entry.time)
         ),
-        "joined" => "[came in]".to_owned(),
+        "joined" => "[joined]".to_owned(),
         "left" => "[left]".to_owned(),
         "invited" => format!("[invited {}]", whom()),
-        "removed" => why(format!("[removed {}]", whom())),
-        "role" => format!("[made {} {}]", whom(), entry.role.as_deref().unwrap_or("a member")),
+        "removed" => format!("[removed {}]", whom()),
+        "role" => format!("[changed the role of {} to {}]", whom(), entry.role.as_deref().unwrap_or("member")),
         "file_judged" | "file_released" => match Verdict::read(entry.text("verdict")) {
             Some(Verdict { file, state, scanner, found, .. }) => {
                 let what = if entry.kind == "file_released" { "released" } else { state.name() };
                 let found = if found.is_empty() { found } else { format!(": {found}") };
-                format!("[file {file} of message {target} is {what}, by {scanner}]{found}")
+                format!("[file {file} of message {target} was marked as {what} by {scanner}]{found}")
             }
-            None => format!("[a file of message {target} was judged]"),
+            None => format!("[a file of message {target} was scanned]"),
         },
         "pinned" | "unpinned" => format!("[{} message {target}]", entry.kind),
-        "erased" => why(format!("[erased {} for good]", entry.text("gone"))),
-        "expired" => format!("[the time of retention of {} is over]", entry.text("gone")),
-        other => why(format!("[{}]", other.replace('_', " "))),
+        "erased" => format!("[permanently erased entries {}]", entry.text("gone")),
+        "expired" => format!("[entries {} expired under the retention policy]", entry.text("gone")),
+        other => format!("[{}]", other.replace('_', " ")),
     }
 }

@@ -1,11 +1,12 @@
-//! The EML format: one e-mail for each message that was sent, scheduled, changed, hidden or confirmed, and for
-//! each change of what a room is called or who can read it.
+//! The EML format: one e-mail for each entry with user-written content, for each change to a message, and for each
+//! change to a room's settings.
 
 use std::io::Write;
 
 use super::describe::written;
 use super::mail::{Base64Body, TEXT, address, attachment, date, head, text_body};
 use super::parts::Parts;
+use super::quoting::note;
 use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 
@@ -15,7 +16,7 @@ const BOUNDARY: &str = "hansard-eml";
 /// Readers whom a mail's head names. Few programs open longer ones.
 const MOST_RECIPIENTS: usize = 500;
 
-/// The kinds of entries that become e-mails.
+/// The kinds of entries that become e-mails even without user-written text.
 const KINDS: &[&str] = &[
     "message",
     "edit",
@@ -26,6 +27,7 @@ const KINDS: &[&str] = &[
     "acknowledgement_asked",
     "acknowledged",
     "acknowledgement_reminded",
+    "topic",
     "renamed",
     "archived",
     "unarchived",
@@ -42,7 +44,7 @@ pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
 
 impl Writer for EmlWriter<'_> {
     fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
-        if !KINDS.contains(&entry.kind.as_str()) {
+        if !KINDS.contains(&entry.kind.as_str()) && !entry.has_user_text() {
             return Ok(());
         }
         let OutputContext { people, manifest, export, most, .. } = self.0;
@@ -59,19 +61,26 @@ impl Writer for EmlWriter<'_> {
         };
         let more = match readers.len() {
             0..=MOST_RECIPIENTS => String::new(),
-            count => format!("\n[{count} people could read it: manifest.json names the members of the room]"),
+            count => format!("\n[{count} members could read it; see manifest.json]"),
         };
         let ids = if more.is_empty() { readers.join(",\r\n ") } else { String::new() };
         let later = self.0.later_readers(entry);
+        let later_ids = match later.len() {
+            1..=MOST_RECIPIENTS => {
+                format!("X-Hansard-Later-Readers: {}\r\n", Vec::from_iter(later.iter().copied()).join(",\r\n "))
+            }
+            _ => String::new(),
+        };
         let later = match later.len() {
             0 => String::new(),
             1..=MOST_RECIPIENTS => {
                 let names: Vec<String> = later.iter().map(|reader| people.name(reader, time)).collect();
-                format!("\n[came in later and could read it] {}", names.join(", "))
+                format!("\n{}", note(&format!("[joined later and could read it] {}", names.join(", "))))
             }
-            count => format!("\n[{count} people came in later and could read it: manifest.json names them]"),
+            count => format!("\n[{count} members joined later and could read it; see manifest.json]"),
         };
-        let answered = entry.target_seq.filter(|_| entry.kind != "history_shared");
+        let answered =
+            entry.target_seq.filter(|_| !matches!(entry.kind.as_str(), "history_shared" | "topic" | "renamed"));
         let reply = answered.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
         // Who wrote what was held had said all by then. It was read later.
         let written = written(entry);
@@ -85,7 +94,7 @@ impl Writer for EmlWriter<'_> {
             out,
             "From: {from}\r\nTo: {to}\r\nDate: {date}\r\nSubject: {subject}\r\nMessage-ID: <{id}.{seq}@{host}>\r\n{reply}\
              X-Hansard-Room: {id}\r\nX-Hansard-Seq: {seq}\r\nX-Hansard-Kind: {kind}\r\nX-Hansard-State: {state}\r\nX-Hansard-Leaf: {leaf}\r\n\
-             X-Hansard-From: {actor}\r\nX-Hansard-To: {ids}\r\n{number}{released}MIME-Version: 1.0\r\n",
+             X-Hansard-From: {actor}\r\nX-Hansard-To: {ids}\r\n{later_ids}{number}{released}MIME-Version: 1.0\r\n",
             from = person(actor),
             date = date(written.as_ref().unwrap_or(time)),
             subject = head(&room.name),

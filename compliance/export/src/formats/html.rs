@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Write as _;
 
+use data_encoding::BASE64;
+
 use super::describe::utc;
 use super::index::Index;
 use super::{Entry, OutputContext, Room, Writer};
@@ -13,7 +15,7 @@ use crate::error::Result;
 /// Bytes of pages that wait to be written, of all rooms.
 const WAITING: usize = 32 << 20;
 
-pub(super) const HEAD: &str = "<!doctype html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
+pub(super) const HEAD: &str = "<!doctype html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; img-src data:\">\n\
 <style>body{max-width:60em;margin:2em auto;padding:0 1em;font:1em/1.5 sans-serif}p{margin:0;white-space:pre-wrap;overflow-wrap:anywhere}\
 article{padding:.5em .8em;border-top:1px solid #ddd;border-inline-start:4px solid transparent;break-inside:avoid}\
 .edited{border-inline-start-color:#c90}.redacted,.erased{border-inline-start-color:#c33}header{color:#555;font-size:.875em}code{font-size:.8em;color:#666}\
@@ -69,15 +71,15 @@ fn write_members(page: &mut String, place: &OutputContext<'_>, room: &str) -> st
     // Of a collection it is known who could read its entries, and not when they came or went.
     let is_collection = place.manifest.collection.is_some();
     let span = if is_collection { "<th>first entry<th>last entry" } else { "<th>from<th>until" };
-    writeln!(page, "<table><caption>Who could read it</caption><tr><th>name<th>id<th>role{span}")?;
+    writeln!(page, "<table><caption>Members</caption><tr><th>name<th>id<th>role{span}")?;
     for spell in members {
         let until = match (spell.to_seq, &spell.to) {
             (Some(seq), Some(time)) => {
                 format!("{} &middot; {}", seq.saturating_sub(is_collection.into()), escaped(&utc(time)))
             }
-            _ => "the end".to_owned(),
+            _ => "end of export".to_owned(),
         };
-        let earlier = spell.reads_from_seq.map_or_else(String::new, |seq| format!(", and back to {seq}"));
+        let earlier = spell.reads_from_seq.map_or_else(String::new, |seq| format!(", with history from entry {seq}"));
         let (name, id, role) = (place.people.name(&spell.person, &spell.from), &spell.person, &spell.role);
         let (name, id, role, from) = (escaped(&name), escaped(id), escaped(role), escaped(&utc(&spell.from)));
         writeln!(
@@ -100,11 +102,14 @@ impl Writer for HtmlWriter<'_> {
         }
         let (who, class) = (escaped(&self.place.people.name(&entry.actor, &entry.time)), escaped(&entry.state));
         let text = escaped(&self.place.in_words(entry));
+        let image = entry.picture().map_or_else(String::new, |picture| {
+            format!("<img alt=\"\" src=\"data:{};base64,{}\">", picture.media_type(), BASE64.encode(&picture.data))
+        });
         let (seq, time, leaf) = (entry.seq, escaped(&utc(&entry.time)), escaped(&entry.leaf));
         writeln!(
             page,
             "<article id=\"{seq}\" class=\"{class}\"><header>{seq} &middot; <time>{time}</time> &middot; <bdi>{who}</bdi></header>\
-             <p dir=\"auto\">{text}</p><code>{leaf}</code></article>"
+             <p dir=\"auto\">{text}</p>{image}<code>{leaf}</code></article>"
         )?;
         self.bytes += page.len() - before;
         if self.bytes > WAITING { self.flush() } else { Ok(()) }

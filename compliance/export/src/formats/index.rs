@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 use std::io::Write as _;
 
+use hansard_domain::file::files;
+
 use super::describe::utc;
 use super::html::{HEAD, escaped};
-use super::{Entry, OutputContext, Room, account};
+use super::{Entry, OutputContext, Room, TYPED, account};
 use crate::error::Result;
 use crate::held_messages::{self, HeldMessage};
 
@@ -56,8 +58,8 @@ impl Index {
         let title = match &place.manifest.collection {
             Some(collection) => escaped(collection),
             None => match &place.manifest.person {
-                Some(person) => format!("What is kept of {}", escaped(&place.people.name(person, "~"))),
-                None => "What was said".to_owned(),
+                Some(person) => format!("Personal data of {}", escaped(&place.people.name(person, "~"))),
+                None => "Conversations".to_owned(),
             },
         };
         let mut page = format!("{HEAD}<title>{title}</title>\n<h1 dir=\"auto\">{title}</h1>\n");
@@ -75,12 +77,12 @@ impl Index {
         }
         let [messages, blackened] = [self.messages, self.blackened].map(|rows| rows.into_values().collect::<String>());
         if !messages.is_empty() {
-            let head = "<th>number<th>time<th>by<th>what<th>note<th>tags";
+            let head = "<th>number<th>time<th>author<th>content<th>note<th>tags";
             writeln!(page, "<table><caption>Messages</caption><tr>{head}\n{messages}</table>")?;
         }
         if !blackened.is_empty() {
-            let head = "<th>number<th>time<th>by<th>to<th>ground";
-            writeln!(page, "<table><caption>Kept back</caption><tr>{head}\n{blackened}</table>")?;
+            let head = "<th>number<th>time<th>author<th>recipients<th>ground";
+            writeln!(page, "<table><caption>Masked content</caption><tr>{head}\n{blackened}</table>")?;
         }
         let mut out = place.open("index.html", true)?;
         out.write_all(page.as_bytes())?;
@@ -90,7 +92,7 @@ impl Index {
 
 /// What is kept of whoever the export is about, beside what was said in rooms.
 fn write_account(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
-    writeln!(page, "<table><caption>The account</caption><tr><th>time<th>by<th>what")?;
+    writeln!(page, "<table><caption>Account history</caption><tr><th>time<th>user<th>event")?;
     for account::AccountEvent { time, actor, what } in account::read(place.export)? {
         let (who, what) = (escaped(&place.people.name(&actor, &time)), escaped(&what));
         writeln!(page, "<tr><td>{}<td><bdi>{who}</bdi><td dir=\"auto\">{what}", escaped(&utc(&time)))?;
@@ -104,10 +106,15 @@ fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     if unsaid.is_empty() {
         return Ok(());
     }
-    writeln!(page, "<table><caption>Held for review, and never said</caption><tr><th>time<th>state<th>what")?;
+    writeln!(page, "<table><caption>Held for review and not delivered</caption><tr><th>time<th>state<th>content")?;
     for HeldMessage { written, state, content, .. } in unsaid {
-        let typed = ["text", "name", "topic", "reason", "reaction"].iter().filter_map(|name| content.get(*name));
-        let what = typed.map(|text| escaped(text)).collect::<Vec<_>>().join("<br>");
+        let attached = content.get("files").map(|text| files(text).unwrap_or_default()).unwrap_or_default();
+        let typed = TYPED.iter().filter_map(|name| content.get(*name));
+        let what = typed
+            .chain(attached.iter().map(|file| &file.name))
+            .map(|text| escaped(text))
+            .collect::<Vec<_>>()
+            .join("<br>");
         writeln!(page, "<tr><td>{}<td>{}<td dir=\"auto\">{what}", escaped(&utc(&written)), escaped(&state))?;
     }
     Ok(writeln!(page, "</table>")?)

@@ -79,7 +79,8 @@ pub(super) fn text_body(text: &str) -> String {
 fn body(bytes: &[u8]) -> String {
     let (encoded, mut out) = (BASE64.encode(bytes), String::new());
     for line in encoded.as_bytes().chunks(LINE) {
-        writeln!(out, "{}\r", std::str::from_utf8(line).expect("base64 is ASCII")).expect("strings take all");
+        writeln!(out, "{}\r", std::str::from_utf8(line).expect("base64 is ASCII"))
+            .expect("writing to a string cannot fail");
     }
     out
 }

@@ -9,6 +9,7 @@ mod index;
 mod mail;
 mod out;
 mod parts;
+pub(crate) mod quoting;
 mod room;
 mod rsmf;
 
@@ -17,12 +18,15 @@ use std::path::Path;
 use std::pin::pin;
 use std::task;
 
+use data_encoding::HEXLOWER;
+use hansard_domain::meta::accounts::social::Picture;
 use hansard_domain::{Content, File as Attached, FileStates, ShardId};
 use serde::Deserialize;
 use tokio::task::yield_now;
 
 use self::describe::Changes;
 use self::out::{Comparison, OutputFile};
+pub use self::quoting::{quote, unquote};
 use self::room::{Room, Rooms};
 use crate::attached::Present;
 use crate::error::Result;
@@ -32,13 +36,16 @@ use crate::people::People;
 use crate::production::{EntryNumbers, Remark};
 use crate::{Manifest, lines_of};
 
+/// The content fields that users type.
+const TYPED: [&str; 5] = ["text", "name", "topic", "reason", "reaction"];
+
 /// A format besides JSON Lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Format {
     /// A line of JSON for each entry. They are always there.
     Jsonl,
-    /// An e-mail for each message, edit and redaction.
+    /// An e-mail for each entry with user-written content.
     Eml,
     /// A page for each room, to be read and printed.
     Html,
@@ -97,6 +104,16 @@ impl Entry {
     /// Whether it is about a message that was to be sent later, which the room's members are never shown.
     fn is_concealed(&self) -> bool {
         matches!(self.kind.as_str(), "scheduled" | "schedule_cancelled" | "schedule_failed")
+    }
+
+    /// Whether it has user-written text, or had some before it was erased.
+    fn has_user_text(&self) -> bool {
+        self.state == "erased" || TYPED.iter().any(|field| !self.text(field).is_empty())
+    }
+
+    /// The avatar or custom emoji in a message of a profile history.
+    fn picture(&self) -> Option<Picture> {
+        HEXLOWER.decode(self.content.get("picture")?.as_bytes()).ok().map(Picture::new)
     }
 
     /// The files that came with it.
@@ -245,7 +262,7 @@ impl OutputContext<'_> {
             && let Some(spell) = self.members(&entry.room).iter().find(|spell| spell.from_seq == entry.seq)
             && let Some(seq) = spell.reads_from_seq
         {
-            said = format!("{said}\n[the new member can read back to entry {seq}]");
+            said = format!("{said}\n[the new member can read the history from entry {seq}]");
         }
         let number = self.numbered.of(&entry.room, entry.seq).map_or_else(String::new, |at| format!("\n[number] {at}"));
         said + &number + &self.remark(entry).map_or_else(String::new, Remark::told)
@@ -264,7 +281,7 @@ impl OutputContext<'_> {
         members.map(|spell| spell.person.as_str()).filter(|person| *person != entry.actor).collect()
     }
 
-    /// Who else could read an entry of a private room once they had come in.
+    /// The members who joined after an entry and could read it.
     fn later_readers(&self, entry: &Entry) -> BTreeSet<&str> {
         if entry.is_concealed() {
             return BTreeSet::new();

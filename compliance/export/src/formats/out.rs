@@ -32,7 +32,7 @@ impl Comparison {
         for name in there {
             let path = folder.join(&name);
             match bytes.get(&path) {
-                None => wrong.push(format!("{name} was put in: no line says that")),
+                None => wrong.push(format!("{name} was added: it corresponds to no entry")),
                 Some(bytes) => {
                     if fs::metadata(&path)?.len() != *bytes {
                         differ.insert(path);
@@ -42,7 +42,7 @@ impl Comparison {
         }
         let name = |path: &Path| path.strip_prefix(folder).unwrap_or(path).display().to_string();
         wrong.extend(differ.iter().map(|path| {
-            let what = if path.exists() { "does not say what the lines say" } else { "is missing" };
+            let what = if path.exists() { "does not match the entries" } else { "is missing" };
             format!("{} {what}", name(path))
         }));
         Ok(wrong)

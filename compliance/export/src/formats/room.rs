@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use hansard_domain::read::labels::placeholder;
+
 use super::Entry;
 use crate::Manifest;
 use crate::people::People;
@@ -35,7 +37,7 @@ impl<'a> Rooms<'a> {
     pub(super) fn take(&mut self, line: &str) {
         if line.contains("\"kind\":\"renamed\"")
             && let Ok(mut entry) = serde_json::from_str::<Entry>(line)
-            && let Some(name) = entry.content.remove("name")
+            && let Some(name) = entry.content.remove("name").or_else(|| erased_name(&entry))
         {
             self.renamed.entry(entry.room).or_default().insert(entry.seq, name);
         }
@@ -57,11 +59,19 @@ impl<'a> Rooms<'a> {
     }
 }
 
+/// The name that replaces the one in an erased entry.
+fn erased_name(entry: &Entry) -> Option<String> {
+    entry.room.parse().ok().filter(|_| entry.state == "erased").map(placeholder)
+}
+
 /// A room's first name, and whether it is a direct talk, by the first of its entries that is there: where only some are,
 /// the one with the name may be missing. Talks without a name are called by those who came before the seq `named_at`.
 fn first_name(entry: &Entry, manifest: &Manifest, people: &People, named_at: u64) -> (String, bool) {
     let (name, is_direct, is_group) = match manifest.titles.get(&entry.room) {
         _ if entry.kind == "room_created" => {
+            if let Some(name) = erased_name(entry) {
+                return (name, false);
+            }
             let visibility = entry.visibility.as_deref();
             (entry.text("name"), visibility == Some("direct"), visibility == Some("group"))
         }
@@ -78,7 +88,7 @@ fn first_name(entry: &Entry, manifest: &Manifest, people: &People, named_at: u64
         BTreeSet::from_iter(members).into_iter().map(|person| people.name(person, &entry.time)).collect();
     if is_group {
         names.sort_unstable();
-        return (format!("Group talk of {}", names.join(", ")), false);
+        return (format!("Group DM with {}", names.join(", ")), false);
     }
-    (format!("Direct talk of {}", names.join(" and ")), is_direct)
+    (format!("Direct messages between {}", names.join(" and ")), is_direct)
 }

@@ -1,3 +1,5 @@
+mod user_content;
+
 use std::fs;
 use std::process::Command;
 
@@ -12,7 +14,7 @@ use super::*;
 use crate::attached::place_of;
 use crate::people::Directory;
 use crate::production::{Numbers, Title};
-use crate::{Part, RELEASE, file_of};
+use crate::{LAYOUT, Part, RELEASE, file_of};
 
 const ANN: PersonId = PersonId::from_bytes([7; 16]);
 const BOB: PersonId = PersonId::from_bytes([6; 16]);
@@ -41,6 +43,7 @@ fn manifest(members: &[PersonId]) -> Manifest {
     Manifest {
         cluster: "08".to_owned(),
         release: RELEASE.to_owned(),
+        layout: LAYOUT,
         shards: BTreeMap::from([(SHARD.to_string(), Part { read_to: 9, lines: 9 })]),
         members: BTreeMap::from([("05".to_owned(), members.iter().map(spell).collect())]),
         ..Manifest::default()
@@ -205,7 +208,7 @@ async fn mails_hold_the_files_that_are_there_and_no_others() {
 
     fs::write(export.join("files/05/000000002-2.pdf"), "two").unwrap();
     let changed = write().await.unwrap_err().to_string();
-    assert!(changed.contains("000000002-2.pdf is no longer what was sent"), "{changed}");
+    assert!(changed.contains("000000002-2.pdf does not match the recorded hash"), "{changed}");
 }
 
 #[tokio::test]
@@ -236,7 +239,7 @@ async fn a_production_has_numbers_notes_and_a_first_page() {
     let wrong = || compare(folder.path(), &manifest, &people, &BTreeMap::new()).unwrap().concat();
     assert_eq!(wrong(), "");
     fs::write(folder.path().join("html/index.html"), first.replace("ACME000007", "ACME000009")).unwrap();
-    assert!(wrong().contains("html/index.html does not say what the lines say"), "{}", wrong());
+    assert!(wrong().contains("html/index.html does not match the entries"), "{}", wrong());
 }
 
 #[tokio::test]
@@ -286,7 +289,7 @@ fn what_would_make_a_mail_too_large_lies_beside_it() {
         while writer.finish().unwrap() {}
     }
 
-    let told = "\r\n[file 2 is too large to be in here: see files/05/000000002-2.pdf in the export's folder]";
+    let told = "[file 2 is too large to attach; see files/05/000000002-2.pdf in the export folder]";
     for (mail, wanted, is_told) in [
         ("eml/05/000000002.eml", &["1234567", "123"][..], true),
         ("rsmf/05/2026-03-02-000000002.rsmf", &["1234567", "123"], true),
@@ -335,9 +338,10 @@ async fn every_format_says_who_could_read_it_and_what_became_of_it() {
     let mail = read("eml/05/000000002.eml");
     let (from, to) = (format!("From: \"Dr. Ann\" <{ANN}@08"), format!("To: Bob Berg <{BOB}@08"));
     assert!(mail.contains(&from) && mail.contains(&to) && mail.contains(&format!("X-Hansard-To: {BOB}\r\n")), "{mail}");
-    assert_eq!(said(&mail), "Sell\r\n[edited by Dr. Ann at 2026-03-02 10:00:03 UTC, in 3]");
+    assert_eq!(said(&mail), "Sell\r\n[edited by Dr. Ann at 2026-03-02 10:00:03 UTC, in entry 3]");
     assert!(
-        said(&read("eml/05/000000005.eml")).ends_with("[deleted by Dr. Ann at 2026-03-02 10:00:06 UTC, in 6: a typo]")
+        said(&read("eml/05/000000005.eml"))
+            .ends_with("[deleted by Dr. Ann at 2026-03-02 10:00:06 UTC, in entry 6: a typo]")
     );
     let held = read("eml/05/000000007.eml");
     assert!(held.contains("Date: Mon, 2 Mar 2026 10:00:00 +0000\r\n"), "{held}");
@@ -347,7 +351,10 @@ async fn every_format_says_who_could_read_it_and_what_became_of_it() {
         said(&held)
     );
     let page = read("html/05.html");
-    assert!(page.contains("Direct talk of Bob Berg and Dr. Ann") && page.contains("Who could read it"), "{page}");
+    assert!(
+        page.contains("Direct messages between Bob Berg and Dr. Ann") && page.contains("<caption>Members"),
+        "{page}"
+    );
 
     let day = read("rsmf/05/2026-03-02-000000001.rsmf");
     assert!(day.starts_with("X-RSMF-Version: 2.0.0\r\n"), "{day}");
@@ -376,6 +383,6 @@ async fn what_is_done_to_files_and_texts_is_said_in_words() {
     fs::write(file_of(folder.path(), SHARD), judged + &line(4, "expired", "gone", "1-2")).unwrap();
     write(folder.path(), &manifest(&[]), &[Format::Html], &people(&[]), &BTreeMap::new()).await.unwrap();
     let page = fs::read_to_string(folder.path().join("html/05.html")).unwrap();
-    assert!(page.contains("[file 1 of message 2 is infected, by ClamAV 1.4]: Eicar"), "{page}");
-    assert!(page.contains("[the time of retention of 1-2 is over]"), "{page}");
+    assert!(page.contains("[file 1 of message 2 was marked as infected by ClamAV 1.4]: Eicar"), "{page}");
+    assert!(page.contains("[entries 1-2 expired under the retention policy]"), "{page}");
 }

@@ -106,6 +106,10 @@ fn belonging(place: &OutputContext<'_>, message: &Entry, done: &[&Entry], event:
         if let Some(number) = place.numbered.of(&entry.room, entry.seq) {
             custom.push(json!({ "name": format!("number {of}"), "value": number }));
         }
+        // RSMF has no field for reasons or removed reactions, and limits the length of a reaction.
+        for value in [entry.text("reaction"), entry.text("reason")].into_iter().filter(|value| !value.is_empty()) {
+            custom.push(json!({ "name": format!("text {of}"), "value": value }));
+        }
     }
     let reaction = |(value, people): (String, Vec<&str>)| {
         (!people.is_empty()).then(|| json!({ "value": value, "count": people.len(), "participants": people }))

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use self::events::events;
 use super::mail::{Base64Body, TEXT, date, head, text_body};
 use super::parts::Parts;
+use super::quoting::indent;
 use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 use crate::zip::{self, crc32};
@@ -75,7 +76,7 @@ impl<'a> RsmfWriter<'a> {
         }))?;
         let said = |(entry, parts): &(Entry, Parts)| {
             let (who, what) = (people.name(&entry.actor, &entry.time), self.place.in_words(entry));
-            format!("{who}: {what}{}\n", parts.told())
+            indent(&format!("{who}: {what}{}", parts.told())) + "\n"
         };
         let text: String = day.entries.iter().map(said).collect();
         let date_of_first = first.time.get(..10).unwrap_or_default();

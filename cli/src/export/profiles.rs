@@ -1,0 +1,75 @@
+//! Reads the erasures of profile entries from an export's lines of `meta`.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use chrono::DateTime;
+use data_encoding::HEXLOWER;
+use hansard_domain::meta::MetaAction;
+use hansard_domain::{Kind, ShardId};
+use hansard_export::file_of;
+use hansard_export::people::Directory;
+use serde::Deserialize;
+
+#[derive(Deserialize)]
+struct Line {
+    index: u64,
+    time: String,
+    kind_number: Option<u16>,
+    target_seq: Option<u64>,
+    content_hex: Option<String>,
+    commitment: Option<String>,
+}
+
+impl Line {
+    /// The index of the entry that it erases.
+    fn erases(&self) -> Option<u64> {
+        self.target_seq.filter(|_| self.kind_number == Some(Kind::ProfileErased.number()))
+    }
+
+    /// Its action and time, unless its content is missing.
+    fn action(&self) -> Option<(MetaAction, i64)> {
+        let content = HEXLOWER.decode(self.content_hex.as_ref()?.as_bytes()).ok()?;
+        let action = MetaAction::of_entry(Kind::from_number(self.kind_number?)?, &content).ok()?;
+        Some((action, DateTime::parse_from_rfc3339(&self.time).ok()?.timestamp_micros()))
+    }
+}
+
+fn each_line(folder: &Path, mut visit: impl FnMut(Line)) -> Result<()> {
+    let path = file_of(folder, ShardId::META);
+    let context = || format!("cannot read {}", path.display());
+    for line in BufReader::new(File::open(&path).with_context(context)?).lines() {
+        visit(serde_json::from_str(&line.with_context(context)?).with_context(context)?);
+    }
+    Ok(())
+}
+
+/// The indexes of the entries that have neither content nor a later `profile_erased` entry.
+pub(crate) fn unexplained(folder: &Path) -> Result<BTreeSet<u64>> {
+    let mut missing = BTreeSet::new();
+    each_line(folder, |line| {
+        if line.commitment.is_some() {
+            missing.insert(line.index);
+        } else if let Some(index) = line.erases() {
+            missing.remove(&index);
+        }
+    })?;
+    Ok(missing)
+}
+
+/// The users of a complete export. It omits erased names, even if an earlier run exported their entries.
+///
+/// The cluster is no source for this: it may have erased further names since the export's last entry.
+pub(crate) fn directory(folder: &Path) -> Result<Directory> {
+    let (mut erased, mut directory) = (BTreeSet::<u64>::new(), Directory::default());
+    each_line(folder, |line| erased.extend(line.erases()))?;
+    each_line(folder, |line| {
+        if let Some((action, time_us)) = line.action().filter(|_| !erased.contains(&line.index)) {
+            directory.take(action, time_us);
+        }
+    })?;
+    Ok(directory)
+}
