@@ -7,7 +7,7 @@ use hansard_domain::{
     level::PLACEMENT_ORDERS,
     meta::{
         self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, Shift,
-        accounts::{Deed, open_acts},
+        accounts::{ActState, Deed, act, act_asked_at, open_acts},
     },
     placement::keeps_form,
 };
@@ -134,22 +134,27 @@ async fn revoke_person(
         let asked = replica.read_applied(move |rows| domain::not_before(rows, actor, request, now_us));
         asked.await.map_err(reply::reading)
     };
-    let revoke = |not_before_s| put(node, replica, actor, request, MetaAction::RevokePerson { person, not_before_s });
-    let said = not_before().await?;
-    match revoke(said).await {
-        Err(refused) if status::has_reason(&refused, Refusal::RequestReused.reason()) => match not_before().await? {
-            first if first != said => revoke(first).await,
-            _ => Err(refused),
-        },
-        done => done,
-    }?;
-    // Revoking another operator's tokens may wait for a second person's approval.
-    let waits = move |rows: &ShardRows| {
-        let mut open = open_acts(rows)?.into_iter();
-        Ok(open.find(|(_, act)| act.deed == Deed::EndTokens(person) && act.asked_by == actor).map(|(act, _)| act))
+    let revoke = |not_before_s| {
+        replica.propose(meta::command(&node.member, actor, request, MetaAction::RevokePerson { person, not_before_s }))
     };
-    let act = replica.read_applied(waits).await.map_err(reply::reading)?;
-    Ok(wire::Done { act: act.unwrap_or_default() })
+    let said = not_before().await?;
+    let mut outcome = revoke(said).await;
+    if matches!(outcome, Ok(MetaOutcome::Refused(Refusal::RequestReused))) {
+        let first = not_before().await?;
+        outcome = if first == said { outcome } else { revoke(first).await };
+    }
+    let Ok(MetaOutcome::Committed { time_us, .. }) = outcome else { return done(outcome) };
+    // Revoking another operator's tokens may wait for an approval, which may have been rejected before a retry.
+    let approval = move |rows: &ShardRows| {
+        let own = act_asked_at(rows, time_us)?.map(|number| act(rows, number)).transpose()?.flatten();
+        let mut open = open_acts(rows)?.into_iter();
+        let pending = open.find(|(_, act)| act.deed == Deed::EndTokens(person) && act.asked_by == actor);
+        Ok((pending.map(|(number, _)| number), own.is_some_and(|act| act.state == ActState::Refused)))
+    };
+    match replica.read_applied(approval).await.map_err(reply::reading)? {
+        (None, true) => Err(status::from_refusal(Refusal::ActEnded)),
+        (pending, _) => Ok(wire::Done { act: pending.unwrap_or_default() }),
+    }
 }
 
 async fn put(
