@@ -7,14 +7,15 @@ use std::path::Path;
 use anyhow::Result;
 use hansard_domain::ShardId;
 use hansard_export::formats;
-use hansard_export::people::{Directory, NAME, People, named_in};
+use hansard_export::people::{NAME, People, named_in};
 use hansard_export::{Manifest, RELEASE, attached, file_of, sums};
 
 use super::report::Report;
 use crate::export::changes::{self, Expected};
+use crate::export::profiles;
 
-/// Compares the derived files with the lines. `directory` has the people of the exported part of `meta`'s record.
-pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, report: &mut Report) -> Result<()> {
+/// Compares the derived files with the lines.
+pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
     // Where lines are wrong, all that is made of them is, too.
     if !report.wrong.is_empty() {
         return Ok(());
@@ -23,6 +24,9 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
     let of_rooms = || shards.iter().copied().filter(|shard| *shard != ShardId::META);
     for shard in of_rooms() {
         states(folder, manifest, shard, report)?;
+    }
+    if shards.contains(&ShardId::META) {
+        profile_erasures(folder, manifest, report)?;
     }
     let (mut present, mut wrong) = (BTreeMap::new(), Vec::new());
     for shard in of_rooms() {
@@ -39,7 +43,7 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
     if let Some(people) = people.as_ref().filter(|_| wrong.is_empty()) {
         let mut named = named_in(folder, shards.iter().copied())?;
         named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
-        let is_other = manifest.is_whole() && directory.people(Some(&named)) != *people;
+        let is_other = manifest.is_whole() && profiles::directory(folder)?.people(Some(&named)) != *people;
         if is_other || people.newest() != manifest.people {
             wrong.push(format!("{NAME} does not match the user data in the entries"));
         } else if !manifest.is_whole() {
@@ -66,6 +70,19 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, r
             .push("the attached files match their messages, but missing files cannot be detected".to_owned());
     }
     report.wrong.extend(wrong.into_iter().map(|what| format!("{what}; request the export again")));
+    Ok(())
+}
+
+/// Checks that each profile entry without content was erased by a later entry.
+fn profile_erasures(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
+    for index in profiles::unexplained(folder)? {
+        let what = format!("{}.jsonl, entry {index}: the content is missing", ShardId::META);
+        if manifest.is_whole() {
+            report.wrong.push(format!("{what}, but no entry records an erasure; request the export again"));
+        } else {
+            report.unchecked.push(format!("{what}, and this partial export does not contain its erasure entry"));
+        }
+    }
     Ok(())
 }
 

@@ -5,11 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use hansard_domain::meta::MetaAction;
 use hansard_domain::tree::Hash;
 use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
-use hansard_export::people::Directory;
 use hansard_export::{Manifest, file_of, proofs};
 
 use super::copies::{ExportedRecord, ends_before, ends_early, written_anew};
@@ -45,7 +43,6 @@ struct Export<'a> {
     cluster: ClusterId,
     known: &'a TrustedState,
     ledger: Ledger,
-    directory: Directory,
     /// When the cluster noted it.
     noted_us: Option<i64>,
     report: Report,
@@ -69,8 +66,8 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
         Err(error) => report.wrong.push(format!("{error:#}; request the export again")),
     }
     let cluster = manifest.cluster.parse()?;
-    let (ledger, directory) = (Ledger::default(), Directory::default());
-    let mut export = Export { folder, manifest, cluster, known, ledger, directory, noted_us: None, report };
+    let ledger = Ledger::default();
+    let mut export = Export { folder, manifest, cluster, known, ledger, noted_us: None, report };
     let (mut clusters, mut records) = (vec![cluster], Vec::new());
     // `meta` comes first, since it says which nodes may sign.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
@@ -87,8 +84,8 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
         export.report.wrong.push(format!("the audit log of shard {shard} is missing; request the export again"));
     }
     check_cluster_ids(&mut export.report, known, &clusters);
-    let Export { manifest, directory, mut report, .. } = export;
-    derived_files::check(folder, &manifest, &directory, &mut report)?;
+    let Export { manifest, mut report, .. } = export;
+    derived_files::check(folder, &manifest, &mut report)?;
     Ok(report)
 }
 
@@ -123,7 +120,7 @@ impl Export<'_> {
             return Ok(None);
         }
         let (mut chosen, keeps) = (SelectedEntries::default(), !whole && (is_ledger || !self.known.copies.is_empty()));
-        let (ledger, directory, noted_us) = (&mut self.ledger, &mut self.directory, &mut self.noted_us);
+        let (ledger, noted_us) = (&mut self.ledger, &mut self.noted_us);
         let noted: Option<RequestId> = self.manifest.noted.parse().ok().filter(|_| shard == ShardId::META);
         let (blackened, may) = (&mut self.report.blackened, self.manifest.collection.is_some());
         let mut visit = |parsed: &ParsedEntry| {
@@ -141,7 +138,7 @@ impl Export<'_> {
                 let message = parsed.header.room.zip(parsed.header.seq).filter(|_| parsed.header.kind.is_message());
                 chosen.messages.extend(message);
             }
-            learn(ledger, directory, parsed)
+            learn(ledger, parsed)
         };
         let mut checked = lines::check(Expectations {
             path,
@@ -352,8 +349,8 @@ fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>>
     Ok(lines::check(expected)?.wrong)
 }
 
-/// Feeds an entry of `meta` to the ledger of keys and voters, or to the directory of people.
-fn learn(ledger: &mut Ledger, directory: &mut Directory, parsed: &ParsedEntry) -> Result<(), String> {
+/// Feeds an entry of `meta` to the ledger of keys and voters.
+fn learn(ledger: &mut Ledger, parsed: &ParsedEntry) -> Result<(), String> {
     if parsed.header.shard != ShardId::META {
         return Ok(());
     }
@@ -364,9 +361,6 @@ fn learn(ledger: &mut Ledger, directory: &mut Directory, parsed: &ParsedEntry) -
     };
     if is_told {
         return ledger.take(parsed.header.kind, &content.open()).map_err(|error| error.to_string());
-    }
-    if let Ok(action) = MetaAction::of_entry(parsed.header.kind, &content.open()) {
-        directory.take(action, parsed.header.time_us);
     }
     Ok(())
 }

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use hansard_export::RELEASE;
+use hansard_export::{LAYOUT, RELEASE};
 
 use super::sample::{self, ALL, ANN, EARLIER, OTHER_ROOM, noted_after};
 use super::*;
@@ -16,7 +16,7 @@ const OWN: [(u8, u8); 2] = [(1, 1), (2, 2)];
 
 fn everything() -> Manifest {
     let noted = noted_after(ALL).to_string();
-    Manifest { cluster: CLUSTER.to_string(), release: RELEASE.to_owned(), noted, ..Manifest::default() }
+    Manifest { cluster: CLUSTER.to_string(), release: RELEASE.to_owned(), layout: LAYOUT, noted, ..Manifest::default() }
 }
 
 fn copy(from: &Path, to: &Path) {
