@@ -13,7 +13,7 @@ use hansard_export::{Manifest, RELEASE};
 
 use super::report::Report;
 use crate::exit::Failure;
-use crate::output::{print, render};
+use crate::output::render;
 
 /// A blank for the signer to fill in.
 const OPEN: &str = "________________";
@@ -32,7 +32,8 @@ pub(super) fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
         out => out.with_context(|| format!("cannot create {}", file.display()))?,
     };
     out.write_all(text.as_bytes()).with_context(|| format!("cannot write {}", file.display()))?;
-    print::line(&format!("wrote a draft certificate to {}; have a lawyer review it before signing", file.display()))
+    eprintln!("wrote a draft certificate to {}; have a lawyer review it before signing", file.display());
+    Ok(())
 }
 
 fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report) -> Result<String, std::fmt::Error> {

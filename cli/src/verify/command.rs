@@ -9,6 +9,7 @@ use prost_types::Timestamp;
 
 use super::{certificate, data_directory, entry_proof, export, tiles, trusted};
 use crate::exit::{Exit, Failure};
+use crate::output::Output;
 use crate::parse::timestamp::time;
 
 /// `audit verify`
@@ -36,6 +37,12 @@ pub(crate) struct VerifyArgs {
     /// The cluster key file. Needed to verify an encrypted data directory.
     #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
     cluster_key: Option<PathBuf>,
+    /// Fail if anything could not be checked, such as absent attachments or signing keys that --known does not confirm.
+    #[arg(long)]
+    strict: bool,
+    /// The output format.
+    #[arg(long, value_enum, default_value_t)]
+    output: Output,
 }
 
 pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
@@ -47,12 +54,12 @@ pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     if path.is_file() {
-        return entry_proof::verify(path, args.line.as_deref(), &known);
+        return entry_proof::verify(path, args.line.as_deref(), &known, args.output, args.strict);
     }
     if is_export {
         let until_us = args.until.map(|until| until.seconds * 1_000_000 + i64::from(until.nanos) / 1_000);
         let report = export::check(path, &known, until_us)?;
-        let exit = report.show(&shown)?;
+        let exit = report.show(&shown, args.output, args.strict)?;
         if let Some(file) = &args.certificate {
             certificate::write(file, path, &report)?;
         }
@@ -60,10 +67,10 @@ pub(crate) fn run(args: &VerifyArgs) -> Result<Exit> {
     }
     if path.join("IDENTITY").exists() {
         let keys = args.cluster_key.clone().map(|file| KeyFile(file).keyring()).transpose()?;
-        return data_directory::check(path, keys.as_ref(), &known)?.show(&shown);
+        return data_directory::check(path, keys.as_ref(), &known)?.show(&shown, args.output, args.strict);
     }
     if let Some(report) = tiles::check(path, &known)? {
-        return report.show(&shown);
+        return report.show(&shown, args.output, args.strict);
     }
     let what = "is not an export, a witness directory, a node data directory or a file from `hansard audit proof`";
     Err(Failure::usage(format!("{shown} {what}")).into())

@@ -8,11 +8,14 @@ use anyhow::Result;
 use hansard_domain::ShardId;
 use hansard_export::formats;
 use hansard_export::people::{NAME, People, named_in};
-use hansard_export::{Manifest, RELEASE, attached, file_of, sums};
+use hansard_export::{LAYOUT, Manifest, attached, file_of, sums};
 
 use super::report::Report;
+use super::{attachments, legacy};
 use crate::export::changes::{self, Expected};
 use crate::export::profiles;
+
+const FORMATS: [&str; 3] = ["eml", "html", "rsmf"];
 
 /// Compares the derived files with the lines.
 pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
@@ -34,8 +37,8 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
         present.insert(shard, there);
         wrong.append(&mut other);
     }
-    let is_ours = !manifest.release.is_empty();
-    if is_ours {
+    wrong.extend(attachments::check(folder, manifest, &shards, report)?);
+    if !manifest.release.is_empty() || !manifest.sums.is_empty() {
         wrong.extend(sums::check(folder, &manifest.sums)?);
         report.signed.push(format!("SHA-256 of {}, which covers all files: {}", sums::NAME, manifest.sums));
     }
@@ -55,19 +58,15 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
                 report.unchecked.push(what.to_owned());
             }
         }
-        if manifest.release == RELEASE {
-            wrong.extend(formats::compare(folder, manifest, people, &present)?);
-        }
     }
-    if manifest.release != RELEASE && ["eml", "html", "rsmf"].iter().any(|name| folder.join(name).exists()) {
-        let what = "the e-mail, HTML and RSMF files were written by another release and were not checked; rely on the JSON \
-             Lines files";
-        report.unchecked.push(what.to_owned());
+    wrong.extend(irregularities(folder, manifest));
+    if wrong.is_empty() {
+        wrong = renderings(folder, manifest, people.as_ref(), &present, report)?;
     }
-    if !is_ours && folder.join("files").exists() {
+    if folder.join("unsaid.jsonl").metadata().is_ok_and(|file| file.len() > 0) {
         report
             .unchecked
-            .push("the attached files match their messages, but missing files cannot be detected".to_owned());
+            .push("the held messages in unsaid.jsonl are not in the audit log and are not proved".to_owned());
     }
     report.wrong.extend(wrong.into_iter().map(|what| format!("{what}; request the export again")));
     Ok(())
@@ -86,6 +85,53 @@ fn profile_erasures(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
     Ok(())
 }
 
+/// Finds what no exporter writes, and what would let forged content pass the comparison of files.
+fn irregularities(folder: &Path, manifest: &Manifest) -> Vec<String> {
+    let links = FORMATS.into_iter().chain([attached::FOLDER]).filter(|name| folder.join(name).is_symlink());
+    let mut wrong: Vec<String> = links.map(|name| format!("{name} was replaced with a symbolic link")).collect();
+    if manifest.has_whole_rooms() && !manifest.titles.is_empty() {
+        wrong.push("room names were added to manifest.json".to_owned());
+    }
+    if manifest.collection.is_none() && (manifest.numbers.is_some() || !manifest.remarks.is_empty()) {
+        wrong.push("production numbers, notes or tags were added to manifest.json".to_owned());
+    }
+    if !manifest.people.is_empty() && !folder.join(NAME).exists() {
+        wrong.push(format!("{NAME} is missing"));
+    }
+    wrong
+}
+
+/// Compares the e-mail, HTML and RSMF files with the lines. The manifest is not signed, so it may select the layout but
+/// never disable the comparison.
+fn renderings(
+    folder: &Path,
+    manifest: &Manifest,
+    people: Option<&People>,
+    present: &BTreeMap<ShardId, attached::Present>,
+    report: &mut Report,
+) -> Result<Vec<String>> {
+    let included: Vec<&str> = FORMATS.into_iter().filter(|name| folder.join(name).is_dir()).collect();
+    if included.is_empty() {
+        return Ok(Vec::new());
+    }
+    if people.is_none() && !manifest.is_whole() {
+        let what = "user names and addresses are not proved, because this partial export has no account data";
+        report.unchecked.push(what.to_owned());
+    }
+    let wrong = match (manifest.layout, people) {
+        (0, _) => legacy::compare(folder, manifest, people, &included)?,
+        (LAYOUT, Some(people)) => formats::compare(folder, manifest, people, present)?,
+        (LAYOUT, None) => vec![format!("{NAME} is missing")],
+        (layout, _) => vec![format!(
+            "manifest.json has the unknown layout {layout}: it was changed, or verification needs a later release"
+        )],
+    };
+    if wrong.is_empty() {
+        report.signed.push(format!("the files in these formats match the entries: {}", included.join(", ")));
+    }
+    Ok(wrong)
+}
+
 /// Compares what lines say has become of their entries with the entries that changed them.
 fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
     let (mut gone, mut earlier) = (0, 0);
@@ -98,7 +144,9 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
             )),
             Expected::Text => gone += 1,
             // Earlier releases went on with an export, and left lines as they were.
-            Expected::State { was_so: true, .. } if manifest.release.is_empty() => earlier += 1,
+            Expected::State { was_so: true, .. } if manifest.release.is_empty() && manifest.people.is_empty() => {
+                earlier += 1
+            }
             Expected::State { due, .. } => {
                 let by = |seq| if seq > 0 { format!(" by {seq}") } else { String::new() };
                 report.wrong.push(format!(

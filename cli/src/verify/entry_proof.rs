@@ -6,12 +6,14 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use hansard_domain::record::leaf_hashes;
 use hansard_evidence::{TlogProof, Verifier};
+use serde_json::json;
 
 use super::entry::{self, ParsedEntry};
 use super::lines::place;
+use super::report::{STRICT_FAILURE, UNVERIFIED_KEYS};
 use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 /// The extra data in a proof file: the entry's line, and the keys of the nodes that keep its record.
 pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
@@ -20,7 +22,13 @@ pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
 }
 
 /// Checks a proof file. `line` names a file with the entry's line, for proofs that do not hold it.
-pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> Result<Exit> {
+pub(super) fn verify(
+    path: &Path,
+    line: Option<&Path>,
+    known: &TrustedState,
+    output: Output,
+    strict: bool,
+) -> Result<Exit> {
     let shown = path.display();
     let text = hansard_runtime::text::read(path).with_context(|| format!("cannot read {shown}"))?;
     let proof = TlogProof::parse(&text).map_err(|error| {
@@ -67,6 +75,25 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
         let with = if history.has_keys() { "trusted keys" } else { "their keys" };
         return Err(wrong(format!("only {} of {most} nodes have signed with {with}", signers.len())).into());
     }
+    let unchecked = (!history.has_keys()).then_some(UNVERIFIED_KEYS);
+    if strict && unchecked.is_some() {
+        return Err(Failure::refused(format!("{shown} {STRICT_FAILURE}: {UNVERIFIED_KEYS}")).into());
+    }
+    let mut summary = format!(
+        "{shown} proves this entry: {}, dated {}, in an audit log of {} entries signed by {} of {most} nodes. The \
+         proof does not show later edits or deletions",
+        place(&header),
+        render::utc_time(header.time_us),
+        checkpoint.size,
+        signers.len(),
+    );
+    summary.extend(unchecked.map(|what| format!(". Not checked: {what}")));
+    if output == Output::Json {
+        let entry: serde_json::Value = serde_json::from_str(told.trim_end())?;
+        let report = json!({ "passed": true, "summary": summary, "unchecked": unchecked.as_slice(), "entry": entry });
+        print::line(&report.to_string())?;
+        return Ok(Exit::Ok);
+    }
     print::line(told.trim_end())?;
     print::line(if history.has_keys() {
         "signed with these trusted keys"
@@ -74,13 +101,6 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
         "signed with these unverified keys; compare them with keys that you trust, or pass those with --known"
     })?;
     signers.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
-    print::line(&format!(
-        "{shown} proves this entry: {}, dated {}, in an audit log of {} entries signed by {} of {most} nodes. The \
-         proof does not show later edits or deletions",
-        place(&header),
-        render::utc_time(header.time_us),
-        checkpoint.size,
-        signers.len(),
-    ))?;
+    print::line(&summary)?;
     Ok(Exit::Ok)
 }

@@ -1,5 +1,6 @@
 //! Verifies exports, proofs, witnesses, data directories and running clusters without trusting the cluster.
 
+mod attachments;
 mod certificate;
 pub(crate) mod command;
 mod copies;
@@ -9,6 +10,7 @@ mod entry;
 mod entry_proof;
 mod export;
 pub(crate) mod keys;
+mod legacy;
 mod lines;
 mod report;
 mod restored;

@@ -214,7 +214,7 @@ pub(super) fn export(
 pub(super) fn finish(folder: &Path, chosen: Manifest, ends: &BTreeMap<ShardId, u64>) {
     let mut manifest = chosen.counted(folder, ends).unwrap();
     let prices = folder.join("files").join(ROOM.to_string()).join("000000004-1.csv");
-    if !prices.exists() {
+    if !prices.exists() && fs::read_to_string(file_of(folder, SHARD)).unwrap().contains("\"files\":") {
         fs::create_dir_all(prices.parent().unwrap()).unwrap();
         fs::write(&prices, PRICES).unwrap();
     }

@@ -418,3 +418,27 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     let found = wrong(&folder, &knowing);
     assert!(found.contains("starting with entry 5, seq 5 of room"), "{found}");
 }
+
+// Promise tampering-is-found.
+#[test]
+fn no_manifest_field_hides_a_forged_page() {
+    let folder = tempfile::tempdir().unwrap();
+    let (folder, none) = (folder.path(), TrustedState::default());
+    sample::export(folder, everything(), &sample::talk(PRICE, ALL), &OWN, &|_| true);
+    let report = checked(folder, &none);
+    assert_eq!(report.failure(false), None);
+    assert!(report.failure(true).unwrap().contains("signing keys") && report.verdict().contains("signing keys"));
+
+    let genuine = Manifest::read(folder).unwrap();
+    let proved = BTreeSet::from([ShardId::META, SHARD]);
+    change(page(folder), |text| text.replace("1.42", "1.24"));
+    for (release, layout, finding) in
+        [("", LAYOUT, ".html"), ("9.0.0", LAYOUT, ".html"), (RELEASE, 0, ".html"), (RELEASE, 99, "unknown layout")]
+    {
+        Manifest { release: release.to_owned(), layout, ..genuine.clone() }.finish(folder, &proved).unwrap();
+        assert!(wrong(folder, &none).contains(finding), "{release} {layout}");
+    }
+    let titles = BTreeMap::from([(ROOM.to_string(), Default::default())]);
+    Manifest { titles, ..genuine }.finish(folder, &proved).unwrap();
+    assert!(wrong(folder, &none).contains("room names were added"));
+}
