@@ -246,13 +246,13 @@ def check_words(place: str, line: Line) -> None:
         raise Wrong(f"{place}: content_text does not match the content")
 
 
-def check_profile_erasures(path: pathlib.Path) -> None:
-    """In a complete export, each entry of meta without content has a later entry that erased it."""
+def check_erasures(path: pathlib.Path) -> None:
+    """In a complete export, each erased entry outside rooms has a later entry that erased it."""
     missing = {}
     for place, line in lines(path):
-        if "commitment" in line:
+        if line["state"] == "erased" and "seq" not in line:
             missing[line["index"]] = place
-        elif line["kind"] == "profile_erased":
+        elif line["kind"] in ("profile_erased", "entry_erased"):
             missing.pop(line["target_seq"], None)
     if missing:
         raise Wrong(f"{missing[min(missing)]}: the content is missing, but no entry records an erasure")
@@ -318,8 +318,8 @@ def check(folder: pathlib.Path, known: Known) -> str:
                 check_words(place, line)
                 if leaf(line).hex() != line["leaf"] or line["leaf"] not in proved:
                     raise Wrong(f"{place}: no checkpoint proves this entry")
-        elif shard == META:
-            check_profile_erasures(path)
+        elif whole:
+            check_erasures(path)
         hashes = proof / f"{shard}.hashes"
         data = hashes.read_bytes() if hashes.exists() else b""
         fill = iter([data[at : at + 32] for at in range(0, len(data), 32)])

@@ -1,4 +1,4 @@
-//! Reads the erasures of profile entries from an export's lines of `meta`.
+//! Reads an export's erasures outside rooms: of profile entries in `meta`, and of refusals and claims of level 1.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -21,13 +21,16 @@ struct Line {
     kind_number: Option<u16>,
     target_seq: Option<u64>,
     content_hex: Option<String>,
-    commitment: Option<String>,
+    seq: Option<u64>,
+    state: String,
 }
 
 impl Line {
     /// The index of the entry that it erases.
     fn erases(&self) -> Option<u64> {
-        self.target_seq.filter(|_| self.kind_number == Some(Kind::ProfileErased.number()))
+        self.target_seq.filter(|_| {
+            matches!(self.kind_number.and_then(Kind::from_number), Some(Kind::ProfileErased | Kind::EntryErased))
+        })
     }
 
     /// Its action and time, unless its content is missing.
@@ -38,20 +41,24 @@ impl Line {
     }
 }
 
-fn each_line(folder: &Path, mut visit: impl FnMut(Line)) -> Result<()> {
-    let path = file_of(folder, ShardId::META);
+/// Visits the lines that contain `word`, which avoids parsing the others.
+fn each_line(folder: &Path, shard: ShardId, word: &str, mut visit: impl FnMut(Line)) -> Result<()> {
+    let path = file_of(folder, shard);
     let context = || format!("cannot read {}", path.display());
     for line in BufReader::new(File::open(&path).with_context(context)?).lines() {
-        visit(serde_json::from_str(&line.with_context(context)?).with_context(context)?);
+        let line = line.with_context(context)?;
+        if line.contains(word) {
+            visit(serde_json::from_str(&line).with_context(context)?);
+        }
     }
     Ok(())
 }
 
-/// The indexes of the entries that have neither content nor a later `profile_erased` entry.
-pub(crate) fn unexplained(folder: &Path) -> Result<BTreeSet<u64>> {
+/// The indexes of the entries outside rooms that are marked as erased, although no later entry erases them.
+pub(crate) fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>> {
     let mut missing = BTreeSet::new();
-    each_line(folder, |line| {
-        if line.commitment.is_some() {
+    each_line(folder, shard, "erased", |line| {
+        if line.state == "erased" && line.seq.is_none() {
             missing.insert(line.index);
         } else if let Some(index) = line.erases() {
             missing.remove(&index);
@@ -65,8 +72,8 @@ pub(crate) fn unexplained(folder: &Path) -> Result<BTreeSet<u64>> {
 /// The cluster is no source for this: it may have erased further names since the export's last entry.
 pub(crate) fn directory(folder: &Path) -> Result<Directory> {
     let (mut erased, mut directory) = (BTreeSet::<u64>::new(), Directory::default());
-    each_line(folder, |line| erased.extend(line.erases()))?;
-    each_line(folder, |line| {
+    each_line(folder, ShardId::META, "erased", |line| erased.extend(line.erases()))?;
+    each_line(folder, ShardId::META, "", |line| {
         if let Some((action, time_us)) = line.action().filter(|_| !erased.contains(&line.index)) {
             directory.take(action, time_us);
         }

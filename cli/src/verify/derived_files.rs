@@ -28,8 +28,8 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
     for shard in of_rooms() {
         states(folder, manifest, shard, report)?;
     }
-    if shards.contains(&ShardId::META) {
-        profile_erasures(folder, manifest, report)?;
+    for shard in &shards {
+        erasures_outside_rooms(folder, manifest, *shard, report)?;
     }
     let (mut present, mut wrong) = (BTreeMap::new(), Vec::new());
     for shard in of_rooms() {
@@ -72,10 +72,10 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
     Ok(())
 }
 
-/// Checks that each profile entry without content was erased by a later entry.
-fn profile_erasures(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
-    for index in profiles::unexplained(folder)? {
-        let what = format!("{}.jsonl, entry {index}: the content is missing", ShardId::META);
+/// Checks that a later entry records each erasure outside rooms.
+fn erasures_outside_rooms(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
+    for index in profiles::unexplained(folder, shard)? {
+        let what = format!("{shard}.jsonl, entry {index}: the content is missing");
         if manifest.is_whole() {
             report.wrong.push(format!("{what}, but no entry records an erasure; request the export again"));
         } else {

@@ -177,6 +177,9 @@ fn fits(state: &str, has_commitment: bool, header: &Header) -> bool {
         "erased" if header.shard == ShardId::META => {
             has_commitment && content_kind(header).is_some_and(is_profile_kind)
         }
+        "erased" if matches!(header.kind, Kind::Refused | Kind::Claimed) => {
+            has_commitment && header.level < COMMITMENTS_ALONE && header.seq.is_none()
+        }
         "erased" => has_commitment && header.kind.is_erasable() && header.seq.is_some(),
         "edited" => !has_commitment && header.kind.is_message(),
         "redacted" => !has_commitment && header.seq.is_some(),

@@ -174,8 +174,8 @@ async fn read_to_end(
             shards.map(|shard| changes::settle(&file_of(folder, *shard))).sum::<Result<u64>>()
         };
         let mut gone = block_in_place(settle)?;
-        if manifest.is_whole() {
-            gone += block_in_place(|| profiles::unexplained(folder))?.len() as u64;
+        for shard in read_to.keys().filter(|_| manifest.is_whole()) {
+            gone += block_in_place(|| profiles::unexplained(folder, *shard))?.len() as u64;
         }
         if gone == 0 {
             return Ok(ends);

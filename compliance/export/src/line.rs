@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, SecondsFormat};
 use data_encoding::HEXLOWER;
+use hansard_domain::level::COMMITMENTS_ALONE;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::social::SocialAction;
 use hansard_domain::meta::accounts::{AccountAction, Attribute};
@@ -152,6 +153,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         state: match entry.state {
             _ if erased
                 && header.shard != ShardId::META
+                && header.level >= COMMITMENTS_ALONE
                 && matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred) =>
             {
                 "withheld"

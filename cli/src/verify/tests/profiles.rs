@@ -7,8 +7,8 @@ use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Kind, ShardId};
 use hansard_export::{file_of, line};
 
-use super::entry;
 use super::sample::ANN;
+use super::{SHARD, entry};
 use crate::export::profiles;
 use crate::verify::entry::read;
 
@@ -56,8 +56,22 @@ fn a_profile_erasure_explains_missing_content_and_removes_the_name() {
         (vec![rename(), erasure], 0, false),
     ] {
         std::fs::write(file_of(folder.path(), ShardId::META), lines(&entries)).unwrap();
-        assert_eq!(profiles::unexplained(folder.path()).unwrap().len(), unexplained);
+        assert_eq!(profiles::unexplained(folder.path(), ShardId::META).unwrap().len(), unexplained);
         let names = profiles::directory(folder.path()).unwrap().people(None).newest();
         assert_eq!(names.values().any(|name| name == "Falcon"), is_named);
+    }
+}
+
+#[test]
+fn an_erased_claim_of_level_1_needs_its_erasure_entry() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut claim = erased(entry(SHARD, 0, Kind::Claimed, Default::default()));
+    let mut erasure = entry(SHARD, 1, Kind::EntryErased, Default::default());
+    (claim.header.level, claim.header.seq, erasure.header.target) = (1, None, Some(0));
+    let entries = [claim, erasure];
+    assert_eq!(read(lines(&entries[..1]).as_bytes()).err(), None);
+    for (count, unexplained) in [(1, 1), (2, 0)] {
+        std::fs::write(file_of(folder.path(), SHARD), lines(&entries[..count])).unwrap();
+        assert_eq!(profiles::unexplained(folder.path(), SHARD).unwrap().len(), unexplained);
     }
 }
