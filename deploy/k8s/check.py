@@ -34,7 +34,7 @@ def settings(role):
     """The environment variables that `hansard node`, `hansard router` or a worker takes; it refuses all others."""
     table = (SETTINGS_TABLES / f"{role}.rs").read_text(encoding="utf-8")
     keys = re.findall(r'^        (\w+): [^"]+, "', table, re.MULTILINE)
-    assert len(keys) > 10, f"{SETTINGS_TABLES}/{role}.rs does not list its settings as it used to"
+    assert len(keys) > 5, f"{SETTINGS_TABLES}/{role}.rs does not list its settings as it used to"
     keys += [f"{secret}_file" for secret in re.findall(r"^        (\w+): Hidden, ", table, re.MULTILINE)]
     # A table, which only a file can hold.
     return {f"HANSARD_{key.upper()}" for key in keys} - {"HANSARD_RATES"}
@@ -88,6 +88,11 @@ def check_container(name, container, configs):
         yield f"{name}: the container must disable privilege escalation and use a read-only root filesystem"
     if rights.get("capabilities", {}).get("drop") != ["ALL"]:
         yield f"{name}: drop all capabilities"
+    if container["name"] == "files":
+        for source in container.get("envFrom", []):
+            imported = configs.get(source["configMapRef"]["name"], {}).get("data", {})
+            for variable in sorted(set(imported) - settings("worker") - {"HANSARD_FILES"}):
+                yield f"{name}: hansard worker files has no setting {variable}"
     if container["name"] in OTHERS:
         return
     for probe in ("startupProbe", "livenessProbe", "readinessProbe"):

@@ -69,9 +69,16 @@ spec:
               key: AWS_SECRET_ACCESS_KEY
               name: hansard-files-keys
               optional: true
-        envFrom:
-        - configMapRef:
-            name: hansard-scan
+        - name: HANSARD_FILES
+          valueFrom:
+            configMapKeyRef:
+              key: HANSARD_FILES
+              name: hansard-scan
+        - name: HANSARD_NODES
+          valueFrom:
+            configMapKeyRef:
+              key: HANSARD_NODES
+              name: hansard-scan
         image: hansard:0.3.0
         imagePullPolicy: IfNotPresent
         name: files

@@ -10,6 +10,16 @@ patches:
   - target: {kind: ConfigMap, name: hansard-scan}
     patch: |
       - {op: add, path: /data/HANSARD_SCANNER, value: icap://scanner.example.com:1344/avscan}
+  # The files worker rejects HANSARD_SCANNER as an unknown setting, so it must not import the whole ConfigMap.
+  - target: {kind: Deployment, name: hansard-files}
+    patch: |
+      - {op: remove, path: /spec/template/spec/containers/0/envFrom}
+      - op: add
+        path: /spec/template/spec/containers/0/env/-
+        value: {name: HANSARD_FILES, valueFrom: {configMapKeyRef: {name: hansard-scan, key: HANSARD_FILES}}}
+      - op: add
+        path: /spec/template/spec/containers/0/env/-
+        value: {name: HANSARD_NODES, valueFrom: {configMapKeyRef: {name: hansard-scan, key: HANSARD_NODES}}}
   # Removes the bundled clamd.
   - patch: '{$patch: delete, apiVersion: v1, kind: ConfigMap, metadata: {name: hansard-clamd, namespace: hansard}}'
   - patch: |
