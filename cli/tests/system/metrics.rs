@@ -35,7 +35,7 @@ fn families(url: &str) -> BTreeSet<String> {
 #[test]
 fn every_metric_is_explained_and_every_explained_one_is_there() {
     let cluster = shared();
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md")).unwrap();
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/metrics.md")).unwrap();
     // Name, kind, labels, meaning.
     let rows: Vec<Vec<&str>> = page
         .lines()
@@ -45,13 +45,13 @@ fn every_metric_is_explained_and_every_explained_one_is_there() {
     let mut shown = families(&cluster.ready.nodes[0].metrics);
     shown.extend(families(&cluster.ready.routers[0].metrics));
     for name in &shown {
-        assert!(rows.iter().any(|row| row[0] == name), "{name} is not in docs/metrics.md");
+        assert!(rows.iter().any(|row| row[0] == name), "{name} is not in docs/operate/metrics.md");
     }
     for row in rows {
         // Those by reason show once there is one, and a scanner's where there is one.
         assert!(
             row[2] == "reason" || row[0].starts_with("hansard_scan_") || shown.contains(row[0]),
-            "{} is in docs/metrics.md alone",
+            "{} is in docs/operate/metrics.md but is not exported",
             row[0]
         );
     }
