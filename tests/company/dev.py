@@ -43,6 +43,9 @@ class Refused(Exception):
 class Dev:
     """Runs while it is entered. With `ready` it speaks to a cluster that runs already, and leaves it running."""
 
+    # Further options of `hansard dev`.
+    options: tuple[str, ...] = ()
+
     def __init__(self, hansard: pathlib.Path, data: pathlib.Path, ready: pathlib.Path | None = None) -> None:
         self.hansard, self.data, self._ready = hansard.resolve(), data.resolve(), ready
         self._tokens: dict[str, str] = {}
@@ -61,7 +64,7 @@ class Dev:
                 raise SystemExit(f"there is no program {self.hansard}: `make up` builds target/release/hansard")
             ready = self.data / "company" / "ready.json"
             ready.unlink(missing_ok=True)
-            self._start("dev", "--data", self.data, "--ready-file", ready)
+            self._start("dev", "--data", self.data, "--ready-file", ready, *self.options)
             self._until("the cluster serves", ready.exists)
         found = json.loads(ready.read_text())
         self.ready: Json = found

@@ -1,0 +1,255 @@
+"""How a user writes and replaces each field that proto/fields.toml classifies as content."""
+
+import base64
+import enum
+import random
+import string
+import struct
+import zlib
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from cluster import MEETING_HOST, Cluster, Json, Refused, wait
+
+# A user whom no rule separates from any author, and who also approves contacts.
+COLLEAGUE = "colleague"
+
+
+def unique(prefix: str = "") -> str:
+    """One word that is valid in every field, and too short for the spam throttle to count."""
+    return prefix + "".join(random.choices(string.ascii_lowercase, k=14))
+
+
+class Medium(enum.Enum):
+    TEXT = enum.auto()
+    FILE = enum.auto()
+    PICTURE = enum.auto()
+
+
+class Sample:
+    """One unique value of a field. If it needs a room, it gets a public room of its own."""
+
+    def __init__(self, cluster: Cluster, field: str, author: str, prefix: str = "", readers: tuple[str, ...] = ()):
+        self.cluster, self.driver, self.author = cluster, DRIVERS[field], author
+        self.readers = (COLLEAGUE, *readers)
+        self.marker = unique(prefix)
+        # What readers get. For a picture, this becomes the router's encoding.
+        self.value = self.marker.encode()
+        self.room = self.emoji = self.group = self.bot = self.file_seq = ""
+
+    def write(self) -> "Sample":
+        self.driver.write(self, self.marker)
+        return self
+
+    def replace(self) -> None:
+        self.driver.replace(self, unique())
+
+    def is_readable_in(self, data: bytes) -> bool:
+        return self.has_trace_in(data) if self.driver.medium is Medium.PICTURE else self.value in data
+
+    def has_trace_in(self, data: bytes) -> bool:
+        return any(form in data for form in (self.value, self.value.hex().encode(), base64.b64encode(self.value)))
+
+    def call(self, method: str, **body: Any) -> Json:
+        return self.cluster.call(self.author, method, **body)
+
+    def open_room(self, name: str = "room", topic: str = "") -> str:
+        if not self.room:
+            self.room = self.call("CreateRoom", name=name, topic=topic, visibility="VISIBILITY_PUBLIC")["room"]["id"]
+            for reader in self.readers:
+                role = "ROLE_OWNER" if reader == COLLEAGUE else "ROLE_MEMBER"
+                self.in_room("InviteMember", person=self.cluster.id(reader), role=role)
+        return self.room
+
+    def in_room(self, method: str, **body: Any) -> str:
+        return self.call(method, room=self.open_room(), **body)["commit"]["seq"]
+
+    def is_visible_to(self, who: str) -> bool:
+        """Tries the reads that could return the value to a user."""
+        people = [self.cluster.id(self.author), *filter(None, [self.bot])]
+        if self.room:
+            reads = {name: {"room": self.room} for name in ("GetRoom", "ListHistory", "ListFiles")}
+            reads["ListRooms"] = {"filter": "ROOM_FILTER_PUBLIC", "pageSize": 1000}
+        else:
+            reads = {
+                "GetPeople": {"ids": people},
+                "FindPeople": {"query": self.marker},
+                "ListDirectory": {"query": self.marker},
+                "GetPictures": {"people": people, "emoji": [self.emoji] if self.emoji else []},
+                "ListEmoji": {"pageSize": 1000},
+                "ListCustomGroups": {"pageSize": 1000},
+                "ListContacts": {"all": who == COLLEAGUE},
+            }
+        if self.file_seq and self.has_trace_in(self.cluster.download(who, self.room, self.file_seq)):
+            return True
+        answers = (self.cluster.attempt(who, method, **body) for method, body in reads.items())
+        return any(self.has_trace_in(str(answer).encode()) for answer in answers)
+
+
+Step = Callable[[Sample, str], Any]
+
+
+@dataclass(frozen=True)
+class Driver:
+    write: Step
+    # Takes the value out of use. The default is for values that expire even if they are never replaced.
+    replace: Step = lambda sample, text: None
+    medium: Medium = Medium.TEXT
+    # Whether an external user who may contact the author gets the value.
+    reaches_guests: bool = True
+
+
+def in_room(method: str, name: str) -> Step:
+    return lambda sample, text: sample.in_room(method, **{name: text})
+
+
+def on_message(method: str, name: str) -> Step:
+    return lambda sample, text: sample.in_room(method, targetSeq=send(sample, "hello"), **{name: text})
+
+
+send = in_room("SendMessage", "text")
+rename = in_room("RenameRoom", "name")
+set_topic = in_room("SetRoomTopic", "topic")
+
+
+def send_frame(sample: Sample, text: str) -> None:
+    sample.cluster.send_frame(sample.author, room=sample.open_room(), text=text)
+
+
+def start_call(sample: Sample, text: str) -> None:
+    sample.in_room("StartCall", link=f"https://{MEETING_HOST}/{text}")
+
+
+def schedule(sample: Sample, text: str) -> None:
+    def unsent() -> list[Json]:
+        return [each for each in sample.call("ListScheduled").get("messages", []) if each["room"] == sample.room]
+
+    sample.in_room("ScheduleMessage", text=text, sendAt="2020-01-01T00:00:00Z")
+    wait("a scheduled message", lambda: all(each.get("refusal") for each in unsent()))
+    if refused := unsent():
+        raise Refused("scheduled message", 0, {"details": [{"reason": refused[0]["refusal"]}]})
+
+
+def remove_member(sample: Sample, text: str) -> None:
+    person = sample.cluster.id("bob")
+    sample.in_room("InviteMember", person=person)
+    sample.in_room("RemoveMember", person=person, reason=text)
+
+
+def attach(sample: Sample, name: str, content: str) -> None:
+    upload = sample.cluster.upload(sample.author, f"{name}.txt", content.encode())
+    sample.file_seq = sample.in_room("SendMessage", text="attached", files=[upload])
+    wait("the scanner", lambda: "FILE_STATE_WAITING" not in str(sample.call("ListFiles", room=sample.room)))
+
+
+def profile(name: str) -> Driver:
+    def write(sample: Sample, text: str) -> None:
+        sample.call("SetProfile", **{name: text})
+
+    return Driver(write, write)
+
+
+def absence(name: str) -> Driver:
+    def write(sample: Sample, text: str) -> None:
+        sample.call("SetAbsence", absence={"availability": "AVAILABILITY_AWAY", name: text})
+
+    return Driver(write, write)
+
+
+def picture() -> str:
+    """A PNG image of 8 by 8 random pixels, in base64."""
+    rows = b"".join(b"\0" + random.randbytes(24) for _ in range(8))
+    chunks = b"IHDR" + struct.pack(">IIBBBBB", 8, 8, 8, 2, 0, 0, 0), b"IDAT" + zlib.compress(rows), b"IEND"
+    framed = ((len(chunk) - 4).to_bytes(4) + chunk + zlib.crc32(chunk).to_bytes(4) for chunk in chunks)
+    return base64.b64encode(b"\x89PNG\r\n\x1a\n" + b"".join(framed)).decode()
+
+
+def fetch_picture(sample: Sample, **which: list[str]) -> None:
+    sample.value = base64.b64decode(sample.call("GetPictures", **which)["pictures"][0]["data"])
+
+
+def replace_avatar(sample: Sample, _: str) -> None:
+    sample.call("SetFace", picture=picture())
+
+
+def set_avatar(sample: Sample, text: str) -> None:
+    replace_avatar(sample, text)
+    fetch_picture(sample, people=[sample.cluster.id(sample.author)])
+
+
+def add_emoji(sample: Sample, text: str) -> None:
+    sample.emoji = text
+    sample.call("AddEmoji", name=text, picture=picture())
+
+
+def add_emoji_picture(sample: Sample, text: str) -> None:
+    add_emoji(sample, text)
+    fetch_picture(sample, emoji=[text])
+
+
+def remove_emoji(sample: Sample, _: str) -> None:
+    sample.call("RemoveEmoji", name=sample.emoji)
+
+
+def create_group(sample: Sample, text: str) -> None:
+    sample.group = sample.call("CreateCustomGroup", name=text, members=[sample.cluster.id(COLLEAGUE)])["group"]
+
+
+def rename_group(sample: Sample, text: str) -> None:
+    if not sample.group:
+        create_group(sample, unique())
+    sample.call("RenameCustomGroup", group=sample.group, name=text)
+
+
+def create_bot(sample: Sample, text: str) -> None:
+    sample.bot = sample.call("CreateBot", name=text)["person"]["id"]
+
+
+def rename_bot(sample: Sample, text: str) -> None:
+    options = f"--for={sample.bot}", "--scope=chat", "--ttl=1d"
+    sample.cluster.keep(sample.bot, sample.cluster.command("token", "create", "bot", *options, who=sample.author))
+    sample.cluster.call(sample.bot, "SetProfile", name=text)
+
+
+def contact_request(name: str) -> Driver:
+    def write(sample: Sample, text: str) -> None:
+        sample.call("AskContact", **{"name": unique(), "reason": "business", name: text})
+
+    def reject(sample: Sample, _: str) -> None:
+        (request,) = (each for each in sample.call("ListContacts")["asks"] if each.get(name) == sample.marker)
+        sample.cluster.call(COLLEAGUE, "RefuseContact", ask=request["id"])
+
+    return Driver(write, reject, reaches_guests=False)
+
+
+DRIVERS = {
+    "SendMessageRequest.text": Driver(send),
+    "ConnectRequest.send.text": Driver(send_frame),
+    "EditMessageRequest.text": Driver(on_message("EditMessage", "text")),
+    "ScheduleMessageRequest.text": Driver(schedule),
+    "StartCallRequest.link": Driver(start_call),
+    "/v1/files.filename": Driver(lambda sample, text: attach(sample, text, unique())),
+    "/v1/files.body": Driver(lambda sample, text: attach(sample, "notes", text), medium=Medium.FILE),
+    "ReactRequest.reaction": Driver(on_message("React", "reaction")),
+    "RedactMessageRequest.reason": Driver(on_message("RedactMessage", "reason")),
+    "RemoveMemberRequest.reason": Driver(remove_member),
+    "CreateRoomRequest.name": Driver(lambda sample, text: sample.open_room(name=text), rename),
+    "CreateRoomRequest.topic": Driver(lambda sample, text: sample.open_room(topic=text), set_topic),
+    "RenameRoomRequest.name": Driver(rename, rename),
+    "SetRoomTopicRequest.topic": Driver(set_topic, set_topic),
+    "SetProfileRequest.name": profile("name"),
+    "SetProfileRequest.title": profile("title"),
+    "SetProfileRequest.office": profile("office"),
+    "SetProfileRequest.time_zone": profile("timeZone"),
+    "SetAbsenceRequest.absence.note": absence("note"),
+    "SetAbsenceRequest.absence.answer": absence("answer"),
+    "SetFaceRequest.picture": Driver(set_avatar, replace_avatar, Medium.PICTURE),
+    "AddEmojiRequest.name": Driver(add_emoji, remove_emoji, reaches_guests=False),
+    "AddEmojiRequest.picture": Driver(add_emoji_picture, remove_emoji, Medium.PICTURE, reaches_guests=False),
+    "CreateCustomGroupRequest.name": Driver(create_group, rename_group, reaches_guests=False),
+    "RenameCustomGroupRequest.name": Driver(rename_group, rename_group, reaches_guests=False),
+    "CreateBotRequest.name": Driver(create_bot, rename_bot),
+    "AskContactRequest.name": contact_request("name"),
+    "AskContactRequest.reason": contact_request("reason"),
+}

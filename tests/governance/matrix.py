@@ -1,0 +1,365 @@
+#!/usr/bin/env python3
+"""Runs each user-content field against each guard on a real cluster. See docs/contribute/governance-tests.md."""
+
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import datetime
+import hashlib
+import json
+import pathlib
+import socketserver
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+import fields
+from cluster import FORMATS, GUEST, PATIENCE, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
+from drivers import COLLEAGUE, DRIVERS, Medium, Sample
+
+OFFICER, APPROVER, AUDITOR, TRADER = "alice", "approver", "auditor", "trader"
+LOOK = {"case": "matrix", "reason": "test"}
+ALL_FORMATS = "--format=eml,html,rsmf"
+
+TEXT_ONLY = dict.fromkeys((Medium.FILE, Medium.PICTURE), "content rules and search do not inspect files or pictures")
+NO_TEXT = {Medium.TEXT: "the field is not a file or picture"}
+# Each guard, with the reasons why it does not apply to some media.
+GUARDS: dict[str, dict[Medium, str]] = {
+    "barrier": {},
+    "zone": {},
+    "rule for guests": {},
+    "content rule: refuse": TEXT_ONLY,
+    "content rule: ask": TEXT_ONLY,
+    "content rule: hold": TEXT_ONLY,
+    "file rule": NO_TEXT,
+    "scanning": NO_TEXT | {Medium.PICTURE: "the router discards the upload and stores a new encoding (ADR 39)"},
+    "review": TEXT_ONLY,
+    "audit search": TEXT_ONLY,
+    "subject access": {},
+    **{name: {} for name in FORMATS},
+    "erasure": {},
+    "erasure after replacement": {},
+    "retention": {},
+    "legal hold": {},
+}
+ERASURES = ("erasure", "erasure after replacement")
+
+POLICY = """
+outside_talks_to = ["sales", "nofiles", "staff"]
+approval = { by = ["staff"], days = 1 }
+wall = [{ name = "Barrier", between = ["research"], and = ["trading"] }]
+files = [{ name = "No files", from = ["nofiles"] }, { name = "No files to guests", from = ["sales"], to = ["outside"] }]
+content = [
+    { name = "Refuse", words = ["refuse*"], answer = "refuse" },
+    { name = "Ask", words = ["confirm*"], answer = "ask" },
+    { name = "Hold", words = ["withhold*"], answer = "hold" },
+    { name = "Log", words = ["flagged*"], answer = "log" },
+    { name = "Guests", words = ["internal*"], between = ["inside"], and = ["outside"], answer = "refuse" },
+]
+"""
+
+
+def author(team: str, field: str) -> str:
+    """Each team has one user for each field, so that fields do not affect each other."""
+    return f"{team}{list(DRIVERS).index(field)}"
+
+
+class Matrix:
+    def __init__(self, cluster: Cluster, selected: list[str], expiry_seconds: float) -> None:
+        self.cluster, self.fields, self.expiry_seconds = cluster, selected, expiry_seconds
+        self.samples: dict[tuple[str, str], Sample] = {}
+        # The failures of each cell that has run, by guard and field.
+        self.cells: dict[tuple[str, str], list[str]] = {}
+        self.invalid_exports: list[str] = []
+
+    def each(self, guard: str, step: Callable[[str], Any]) -> None:
+        """Runs a step for all fields to which a guard applies, and records its failures."""
+
+        def run(field: str) -> None:
+            failures = self.cells.setdefault((guard, field), [])
+            try:
+                step(field)
+            except (AssertionError, Refused) as error:
+                failures.append(str(error))
+            except (LookupError, ValueError) as error:
+                failures.append(f"unexpected response: {error!r}")
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(run, [field for field in self.fields if DRIVERS[field].medium not in GUARDS[guard]]))
+
+    def expect(self, guard: str, holds: Callable[[Sample], Any], failure: str) -> None:
+        def step(field: str) -> None:
+            assert (guard, field) in self.samples, "the value was not written"
+            assert holds(self.samples[guard, field]), failure
+
+        self.each(guard, step)
+
+    def publish(self, team: str, field: str, prefix: str = "", readers: tuple[str, ...] = ()) -> Sample:
+        """Writes a value. That a colleague can read it is the positive control of every cell."""
+        sample = Sample(self.cluster, field, author(team, field), prefix, readers).write()
+        assert sample.is_visible_to(COLLEAGUE), "control: a colleague cannot read the value"
+        return sample
+
+    def prepare(self, guard: str, team: str, prefix: str = "", replace: bool = False) -> None:
+        def step(field: str) -> None:
+            sample = self.samples[guard, field] = self.publish(team, field, prefix)
+            if replace:
+                sample.replace()
+
+        self.each(guard, step)
+
+    def approve(self, method: str, **body: Any) -> None:
+        self.cluster.call(APPROVER, "ConfirmAct", id=self.cluster.call(OFFICER, method, **body)["act"]["id"])
+
+    def export(self, *options: str) -> Export:
+        export = self.cluster.export(*options)
+        try:
+            self.cluster.command("audit", "verify", export.folder)
+        except Refused as refused:
+            self.invalid_exports.append(str(refused))
+        return export
+
+    def ids(self, team: str) -> list[str]:
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            return list(pool.map(self.cluster.id, [author(team, field) for field in self.fields]))
+
+    def set_up(self) -> None:
+        cluster = self.cluster
+        token = cluster.command("token", "issue", "--subject", APPROVER, "--role=operator", "--data", cluster.data)
+        cluster.keep(APPROVER, token)
+        segments = {team: self.ids(team) for team in ("research", "sales", "nofiles")}
+        segments["trading"] = [cluster.id(TRADER)]
+        segments["staff"] = [cluster.id(COLLEAGUE), cluster.id("bob"), *self.ids("staff")]
+        guest = cluster.id(GUEST)
+        tables = "".join(f"segments.{name}.people = {json.dumps(ids)}\n" for name, ids in segments.items())
+        self.approve("ProposePolicy", text=POLICY + tables)
+        cluster.call(OFFICER, "SetPersonZone", person=guest, zone="ZONE_OUTSIDE")
+        cluster.call(OFFICER, "SaveCase", number=LOOK["case"], title="Governance matrix")
+        ends = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
+        everything = {"from": "2000-01-01T00:00:00Z"}
+        self.approve("AskScope", case=LOOK["case"], auditor=cluster.id(AUDITOR), extent=everything, ends=ends)
+        cluster.call(OFFICER, "PlaceHold", **LOOK, extent={"people": self.ids("held")})
+        cluster.settle()
+
+    def write_records(self) -> None:
+        # Expiry proceeds from the oldest entry, so it passes the held values before those that must expire.
+        self.prepare("legal hold", "held", replace=True)
+        self.prepare("retention", "writer", replace=True)
+        self.prepare("erasure after replacement", "erased", replace=True)
+        self.prepare("erasure", "erased")
+        self.prepare("review", "writer", "flagged")
+        for guard in ("audit search", *FORMATS):
+            self.prepare(guard, "writer")
+
+    def is_found(self, sample: Sample) -> bool:
+        return sample.is_readable_in(str(self.search(sample.marker).get("hits")).encode())
+
+    def search(self, text: str) -> Json:
+        # Queries are logged and exported, so they must not contain a complete marker.
+        return self.cluster.call(AUDITOR, "SearchRecord", look=LOOK, search={"text": f"{text[:-2]}*"})
+
+    def wait_for_index(self) -> None:
+        now = datetime.datetime.now(datetime.UTC)
+
+        def is_current() -> bool:
+            until = self.search("nothing").get("searchedUntil")
+            return until and datetime.datetime.fromisoformat(until) >= now
+
+        wait("the search index", is_current, pause=0.2)
+
+    def expect_exported(self, guard: str, export: Export, name: str) -> None:
+        def is_exported(sample: Sample) -> bool:
+            if name == "html" and sample.driver.medium is Medium.FILE:
+                # A page identifies an attachment by its hash, and does not embed it.
+                return hashlib.sha256(sample.value).hexdigest().encode() in export.formats[name]
+            return sample.is_readable_in(export.formats[name])
+
+        self.expect(guard, is_exported, f"not readable in the {name} export")
+
+    def records(self) -> None:
+        queue = str(self.cluster.pages(AUDITOR, "ListReviews", "items", look=LOOK)).encode()
+        self.expect("review", lambda sample: sample.is_readable_in(queue), "not in the review queue")
+        self.wait_for_index()
+        self.expect("audit search", self.is_found, "not found")
+        export = self.export(ALL_FORMATS)
+        for name in FORMATS:
+            self.expect_exported(name, export, name)
+        for guard in (*ERASURES, "retention"):
+            self.expect(guard, lambda sample: sample.has_trace_in(export.everything), "control: never exported")
+
+    def subject_access(self) -> None:
+        def write(field: str) -> None:
+            self.samples["subject access", field] = Sample(self.cluster, field, "subject").write()
+
+        self.each("subject access", write)
+        export = self.export(f"--person={self.cluster.id('subject')}", "--format=html")
+        for name in ("jsonl", "html"):
+            self.expect_exported("subject access", export, name)
+
+    def forget(self, sample: Sample) -> bool:
+        """Whether `audit forget` reports that it erased everything."""
+        try:
+            self.cluster.command("audit", "forget", self.cluster.id(sample.author), "--ground=GDPR 17", who=OFFICER)
+        except Refused as refused:
+            if not str(refused).startswith("hansard audit forget: 3 "):
+                raise
+            return False
+        return True
+
+    def expect_searchable(self, guard: str) -> None:
+        self.expect(guard, lambda it: it.driver.medium in TEXT_ONLY or self.is_found(it), "control: never searchable")
+
+    def expect_gone(self, guard: str, export: Export) -> None:
+        self.expect(guard, lambda sample: not sample.is_visible_to(COLLEAGUE), "still in the history or directory")
+        self.expect(guard, lambda sample: not self.search(sample.marker).get("hits"), "still found by search")
+        self.expect(guard, lambda sample: not sample.has_trace_in(export.everything), "still in a new export")
+
+    def erasure(self) -> None:
+        for guard in ERASURES:
+            self.expect_searchable(guard)
+        self.expect("erasure", self.forget, "`audit forget` reports that it kept content")
+        self.expect("legal hold", lambda sample: not self.forget(sample), "`audit forget` does not report the hold")
+        self.wait_for_index()
+        export = self.export(ALL_FORMATS)
+        for guard in ERASURES:
+            self.expect_gone(guard, export)
+        self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by erasure")
+
+    def separated(self, guard: str, reader: str) -> None:
+        self.prepare(guard, "research")
+        self.expect(guard, lambda sample: not self.join(sample, reader), f"the {reader} can join the room")
+        self.expect(guard, lambda sample: not sample.is_visible_to(reader), f"the {reader} reads it")
+
+    def join(self, sample: Sample, who: str) -> bool:
+        return bool(sample.room) and "commit" in self.cluster.attempt(who, "JoinRoom", room=sample.room)
+
+    def barrier(self) -> None:
+        def is_hidden(sample: Sample) -> bool:
+            return not sample.is_visible_to(TRADER)
+
+        self.separated("barrier", TRADER)
+        # Without its author, a room opens to the other side. A new policy version makes nodes notice that at once.
+        self.expect("barrier", lambda it: not it.room or it.in_room("LeaveRoom"), "the author cannot leave")
+        self.approve("ProposePolicy", text=self.cluster.call(OFFICER, "GetPolicy")["text"].replace("Barrier", "New"))
+        for room in [sample.room for (guard, _), sample in self.samples.items() if guard == "barrier" and sample.room]:
+            wait("a room to open", lambda room=room: "room" in self.cluster.attempt(TRADER, "GetRoom", room=room))
+        self.expect("barrier", is_hidden, "the trader reads it after the author has left")
+        self.expect("barrier", lambda it: not it.room or self.join(it, TRADER), "control: the trader cannot join")
+        self.expect("barrier", is_hidden, "the trader reads it after joining")
+
+    def rule_for_guests(self, field: str) -> None:
+        control = self.publish("staff", field, readers=(GUEST,))
+        assert control.is_visible_to(GUEST) == control.driver.reaches_guests, "control: wrong visibility to guests"
+        is_text = control.driver.medium is Medium.TEXT
+        team, prefix = ("staff", "internal") if is_text else ("sales", "")
+        sample = Sample(self.cluster, field, author(team, field), prefix, (GUEST,))
+        try:
+            sample.write()
+        except Refused as refused:
+            assert refused.reason == ("CONTENT_REFUSED" if is_text else "FILE_BARRED"), refused
+        assert not sample.is_visible_to(GUEST), "the guest reads it"
+
+    def blocked(self, guard: str, team: str, prefix: str, *reasons: str) -> None:
+        def step(field: str) -> None:
+            self.publish("staff", field)
+            sample = Sample(self.cluster, field, author(team, field), prefix)
+            try:
+                sample.write()
+            except Refused as refused:
+                assert refused.reason in reasons, refused
+            else:
+                assert not reasons, "accepted"
+            assert not sample.is_visible_to(COLLEAGUE), "a colleague reads it"
+
+        self.each(guard, step)
+
+    def policy(self) -> None:
+        self.barrier()
+        self.separated("zone", GUEST)
+        self.each("rule for guests", self.rule_for_guests)
+        self.blocked("content rule: refuse", "staff", "refuse", "CONTENT_REFUSED")
+        self.blocked("content rule: ask", "staff", "confirm", "CONFIRM", "CONTENT_REFUSED")
+        self.blocked("content rule: hold", "staff", "withhold", "HELD_FOR_REVIEW", "CONTENT_REFUSED")
+        self.blocked("file rule", "nofiles", "", "FILE_BARRED")
+        self.blocked("scanning", "staff", VIRUS)
+
+    def retention(self) -> None:
+        """Runs last, because the rule applies to everything."""
+        self.expect_searchable("retention")
+        self.approve("SetRetention", retention={"everything": True, "keep": "1s"})
+        samples = [sample for (guard, _), sample in self.samples.items() if guard == "retention"]
+
+        def have_expired() -> bool:
+            data = self.cluster.export().everything
+            return not any(sample.has_trace_in(data) for sample in samples)
+
+        # The checks below name the fields that did not expire.
+        with contextlib.suppress(TimeoutError):
+            wait("expiry", have_expired, self.expiry_seconds, pause=2)
+        self.wait_for_index()
+        export = self.export(ALL_FORMATS)
+        self.expect_gone("retention", export)
+        self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by expiry")
+
+    def run(self) -> None:
+        steps = self.set_up, self.write_records, self.subject_access, self.records, self.erasure, self.policy
+        for step in (*steps, self.retention):
+            start = time.monotonic()
+            step()
+            print(f"{step.__name__}: {time.monotonic() - start:.1f} s", flush=True)
+
+    def report(self) -> bool:
+        inapplicable, failed = collections.defaultdict(list), []
+        for field in self.fields:
+            for guard, reasons in GUARDS.items():
+                if reason := reasons.get(DRIVERS[field].medium):
+                    inapplicable[guard, reason].append(field)
+                elif failures := self.cells.get((guard, field), ["did not run"]):
+                    failed.append(f"{field} / {guard}: {'; '.join(dict.fromkeys(failures))}")
+        for (guard, reason), names in inapplicable.items():
+            print(f"inapplicable: {guard}, because {reason}: {', '.join(names)}")
+        for failure in failed + self.invalid_exports:
+            print(f"FAILED {failure}")
+        total, skipped = len(self.fields) * len(GUARDS), sum(map(len, inapplicable.values()))
+        print(
+            f"{len(self.fields)} fields x {len(GUARDS)} guards = {total} cells: "
+            f"{total - skipped - len(failed)} passed, {len(failed)} failed, {skipped} inapplicable"
+        )
+        return not failed and not self.invalid_exports
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("hansard", type=pathlib.Path, help="the binary to test")
+    parser.add_argument("--only", default="", help="test only the fields whose names contain this text")
+    parser.add_argument("--data", type=pathlib.Path, help="keep the data, logs and exports in this new directory")
+    parser.add_argument("--expiry-seconds", type=float, default=PATIENCE, help="the longest wait for retention")
+    arguments = parser.parse_args()
+    fields.check()
+    selected = [field for field in DRIVERS if arguments.only in field]
+    if not selected:
+        parser.error("--only matches no field")
+    with contextlib.ExitStack() as stack:
+        data = arguments.data or pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        scanner = stack.enter_context(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Scanner))
+        threading.Thread(target=scanner.serve_forever, daemon=True).start()
+        stack.callback(scanner.shutdown)
+        cluster = stack.enter_context(Cluster(arguments.hansard, data, scanner.server_address[1]))
+        matrix = Matrix(cluster, selected, arguments.expiry_seconds)
+        try:
+            matrix.run()
+        except BaseException:
+            print("The run stopped early. These cells had failed:")
+            for (guard, field), failures in matrix.cells.items():
+                if failures:
+                    print(f"FAILED {field} / {guard}: {failures[0]}")
+            raise
+    sys.exit(0 if matrix.report() else 1)
+
+
+if __name__ == "__main__":
+    main()
