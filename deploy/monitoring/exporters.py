@@ -2,7 +2,7 @@
 
 It runs the real commands as a unit or a CronJob would, and tells how they ended with the names and labels of
 - node_exporter's collector `systemd`: collector/systemd_linux.go in github.com/prometheus/node_exporter;
-- kube-state-metrics: docs/metrics/workload/cronjob-metrics.md in github.com/kubernetes/kube-state-metrics.
+- kube-state-metrics: cronjob-metrics.md in github.com/kubernetes/kube-state-metrics.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "23b7bd692db5";
-const FILES = ["/","/icon.svg","/assets/common-BEvu5ctc.js","/assets/common-D204uRGr.js","/assets/files-DVBRaIK3.css","/assets/files-UbbE4vQq.js","/assets/index-CFXGOAFG.js","/assets/opening-KQpwclr5.css","/assets/worker-CbWjxbr5.js"];
+const CACHE = 'hansard-' + "0fdb82c316fd";
+const FILES = ["/","/icon.svg","/assets/common-Ci3_Acr9.js","/assets/common-DKqnPaWN.js","/assets/files-Bk_V_Cor.js","/assets/files-DVBRaIK3.css","/assets/index-4bVaaxU8.js","/assets/opening-KQpwclr5.css","/assets/worker-CuYxGvvk.js"];
 const WORDS = {"de":["/assets/files-de-BKbgO6UJ.js","/assets/words-de-aPVdzDjR.js"],"en":["/assets/files-en-CBOn5yUv.js","/assets/words-en-BCNrql-6.js"]};
 const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const PATIENCE_MS = 4000;

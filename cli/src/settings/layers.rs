@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use super::table::Table;
 
 /// Environment variables that belong to other commands.
-const FOREIGN: [&str; 8] = ["config", "router", "token", "token_file", "ca", "output", "gen", "files"];
+const FOREIGN: [&str; 9] = ["cluster_key", "config", "router", "token", "token_file", "ca", "output", "gen", "files"];
 
 /// Flags override the environment, which overrides the file, whichever name each of them uses.
 pub(super) fn merge<T: Table + DeserializeOwned>(

@@ -17,7 +17,7 @@ const PAGES: usize = 50;
 const ENTRIES: usize = 32;
 
 /// Entries with their contents, and the index at which to continue.
-pub type Found = (Vec<(Header, Content)>, Option<u64>);
+pub type TextPage = (Vec<(Header, Content)>, Option<u64>);
 
 /// The user's text in such an entry, unless it has been erased.
 pub fn text_of(header: &Header, body: &Body) -> Option<Content> {
@@ -31,7 +31,7 @@ pub fn is_present<R: Rows>(rows: &R, shard: ShardId) -> Result<bool, R::Error> {
 }
 
 /// The next such entries of a user, from the index `next` on.
-pub fn texts_of<R: Rows>(rows: &R, shard: ShardId, person: PersonId, mut next: u64) -> Result<Found, R::Error> {
+pub fn texts_of<R: Rows>(rows: &R, shard: ShardId, person: PersonId, mut next: u64) -> Result<TextPage, R::Error> {
     let mut found = Vec::new();
     for _ in 0..PAGES {
         let page = record(rows, shard, next, MAX_PAGE, MAX_PAGE_BYTES)?;

@@ -263,7 +263,7 @@ pub(super) async fn check_rooms(
     };
     let (split, rooms) = shard.read(look).await.map_err(reply::reading)?;
     // Record which people the answer reveals before returning it.
-    let what = format!("the rooms and talks that a rule book would split{}", whom(&split));
+    let what = format!("the rooms and conversations that a rule book would split{}", whom(&split));
     audit::look_by_role(node, who, "", what).await?;
     let last = rooms.items.last().map(|room| bytes(*room)).unwrap_or_default();
     Ok(wire::SplitRooms { rooms: split, last, more: rooms.more })

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hansard_domain::{
-    Meeting, PersonId,
+    PersonId,
     meta::{
         PersonView,
         accounts::{
@@ -65,14 +65,12 @@ impl Visibility {
     /// Filters a person whom the caller knows by id, and so has met. If they may no longer meet, only the `KNOWN`
     /// attributes remain.
     pub(super) fn known(&self, person: PersonView) -> Result<PersonView, StoreError> {
-        let Some((rules, who)) = &self.by else { return Ok(person) };
-        let meeting = rules.may_meet([*who, person.person], self.now_us)?;
-        if !meeting.bars() {
+        if self.sees(person.person)? {
             return Ok(person);
         }
         // A name that a user chose, for themselves or for a bot, could carry a message.
         let all = &person.account.attributes;
-        let name = if meeting == Meeting::Never && all.has(Attribute::Owner) { "" } else { all.assigned_name() };
+        let name = if all.has(Attribute::Owner) { "" } else { all.assigned_name() };
         let attributes = all.only(KNOWN).changed(&Attributes::default().with(Attribute::Name, name));
         Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
     }

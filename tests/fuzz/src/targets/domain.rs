@@ -39,6 +39,7 @@ fn batch(input: &[u8]) -> Verdict {
 fn contents() -> Vec<Vec<u8>> {
     let field = |text: &str| Some(text.to_owned());
     let full = Content {
+        picture: Some("89504e47".into()),
         recovered: Some("1700000000000000".into()),
         lost_office: Some("bangalore".into()),
         lost_since: Some("1700000000000000".into()),

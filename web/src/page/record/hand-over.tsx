@@ -96,7 +96,9 @@ export function HandOver({ look, name }: { look: LookJson; name: string }): VNod
     setSaved(undefined);
     setBusy(true);
     try {
-      setSaved(await saveArchive({ ...look, collection: name, ...options, maskFile: table && (await base64Of(table)) }));
+      setSaved(
+        await saveArchive({ ...look, collection: name, ...options, maskFile: table && (await base64Of(table)) }),
+      );
     } catch (error) {
       setFault(messageOf(error));
     }

@@ -35,7 +35,6 @@ fn renderings(folder: &TempDir, seq: usize) -> [String; 3] {
     paths(folder, seq).map(|path| fs::read_to_string(path).unwrap())
 }
 
-// Promise exports-are-whole.
 #[tokio::test]
 async fn every_typed_field_is_in_every_format() {
     let entries = [
@@ -72,7 +71,6 @@ async fn profile_pictures_are_attachments_and_images() {
     assert!(renderings(&folder, 1)[1].contains("src=\"data:image/png;base64,iVBORw==\""));
 }
 
-// Promise exports-are-whole.
 #[tokio::test]
 async fn mails_name_the_later_readers_of_a_public_room() {
     let folder = export(&[

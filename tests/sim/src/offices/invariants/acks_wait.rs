@@ -8,9 +8,9 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
         case.notes.connected.iter().any(|time| done.begun >= time.start && done.acked_before(time.end).is_some())
     };
     // Boston is never in strict mode, and its off-site replica may be in the isolated office.
-let shard = |room: &String| case.evidence.rooms.get(room).and_then(|room| room.shard);
-let is_strict = |done: &Done| case.story.is_strict && shard(&done.room) != shard(&case.notes.rooms[&Place::Boston]);
-let provisional = case.history.done.iter().filter(|done| case.notes.provisional.contains(&done.request));
+    let shard = |room: &String| case.evidence.rooms.get(room).and_then(|room| room.shard);
+    let is_strict = |done: &Done| case.story.is_strict && shard(&done.room) != shard(&case.notes.rooms[&Place::Boston]);
+    let provisional = case.history.done.iter().filter(|done| case.notes.provisional.contains(&done.request));
     let wrong = provisional.filter(|done| is_strict(done) || was_connected(done));
     wrong.map(|done| format!("{done:?} got a provisional ack")).collect()
 }

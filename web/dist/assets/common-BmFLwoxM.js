@@ -1,1 +1,0 @@
-import{wn as e}from"./common-BEvu5ctc.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};
