@@ -189,7 +189,7 @@ mod tests {
         assert_eq!(held(running(Some(6)), running(Some(5))), None);
         assert_eq!(held(running(Some(5)), running(None)).unwrap(), "n1 stops first");
         assert_eq!(held(running(Some(6)), running(Some(4))).unwrap(), "n3 stops first");
-        assert_eq!(held(Away, running(Some(6))).unwrap(), "n1 is away");
+        assert_eq!(held(Away, running(Some(6))).unwrap(), "n1 is unreachable");
         let lagging = Running { ticket: None, caught_up: BTreeSet::new() };
         assert_eq!(held(running(None), lagging).unwrap(), "n3 has not caught up");
     }

@@ -19,7 +19,7 @@ use hansard_storage::ShardRows;
 use super::{
     audit::{catch_up, check_officer},
     calls::Principal,
-    people::{read_meta, replica},
+    people::replica,
     refusals, reply,
 };
 use crate::{
@@ -44,7 +44,10 @@ pub(super) async fn next_room(
     let is_next = |other: RoomId, room: Option<RoomId>| after < Some(other) && room.is_none_or(|room| other < room);
     // A profile that was last changed before feature level 4 has no history, but has entries in meta.
     let profile = RoomId::of_profile(person);
-    if is_here(&profile) && is_next(profile, room) && read_meta(node, move |rows| has_acted(rows, person)).await? {
+    if is_here(&profile)
+        && is_next(profile, room)
+        && replica(node)?.read_applied(move |rows| has_acted(rows, person)).await.map_err(reply::reading)?
+    {
         room = Some(profile);
     }
     if shard.read_applied(move |rows| read::first_level::is_present(rows, id)).await.map_err(reply::reading)? {

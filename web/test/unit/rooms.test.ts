@@ -20,7 +20,7 @@ function world() {
       const { name, room, head, messages, postingRestricted } = server;
       const body = {
         room: { id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER', postingRestricted },
-        rooms: [{ id: room, name, headSeq: `${head}` }],
+        rooms: [{ id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER' }],
         unread: [{ room, headSeq: `${head}`, messages: `${messages}` }],
       };
       queueMicrotask(() => calls.answer({ id: call?.id ?? '', body: body as never }));
@@ -48,6 +48,7 @@ function world() {
 test('what is erased is told for the browser’s store, also where it happened unheard', async () => {
   const { server, rooms, told } = world();
   await rooms.refresh();
+  server.head = 4;
   rooms.hear({ event: { room: 'r', seq: '4', kind: 'erased', goneSeqs: ['2'] } });
   assert.deepEqual(told.splice(0), [
     ['changed', 'plans'],
@@ -55,8 +56,11 @@ test('what is erased is told for the browser’s store, also where it happened u
     ['changed', 'plans'],
   ]);
 
+  // The room is read again, because its name or topic may have been erased.
+  await new Promise(resolve => setImmediate(resolve));
+  told.length = 0;
+
   // The session breaks, and nothing happens.
-  server.head = 4;
   rooms.pause();
   await rooms.refresh();
   assert.deepEqual(told.splice(0), []);

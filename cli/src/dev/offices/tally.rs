@@ -73,10 +73,10 @@ mod tests {
     #[test]
     fn each_broken_promise_is_counted() {
         let (a, b, others) = (("carol", "a"), ("carol", "b"), ("dave", "b"));
-        assert_eq!(tally([1, 3], &[a, others, b]), "0 lost, 0 doubled, 0 reordered");
-        assert_eq!(tally([1, 2], &[a, others]), "1 lost, 0 doubled, 0 reordered");
-        assert_eq!(tally([1, 2], &[a, b, a]), "0 lost, 1 doubled, 0 reordered");
-        assert_eq!(tally([2, 1], &[b, a]), "0 lost, 0 doubled, 1 reordered");
-        assert_eq!(tally([1, 2], &[a, others, b]), "0 lost, 0 doubled, 1 reordered");
+        assert_eq!(tally([1, 3], &[a, others, b]), "0 lost, 0 duplicated, 0 reordered");
+        assert_eq!(tally([1, 2], &[a, others]), "1 lost, 0 duplicated, 0 reordered");
+        assert_eq!(tally([1, 2], &[a, b, a]), "0 lost, 1 duplicated, 0 reordered");
+        assert_eq!(tally([2, 1], &[b, a]), "0 lost, 0 duplicated, 1 reordered");
+        assert_eq!(tally([1, 2], &[a, others, b]), "0 lost, 0 duplicated, 1 reordered");
     }
 }
