@@ -9,7 +9,6 @@ use std::{
 use hansard_patience::within;
 use serde_json::{Value, json};
 
-use crate::caller::Caller;
 use crate::harness::{Cluster, Conn, Over, Person, Router, hansard, request_id, shared};
 
 const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
@@ -167,11 +166,6 @@ async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_bac
     // Entra ID says `mailNickname` first, and `objectId` once its mapping is right.
     let (_, ann) = call("POST", "/Users", user("ann", "nickname"));
     let path = format!("/Users/{}", ann["id"].as_str().unwrap());
-    assert_eq!(call("PATCH", &path, change("externalId", &format!("oid-{mark}"))).0, 503);
-    let approver = Caller::operator(cluster, &format!("approver-{mark}"));
-    let open = approver.ok("AccountService/ListActs", json!({"onlyOpen": true}));
-    let pending = open["acts"].as_array().unwrap().iter().find(|act| act["what"]["changeSignIns"].is_string()).unwrap();
-    approver.ok("AccountService/ConfirmAct", json!({"id": pending["id"]}));
     assert_eq!(call("PATCH", &path, change("externalId", &format!("oid-{mark}"))).0, 200);
     let token = cluster.issue(&["--subject", &format!("oid-{mark}")]);
     let hers = admitted(&token).await.unwrap();

@@ -20,7 +20,7 @@ function world() {
       const { name, room, head, messages, postingRestricted } = server;
       const body = {
         room: { id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER', postingRestricted },
-        rooms: [{ id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER' }],
+        rooms: [{ id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER', postingRestricted }],
         unread: [{ room, headSeq: `${head}`, messages: `${messages}` }],
       };
       queueMicrotask(() => calls.answer({ id: call?.id ?? '', body: body as never }));

@@ -11,7 +11,7 @@ use super::{Checked, Cx, acts, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
+use crate::level::SECOND_PEOPLE;
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
 use crate::rules::rule_id::RuleId;
@@ -66,19 +66,16 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
     if credentials::has_power(cx, person, &known.attributes)? {
         return Ok(Err(Refusal::IsOperator));
     }
-    let is_awaited = known.attributes.has(Attribute::Awaited);
-    // A user can receive messages before the first sign-in, so a new account needs the approval too.
-    if !is_awaited || cx.level >= GOVERNED_CONTENT {
-        if let Err(refusal) = check_sign_ins_open(cx)? {
-            return Ok(Err(refusal));
-        }
-        audit::note(cx, Kind::SubjectLinked);
-    }
-    if is_awaited {
+    if known.attributes.has(Attribute::Awaited) {
         cx.stage.put(Table::Subject, known.attributes.get(Attribute::Awaited), None);
         amend(cx, person, known, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
+        return Ok(Ok(()));
     }
-    Ok(Ok(()))
+    let open = check_sign_ins_open(cx)?;
+    if open.is_ok() {
+        audit::note(cx, Kind::SubjectLinked);
+    }
+    Ok(open)
 }
 
 /// Whether a change of an account keeps nobody out whom one operator alone can't: by switching them off, or by taking

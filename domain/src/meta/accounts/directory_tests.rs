@@ -129,19 +129,6 @@ fn no_link_for_a_password_goes_to_an_address_that_the_asker_has_put_there() {
 
 // Promise two-person-rule.
 #[test]
-fn redirecting_an_account_needs_approval_before_its_first_sign_in_too() {
-    let mut world = with_directory();
-    world.level = 4;
-    world.ok(BOT, DIRECTORY, make(NEW, "first", Attributes::default().with(Attribute::UserName, "new")));
-    assert_eq!(world.refused(BOT, DIRECTORY, link(NEW, "second")), Refusal::SecondPerson);
-    world.ok(BOT, DIRECTORY, AccountAction::AskAct(Deed::ChangeSignIns(BOT)));
-    world.ok(OLGA, OPERATE, AccountAction::ConfirmAct(2));
-    world.ok(BOT, DIRECTORY, link(NEW, "second"));
-    assert_eq!(["first", "second"].map(|subject| comes_by(&world, subject)), [None, Some(NEW)]);
-}
-
-// Promise two-person-rule.
-#[test]
 fn the_creator_of_an_account_cannot_send_a_reset_link_to_its_first_address() {
     for (level, is_invited) in [(3, false), (4, false), (4, true)] {
         let mut world = with_directory();

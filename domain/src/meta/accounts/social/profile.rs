@@ -91,7 +91,8 @@ pub(in crate::meta::accounts) fn is_own_change(actor: PersonId, person: PersonId
 
 /// The attributes that record where an account's new name comes from.
 pub(in crate::meta::accounts) fn name_origin(before: &Attributes, is_chosen: bool) -> Attributes {
-    let assigned = if is_chosen { before.assigned_name() } else { "" };
+    // A user chose a bot's first name too.
+    let assigned = if is_chosen && !before.has(Attribute::Owner) { before.assigned_name() } else { "" };
     let mut origin = Attributes::default().with(Attribute::AssignedName, assigned);
     origin.set_flag(Attribute::NameChosen, is_chosen);
     origin
