@@ -85,7 +85,8 @@ fn exports_say_what_a_room_was_called_and_who_could_read_it() {
     let all = exported(&cluster, "all", &[]);
     let entries = ["<title>orbit", "[started a group DM]", "[renamed the room] launch", "[archived the room]"];
     assert_has(&page(&all, &talk), &entries, &[]);
-    assert_has(&mail(&all, &talk, &early), &[&subject, "could read it] dan"], &[]);
+    assert_has(&mail(&all, &talk, &early), &[&subject], &["could read"]);
+    assert_has(&mail(&all, &talk, &late), &["could read it] dan"], &[]);
     assert_has(&mail(&all, &talk, &scheduled), &["[scheduled for", "surprise"], &[&ann.api.id, "could read"]);
     assert_has(&mail(&all, &lobby, &hello), &["could read it] ben"], &[", dan"]);
     assert!(fs::read_dir(all.join("rsmf").join(&talk)).unwrap().count() >= 3, "each name has a file");
