@@ -131,6 +131,14 @@ fn a_lost_room_is_created_under_a_new_id() {
 }
 
 #[test]
+fn an_unused_room_is_listed_instead_of_created_twice() {
+    let (mut it, room) = (Failover::new(), RoomId::from_bytes([0x22; 16]));
+    it.in_office(BOB, Action::CreateRoom { room, visibility: Visibility::Private, peer: None }, &named("new"));
+    let why = "the room was never used, and its creator may have created it again";
+    assert_eq!(it.recover(), (0, vec![why.to_owned()]));
+}
+
+#[test]
 fn a_failover_is_listed_with_its_period_and_voters() {
     let rows = &Failover::new().survivor.rows;
     let [cut] = office::cuts(rows, None, 9).unwrap().items[..] else { panic!("one period") };

@@ -40,6 +40,8 @@ pub struct LostEntry {
     pub from_start: bool,
     /// The message that it belongs to was deleted later.
     pub deleted: bool,
+    /// Its room has no other entry.
+    pub only_entry: bool,
 }
 
 /// Reads what users did in rooms from the lost history, starting at an index. Also returns the next index, which equals
@@ -55,9 +57,11 @@ pub fn lost<R: Rows>(rows: &R, shard: ShardId, from: u64) -> Result<(Vec<LostEnt
         }
         let referred = target.map(|seq| super::event(rows, room, seq)).transpose()?.flatten();
         let message_state = referred.as_ref().filter(|_| kind == Kind::Edit).map_or(entry.state, |row| row.state);
+        let state = super::room(rows, room)?;
         found.push(LostEntry {
+            only_entry: state.as_ref().is_some_and(|room| room.head == 1),
             target: referred.zip(target).map(|(row, seq)| row.header(shard, room, seq)),
-            branch_since: super::room(rows, room)?.and_then(|room| room.origin).map_or(0, |origin| origin.since),
+            branch_since: state.and_then(|room| room.origin).map_or(0, |origin| origin.since),
             from_start: super::member(rows, room, actor)?.is_some_and(|member| member.sees(1)),
             deleted: message_state.is_hidden(),
             entry,
@@ -174,6 +178,11 @@ impl<R: Rows> Survivor<'_, R> {
         Ok(Ok(match (header.kind, target) {
             (Kind::RoomCreated, _) => match content.origin.as_ref().and_then(|origin| origin.parse().ok()) {
                 Some(origin) => Action::CreateBranch { room, origin, since: lost.branch_since, role },
+                // If the creator got no answer, their retry may have created the room in another shard. A direct
+                // message has the same id everywhere.
+                None if lost.only_entry && header.person.is_none() => {
+                    return skip("the room was never used, and its creator may have created it again");
+                }
                 None => {
                     let visibility = header.visibility.unwrap_or(Visibility::Private);
                     Action::CreateRoom { room, visibility, peer: header.person }

@@ -124,7 +124,7 @@ impl OfficeRecovery {
 }
 
 fn encode(lost: &LostEntry) -> wire::LostEntry {
-    let LostEntry { branch_since, from_start, deleted, .. } = *lost;
+    let LostEntry { branch_since, from_start, deleted, only_entry, .. } = *lost;
     let target = lost.target.as_ref().map(|header| header.encode().into()).unwrap_or_default();
-    wire::LostEntry { entry: lost.entry.encode().into(), target, branch_since, from_start, deleted }
+    wire::LostEntry { entry: lost.entry.encode().into(), target, branch_since, from_start, deleted, only_entry }
 }

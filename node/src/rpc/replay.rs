@@ -81,9 +81,9 @@ async fn revoke(node: &Node, deferred: Deferred) -> Result<wire::ReplayResult, S
 }
 
 fn decode(lost: &wire::LostEntry) -> Result<LostEntry, CodecError> {
-    let wire::LostEntry { branch_since, from_start, deleted, .. } = *lost;
+    let wire::LostEntry { branch_since, from_start, deleted, only_entry, .. } = *lost;
     let target = (!lost.target.is_empty()).then(|| Header::decode(&lost.target)).transpose()?;
-    Ok(LostEntry { entry: RecordEntry::decode(&lost.entry)?, target, branch_since, from_start, deleted })
+    Ok(LostEntry { entry: RecordEntry::decode(&lost.entry)?, target, branch_since, from_start, deleted, only_entry })
 }
 
 fn malformed(error: CodecError) -> Status {

@@ -1632,6 +1632,9 @@ pub struct LostEntry {
     /// The message that it belongs to was deleted later.
     #[prost(bool, tag = "5")]
     pub deleted: bool,
+    /// Its room has no other entry.
+    #[prost(bool, tag = "6")]
+    pub only_entry: bool,
 }
 impl ::prost::Name for LostEntry {
     const NAME: &'static str = "LostEntry";
