@@ -195,6 +195,29 @@ async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_bac
     assert_eq!(call("POST", "/Users", user("ann.jones", "oid")).0, 409, "she is there");
 }
 
+#[test]
+fn retrying_a_rejected_revocation_fails() {
+    let (cluster, mark) = (shared(), request_id());
+    let [asker, target] = ["asker", "target"].map(|name| Caller::operator(cluster, &format!("{name}-{mark}")));
+    let revoke = |request: &str| {
+        let body = json!({"requestId": request, "person": target.id});
+        let (status, answer) = http(cluster, "POST", "/v1/call/ClusterService/RevokeToken", &asker.token, &body);
+        (status, answer["details"][0].clone())
+    };
+    let [effective, pending, joined] = [request_id(), request_id(), request_id()];
+    assert_eq!(revoke(&effective).0, 200);
+    // A revocation covers the rest of its second.
+    std::thread::sleep(Duration::from_secs(1));
+    let (_, refusal) = revoke(&pending);
+    assert_eq!(refusal["reason"], "SECOND_PERSON");
+    assert_eq!(revoke(&joined).1["metadata"]["act"], refusal["metadata"]["act"]);
+    asker.ok("AccountService/RefuseAct", json!({"id": refusal["metadata"]["act"]}));
+    for request in [&pending, &joined] {
+        assert_eq!(revoke(request).1["reason"], "ACT_ENDED");
+    }
+    assert_eq!(revoke(&effective).0, 200);
+}
+
 // Promise sign-in-is-safe: The first operator comes by a link that only a node's machine makes.
 #[test]
 fn the_first_operators_link_is_printed_where_a_node_runs_and_nowhere_else() {

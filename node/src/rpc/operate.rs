@@ -137,19 +137,23 @@ async fn revoke_person(
     let revoke = |not_before_s| {
         replica.propose(meta::command(&node.member, actor, request, MetaAction::RevokePerson { person, not_before_s }))
     };
-    let said = not_before().await?;
+    let mut said = not_before().await?;
     let mut outcome = revoke(said).await;
     if matches!(outcome, Ok(MetaOutcome::Refused(Refusal::RequestReused))) {
         let first = not_before().await?;
         outcome = if first == said { outcome } else { revoke(first).await };
+        said = first;
     }
     let Ok(MetaOutcome::Committed { time_us, .. }) = outcome else { return done(outcome) };
+    let cutoff_s = if said == 0 { time_us.div_euclid(1_000_000) + 1 } else { said };
     // Revoking another operator's tokens may wait for an approval, which may have been rejected before a retry.
     let approval = move |rows: &ShardRows| {
         let own = act_asked_at(rows, time_us)?.map(|number| act(rows, number)).transpose()?.flatten();
         let mut open = open_acts(rows)?.into_iter();
         let pending = open.find(|(_, act)| act.deed == Deed::EndTokens(person) && act.asked_by == actor);
-        Ok((pending.map(|(number, _)| number), own.is_some_and(|act| act.state == ActState::Refused)))
+        // A call that joined an earlier approval request has none of its own, so check the effect too.
+        let still_valid = domain::person(rows, person)?.is_some_and(|user| user.epoch.not_before_s < cutoff_s);
+        Ok((pending.map(|(number, _)| number), still_valid || own.is_some_and(|act| act.state == ActState::Refused)))
     };
     match replica.read_applied(approval).await.map_err(reply::reading)? {
         (None, true) => Err(status::from_refusal(Refusal::ActEnded)),
