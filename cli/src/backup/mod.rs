@@ -26,7 +26,7 @@ use hansard_runtime::telemetry;
 use hansard_storage::{KeyFile, KeySource};
 
 use self::create::BackupJob;
-use self::manifest::{format_time, moment};
+use self::manifest::{Manifest, format_time, moment};
 use self::pack::Throttle;
 pub(crate) use self::recover::{RecoverArgs, run as recover};
 pub(crate) use self::recover_office::{RecoverOfficeArgs, run as recover_office};
@@ -108,7 +108,8 @@ pub(crate) struct VerifyArgs {
     /// A directory with enough free space for a temporary copy of all data [default: the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
-    /// The cluster key file. It need not exist unless the backup is encrypted.
+    /// The cluster key file. It need not exist unless the backup is encrypted. Without this option, only the checksums
+    /// of an encrypted backup are verified.
     #[arg(long, env = "HANSARD_CLUSTER_KEY", value_name = "FILE")]
     cluster_key: Option<PathBuf>,
 }
@@ -226,6 +227,9 @@ async fn list(repository: &Repository, output: Output) -> Result<Exit> {
 async fn verify(args: VerifyArgs) -> Result<Exit> {
     let repository = Arc::new(Repository::open(&args.place.store)?);
     let target = repository.find(args.id.as_deref(), None).await?;
+    if target.cluster_key.is_some() && args.cluster_key.is_none() {
+        return verify_checksums(&repository, target).await;
+    }
     let keys = match args.cluster_key.map(|file| KeyFile(file).keyring()).transpose() {
         // The supplied drills name a key file whether or not the cluster has one.
         Err(_) if target.cluster_key.is_none() => None,
@@ -239,6 +243,25 @@ async fn verify(args: VerifyArgs) -> Result<Exit> {
     let _ = std::fs::remove_dir(&folder);
     let entries = restored?.entries;
     print::line(&format!("{id} is valid: verified {entries} audit log entries, up to {until}"))?;
+    Ok(Exit::Ok)
+}
+
+/// Checks an encrypted backup, and those that it depends on, as far as possible without the key.
+async fn verify_checksums(repository: &Repository, target: Manifest) -> Result<Exit> {
+    let mut parts = Vec::new();
+    for backup in repository.line(target.clone()).await? {
+        parts.extend(backup.shards.into_values().flat_map(|shard| shard.rows.into_iter().chain(shard.log)));
+    }
+    for part in &parts {
+        pack::check(part, &repository.objects.read(&part.name).await?)?;
+    }
+    eprintln!(
+        "warning: the backup is encrypted with cluster key {}. Its audit log was not verified, and a restore was not \
+         tested; pass --cluster-key to do both",
+        target.cluster_key.unwrap_or_default()
+    );
+    let (id, files, until) = (target.id, parts.len(), target.until);
+    print::line(&format!("{id} is complete: verified only the checksums of {files} encrypted files, up to {until}"))?;
     Ok(Exit::Ok)
 }
 

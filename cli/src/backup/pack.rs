@@ -36,9 +36,13 @@ pub(super) struct Part {
     pub(super) crc32c: u32,
 }
 
-/// The frames of an object, if it is the one that the manifest names.
-pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
-    let damaged = |what: &str| format!("{} is {what}; use another backup, and check the disk or bucket", part.name);
+fn damage(part: &Part, what: &str) -> String {
+    format!("{} is {what}; use another backup, and check the disk or bucket", part.name)
+}
+
+/// Checks an object's size, checksum and format version. This needs no key.
+pub(super) fn check(part: &Part, bytes: &[u8]) -> Result<()> {
+    let damaged = |what: &str| damage(part, what);
     if bytes.len() as u64 != part.bytes || crc32c::crc32c(bytes) != part.crc32c {
         bail!(damaged(if bytes.len() as u64 == part.bytes { "damaged" } else { "truncated" }));
     }
@@ -48,6 +52,13 @@ pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result
     if bytes[MAGIC.len()] > ENCRYPTED_VERSION {
         bail!("{} was written by a newer release; restore with that release", part.name);
     }
+    Ok(())
+}
+
+/// The frames of an object, if it is the one that the manifest names.
+pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
+    check(part, bytes)?;
+    let damaged = |what: &str| damage(part, what);
     let bytes = if bytes[MAGIC.len()] == ENCRYPTED_VERSION {
         let clear = keys.and_then(|keys| BackupKey::decrypt(keys, &part.name, &bytes[HEAD..]));
         Bytes::from(clear.with_context(|| damaged("damaged, or encrypted with another key"))?)
