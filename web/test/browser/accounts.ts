@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
@@ -20,5 +21,24 @@ export function accounts(world: () => { cluster: Cluster; people: People }): voi
     const alice = await people.sit('alice', { path: `/rooms/${room.id}` });
     await alice.getByText('Busy · On site').first().waitFor();
     await alice.context().close();
+  });
+
+  test('a new token is limited to chat unless full access is selected', async () => {
+    const { cluster, people } = world();
+    const page = await people.sit('tilda', { path: '/settings' });
+    for (const label of ['limited', 'full']) {
+      await page.getByRole('button', { name: 'New token' }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.locator('[name=label]').fill(label);
+      if (label === 'full') await dialog.getByLabel('Full access').check();
+      await dialog.getByRole('button', { name: 'Create' }).click();
+      await dialog.locator('input[readonly]').waitFor();
+      await page.reload();
+    }
+    await page.context().close();
+    type Listed = { credentials: { label: string; scopes?: string[] }[] };
+    const { credentials } = await cluster.call<Listed>('tilda', 'AccountService/ListCredentials', {});
+    const scopes = Object.fromEntries(credentials.map(token => [token.label, token.scopes ?? []]));
+    assert.deepEqual(scopes, { limited: ['chat'], full: [] });
   });
 }

@@ -28,7 +28,9 @@ export function NewToken({ person, onDone }: { person: string; onDone: () => voi
     const drawn = await drawSecret();
     try {
       const label = String(form.get('label')).trim();
-      await request('AccountService/CreateToken', { secretHash: drawn.hash, label, expires, scopes: ['chat'], person });
+      // A token without scopes has all of its holder's permissions.
+      const scopes = form.has('unrestricted') ? [] : ['chat'];
+      await request('AccountService/CreateToken', { secretHash: drawn.hash, label, expires, scopes, person });
       setSecret(drawn.text);
     } catch (error) {
       setFault(messageOf(error));
@@ -59,6 +61,14 @@ export function NewToken({ person, onDone }: { person: string; onDone: () => voi
                   ))}
                 </select>
               </label>
+              {!person && (
+                <label class="choice-line">
+                  <input type="checkbox" name="unrestricted" />
+                  <span>
+                    {t('token-full')} <small>{t('token-full-hint')}</small>
+                  </span>
+                </label>
+              )}
               {fault && (
                 <p class="fault" role="alert">
                   {fault}
