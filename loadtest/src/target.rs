@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    io::IsTerminal,
     path::Path,
     time::{Duration, Instant},
 };
@@ -18,6 +19,9 @@ use crate::{
     meter::Meter,
     process,
 };
+
+/// How long a user at a terminal has to react to the warning about a production cluster.
+const TIME_TO_CANCEL: Duration = Duration::from_secs(10);
 
 /// A cluster under load.
 pub(crate) struct Target {
@@ -77,7 +81,7 @@ pub(crate) async fn with_target<T>(common: &Common, work: impl AsyncFnOnce(&Targ
     };
     let target = tokio::select! {
         target = Target::start(common) => target?,
-        () = stopped() => bail!("interrupted while the cluster was starting"),
+        () = stopped() => bail!("interrupted before the test started"),
     };
     let result = tokio::select! {
         result = work(&target) => result,
@@ -109,7 +113,27 @@ impl Target {
         if routers.is_empty() {
             bail!("no router specified: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");
         }
-        Ok(Self { routers, token, ca, meter: Meter::default(), dev: None })
+        let target = Self { routers, token, ca, meter: Meter::default(), dev: None };
+        target.warn_unless_for_load_tests().await?;
+        Ok(target)
+    }
+
+    /// Only warns, because scripts written for earlier releases run benchmarks against ordinary clusters.
+    async fn warn_unless_for_load_tests(&self) -> Result<()> {
+        let client = self.connect().await?;
+        if client.cluster_status().await.is_ok_and(|status| status.for_load_tests) {
+            return Ok(());
+        }
+        eprintln!(
+            "warning: {} may be a production cluster. This test can slow it down, and any rooms and messages that it \
+             creates stay in the audit log. Use --dev for a temporary cluster.",
+            self.routers.join(", ")
+        );
+        if std::io::stderr().is_terminal() {
+            eprintln!("Starting in {} seconds. Press Ctrl-C to cancel.", TIME_TO_CANCEL.as_secs());
+            tokio::time::sleep(TIME_TO_CANCEL).await;
+        }
+        Ok(())
     }
 
     /// Opens a session of its own.

@@ -68,4 +68,11 @@ fn a_cluster_that_was_not_founded_for_load_tests_is_left_alone() {
         assert!(said.contains("was not bootstrapped for load tests") && said.contains("--for-load-tests"), "{said}");
     }
     assert_eq!(people(), before);
+
+    // The benchmarks are older than load-test clusters, so they only warn.
+    let line = "load append --seconds 1 --warmup 0 --rooms 1 --publishers 1 --rate 10";
+    let target = ["--router", &router.grpc, "--token", &cluster.ready.tokens["alice"]];
+    let output = hansard().args(line.split(' ')).args(target).output().unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && stderr.contains("may be a production cluster"), "{stderr}");
 }
