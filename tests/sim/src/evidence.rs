@@ -276,7 +276,8 @@ fn read_record(id: ShardId, rows: &ShardRows) -> Result<Record> {
 
 type Row = (Vec<u8>, Vec<u8>);
 
-fn scan(rows: &ShardRows, table: Table) -> Result<Vec<Row>> {
+/// All rows of a table.
+pub(crate) fn scan(rows: &ShardRows, table: Table) -> Result<Vec<Row>> {
     let mut found = Vec::new();
     rows.scan(table, &[], &[0xff; 64], false, &mut |key, value| {
         found.push((key.to_vec(), value.to_vec()));

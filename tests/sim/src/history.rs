@@ -162,6 +162,8 @@ pub(crate) struct Inner {
     pub(crate) leapt_us: i64,
     /// What the users of the group conversation did.
     pub(crate) features: crate::features::Features,
+    /// What the erasure workload did.
+    pub(crate) erasures: crate::features::erasure::Erasures,
 }
 
 /// The simulation's time.

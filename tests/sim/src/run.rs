@@ -183,6 +183,9 @@ impl Run<'_> {
         self.until("no scheduled message is pending", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.features.has_stopped))
         })?;
+        self.until("all erasures are acknowledged", LIVENESS, |run| {
+            Ok(run.history.with(|inner| inner.erasures.has_stopped))
+        })?;
         self.until("the cluster is whole", LIVENESS, |run| Ok(run.orders.borrow().content))?;
         self.settle()
     }
@@ -255,8 +258,10 @@ impl Run<'_> {
 
     fn verdict(&self) -> Result<Vec<String>> {
         let mut evidence = self.evidence()?;
-        Ok(self.history.with(|inner| {
-            [features::check(&inner.features, &mut evidence), invariants::check(inner, &evidence)].concat()
-        }))
+        let stores = self.keeper.stores();
+        self.history.with(|inner| {
+            let erasure = features::erasure::check(&inner.erasures, &stores, &mut evidence)?;
+            Ok([erasure, features::check(&inner.features, &mut evidence), invariants::check(inner, &evidence)].concat())
+        })
     }
 }

@@ -1,6 +1,7 @@
 //! Three users of a group conversation schedule messages, confirm messages and follow threads. Both simulations run
 //! this beside their other users.
 
+pub(crate) mod erasure;
 mod profile;
 mod verdict;
 

@@ -56,7 +56,11 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
     };
     let features = async {
         let routers = (0..ROUTERS).map(router_url).collect();
-        if index == 0 { features::run(routers, history.clone(), plan.rng("features", 0)).await } else { Ok(()) }
+        match index {
+            0 => features::run(routers, history.clone(), plan.rng("features", 0)).await,
+            1 => features::erasure::run(history.clone(), plan.rng("erasure", 0)).await,
+            _ => Ok(()),
+        }
     };
     tokio::try_join!(deeds, try_join_all(follows), Box::pin(features)).map(drop)
 }
