@@ -48,7 +48,7 @@ pub(super) fn apply(
     let by = stage.room(room).expect("the rules have seen the room").head;
     super::erase_contents::entries(stage, room, &seqs, by, state)?;
     if let Some(through) = content.through.and_then(|through| through.parse().ok()) {
-        put_expired(stage, room.id(), through);
+        put_expired(stage, room.id(), through, allowed.command.level >= GOVERNED_CONTENT);
     }
     count_erasure(stage)?;
     Ok(done)

@@ -144,7 +144,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::NameOwner { .. }, Some(subject)) => Ok(role::name_owner(stage, allowed, room, subject)),
         (Action::OpenProfile { .. }, _) => Ok(profile::open(stage, allowed, room, actor)),
         (Action::LogProfile { .. }, _) => Ok(add_entry(stage, allowed, Kind::Message, room, Draft::default())),
-        (Action::Restate { person, .. }, _) => Ok(topic::restate(stage, allowed, room, person)),
+        (Action::Restate { person, .. }, _) => topic::restate(stage, allowed, room, person),
         (Action::SetTopic { .. }, _) => Ok(topic::apply(stage, allowed, room)),
         (Action::Rename { .. }, _) => Ok(room_settings::rename(stage, allowed, room, actor)),
         (Action::Archive { .. }, _) => Ok(room_settings::archive(stage, allowed, room, true)),

@@ -3,8 +3,10 @@
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
+use crate::crypto::sealed::Body;
 use crate::model::content::Content;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) -> Done {
     let draft = allowed.replacing(stage.room_mut(at).topic_seq);
@@ -14,8 +16,16 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) ->
     done
 }
 
-/// Repeats the name or topic of the room's first entry, unless it has been replaced meanwhile.
-pub(super) fn restate(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, author: PersonId) -> Done {
+/// Repeats the name or topic of the room's first entry, unless it has been replaced or erased meanwhile.
+pub(super) fn restate(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    at: RoomAt,
+    author: PersonId,
+) -> Result<Done, ReadFailed> {
+    if stage.event(at, 1)?.is_none_or(|row| matches!(row.body, Body::Erased(_))) {
+        return Ok(Done::Already(allowed.committed(0, true)));
+    }
     let is_name = Content::decode(&allowed.command.content.open()).is_ok_and(|content| content.name.is_some());
     let room = stage.room_mut(at);
     let kind = if is_name && room.settings.name_seq.is_none() {
@@ -25,9 +35,9 @@ pub(super) fn restate(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, 
         room.topic_seq = room.head + 1;
         Kind::Topic
     } else {
-        return Done::Already(allowed.committed(0, true));
+        return Ok(Done::Already(allowed.committed(0, true)));
     };
-    add_entry(stage, allowed, kind, at, Draft { person: Some(author), ..allowed.replacing(1) })
+    Ok(add_entry(stage, allowed, kind, at, Draft { person: Some(author), ..allowed.replacing(1) }))
 }
 
 #[cfg(test)]
@@ -36,9 +46,9 @@ mod tests {
     use crate::base::refusal::Refusal;
     use crate::model::content::Content;
     use crate::model::room::{Role, Visibility};
-    use crate::proposal::command::Action;
-    use crate::read::room_view;
-    use crate::testkit::{ANN, BOB, ROOM, World};
+    use crate::proposal::command::{Action, Command};
+    use crate::read::{keeping, labels, room_view};
+    use crate::testkit::{ANN, BOB, ROOM, World, command, named};
 
     fn set(world: &mut World, actor: PersonId, topic: &str) -> Result<u64, Refusal> {
         let content = Content { topic: Some(topic.to_owned()), ..Content::default() };
@@ -76,7 +86,7 @@ mod tests {
         let topic = |text: &str| Content { topic: Some(text.into()), ..Content::default() };
         let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
         world.run_at(4, ANN, create, &Content { name: Some("plans".into()), ..topic("old") }).unwrap();
-        let due = |world: &World| crate::read::keeping::due(&world.rows, ROOM, &[], 0, i64::MAX, 1, |_, _| 1).unwrap();
+        let due = |world: &World| keeping::due(&world.rows, ROOM, &[], 0, i64::MAX, 1, |_, _| 1).unwrap();
         assert!(due(&world).seqs.is_empty() && due(&world).restate.is_none());
         world.run_at(4, ANN, Action::SetTopic { room: ROOM }, &topic("new")).unwrap();
         let (person, name) = due(&world).restate.unwrap();
@@ -86,5 +96,32 @@ mod tests {
         world.run_at(4, crate::PersonId::SYSTEM, expire, &Content { gone, ..Content::default() }).unwrap();
         let view = room_view(&world.rows, ANN, ROOM).unwrap().unwrap();
         assert_eq!((view.name.as_str(), view.topic.as_str()), ("plans", "new"));
+    }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn retention_does_not_repeat_a_name_that_was_erased_meanwhile() {
+        let mut world = World::with_room(Visibility::Public);
+        let gone = Content { gone: Some("1".into()), reason: Some("GDPR 17".into()), ..Content::default() };
+        world.run_at(4, BOB, Action::Erase { room: ROOM, holds: 0, changed: 0 }, &gone).unwrap();
+        let restate = command(90, PersonId::SYSTEM, Action::Restate { room: ROOM, person: ANN }, &named("room"));
+        world.apply(vec![Command { level: 4, ..restate }]);
+        assert_eq!(room_view(&world.rows, ANN, ROOM).unwrap().unwrap().name, labels::placeholder(ROOM));
+    }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn retention_returns_to_topics_that_it_skipped_before_level_4() {
+        let mut world = World::with_room(Visibility::Public);
+        assert_eq!(["old", "new"].map(|topic| set(&mut world, ANN, topic)), [Ok(2), Ok(3)]);
+        assert_eq!(world.say(ANN, "hello"), Ok(4));
+        let expire = Action::Expire { room: ROOM, holds: 0, changed: u64::MAX };
+        let gone = |seq: &str| Content { gone: Some(seq.into()), through: Some("4".into()), ..Content::default() };
+        let due = |world: &World, now_us| keeping::due(&world.rows, ROOM, &[], 0, now_us, 1, |_, _| 1).unwrap();
+        world.run_at(3, PersonId::SYSTEM, expire, &gone("4")).unwrap();
+        world.run_at(4, PersonId::SYSTEM, Action::RaiseLevel { level: 4 }, &Content::default()).unwrap();
+        assert_eq!(due(&world, i64::MAX).seqs, [2]);
+        world.run_at(4, PersonId::SYSTEM, expire, &gone("2")).unwrap();
+        assert_eq!(due(&world, 0).done, 4, "the next scan starts after the new mark");
     }
 }

@@ -93,7 +93,8 @@ fn is_user_content(room: RoomId, row: &EventRow) -> bool {
     }
 }
 
-fn erases_labels<R: Rows>(rows: &R) -> Result<bool, R::Error> {
+/// Whether the shard's feature level allows erasing room names and topics.
+pub fn erases_labels<R: Rows>(rows: &R) -> Result<bool, R::Error> {
     Ok(super::level(rows)? >= Some(GOVERNED_CONTENT))
 }
 
@@ -250,10 +251,11 @@ pub fn due<R: Rows>(
     mut keep_us: impl FnMut(PersonId, i64) -> i64,
 ) -> Result<Due, R::Error> {
     let (holds, mut old, mut left) = (views(rows, room, holds)?, Vec::new(), VISITED);
-    let after = after.max(audit::expired(rows, room)?);
+    let with_labels = erases_labels(rows)?;
+    let after = after.max(audit::expired(rows, room, with_labels)?);
     let mut due = Due { done: after, next_us: i64::MAX, oldest_us: i64::MAX, ..Due::default() };
     let mut kept = false;
-    let state = if erases_labels(rows)? { super::room(rows, room)? } else { None };
+    let state = if with_labels { super::room(rows, room)? } else { None };
     events::visit(rows, room, (after + 1, u64::MAX), false, &mut |seq, row| {
         if row.time_us.saturating_add(shortest_us) > now_us {
             due.next_us = due.next_us.min(row.time_us.saturating_add(shortest_us));

@@ -45,7 +45,11 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
         // The picture may be older than the history, or its message may have expired.
         let Content { text, picture, .. } = item.message();
         let note = automatic(format!("Shown until now. {}", text.unwrap_or_default()));
-        log(node, author, command.request, &Content { picture, ..note }, "").await?;
+        let note = Content { picture, ..note };
+        if !log(node, author, command.request, &note, "").await? {
+            // An earlier use of this request id recorded something else, so this picture is not safe yet.
+            log(node, author, RequestId::from_bytes(node.member.random_bytes()), &note, "").await?;
+        }
     }
     if items.is_empty() {
         return Ok(false);
@@ -106,14 +110,15 @@ fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(Perso
     Ok((may_remove && audit::holds(rows)?.1.iter().any(|hold| hold.has_profile(author))).then_some((author, item)))
 }
 
-/// Has the leader of the author's home shard add a message. A retry of `request` adds it only once.
+/// Has the leader of the author's home shard add a message. A retry of `request` adds it only once. Returns false if
+/// the message is automatic and `request` has been used for a different one.
 async fn log(
     node: &Node,
     author: PersonId,
     request: RequestId,
     content: &Content,
     screened: &str,
-) -> Result<(), Status> {
+) -> Result<bool, Status> {
     let member = &node.member;
     // The id is public, so it must not depend on the user's text.
     let note = content.automatic.as_ref().map_or([0; 2], |_| [1, u8::from(content.picture.is_some())]);
@@ -132,9 +137,8 @@ async fn log(
         };
         let Ok(wire::LogProfileResponse { refusal, note }) = answer else { continue };
         match u16::try_from(refusal).ok().and_then(Refusal::from_number) {
-            None if refusal == 0 => return Ok(()),
-            // A retry can find a newer picture than the one that its first attempt recorded.
-            Some(Refusal::RequestReused) if content.automatic.is_some() => return Ok(()),
+            None if refusal == 0 => return Ok(true),
+            Some(Refusal::RequestReused) if content.automatic.is_some() => return Ok(false),
             Some(refusal) if refusal.is_final() || refusal == Refusal::RequestReused => {
                 return Err(status::from_refusal_with(refusal, &note));
             }

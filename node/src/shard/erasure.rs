@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::content::seqs_text;
-use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH};
+use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
 use hansard_domain::meta::accounts::audit::{Reach, RetentionTarget, holds, retention};
 use hansard_domain::read::QueuePlace;
 use hansard_domain::read::keeping::{self, Due, Erasable};
@@ -61,6 +61,8 @@ struct Progress {
 pub(super) struct Expiry {
     pub(super) rules: Vec<(RetentionTarget, u64)>,
     holds: u64,
+    /// Whether the scans include room names and topics. They start again when this changes.
+    with_labels: bool,
     rooms: HashMap<RoomId, Progress>,
     after: Option<RoomId>,
     /// Where and when (microseconds UTC) the scan of withheld texts resumes.
@@ -184,8 +186,9 @@ impl ShardHandle {
         // Erasure is irreversible, so it runs only on a trusted clock.
         let Some(now_us) = self.trusted_us() else { return };
         let Ok(Some((revision, held))) = self.held().await else { return };
-        if (&rules, revision) != (&expiry.rules, expiry.holds) {
-            *expiry = Expiry { rules, holds: revision, ..Expiry::default() };
+        let Ok(with_labels) = keeping::erases_labels(&self.rows()) else { return };
+        if (&rules, revision, with_labels) != (&expiry.rules, expiry.holds, expiry.with_labels) {
+            *expiry = Expiry { rules, holds: revision, with_labels, ..Expiry::default() };
         }
         let until = Instant::now() + ROUND;
         while Instant::now() < until && expiry.unsaid.1 <= now_us {
@@ -247,11 +250,14 @@ impl ShardHandle {
             if !self.hears_of_holds() {
                 return None;
             }
-            // The progress is recorded so that a later leader does not scan from the start.
-            let through = (done > before.done && self.level() >= EXPIRED_THROUGH).then(|| done.to_string());
+            // The progress is recorded so that a later leader does not scan from the start. The command's level
+            // tells replicas whether the scan included names and topics.
+            let level = self.level();
+            let can_record = level >= EXPIRED_THROUGH && (expiry.with_labels || level < GOVERNED_CONTENT);
+            let through = (done > before.done && can_record).then(|| done.to_string());
             let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };
             let expire = Action::Expire { room, holds: expiry.holds, changed };
-            let expire = self.own(expire, &content, RuleId::RetentionEnds);
+            let expire = Permitted { level, ..self.own(expire, &content, RuleId::RetentionEnds) };
             let Ok(Outcome::Committed { .. }) = self.put_own(expire).await else { return None };
         }
         Some(Progress { done, at: next, wake_us })

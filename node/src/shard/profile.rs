@@ -99,7 +99,7 @@ impl ShardHandle {
             for entry in entries {
                 let number = ENTRY_BASE + entry.header.index;
                 match early.judge(person, entry.header.time_us) {
-                    _ if entry.is_held(&held) => kept.held.push(number),
+                    _ if entry.is_held(&held) || entry.shows_held_picture(rows, &held)? => kept.held.push(number),
                     Least::Over if can_erase => erasures.push(entry.erasure(revision, &ground)),
                     Least::ByTwo => kept.early.push(number),
                     Least::Over | Least::Locked => kept.locked.push(number),

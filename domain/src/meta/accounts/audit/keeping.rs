@@ -44,6 +44,8 @@ pub(crate) mod what {
     pub(crate) const TIME: u8 = 11;
     /// In the shards of rooms, by room: up to which seq nothing is left whose time could end.
     pub(crate) const EXPIRED: u8 = 12;
+    /// Replaces `EXPIRED` at feature level 4, because earlier scans skipped room names and topics.
+    pub(crate) const EXPIRED_WITH_LABELS: u8 = 18;
     /// By room, and by group: for how long it must be kept.
     pub(crate) const LEAST_OF_ROOM: u8 = 13;
     pub(crate) const LEAST_OF_GROUP: u8 = 14;
@@ -62,6 +64,10 @@ pub(crate) fn key(what: u8, id: &[u8; 16]) -> [u8; 17] {
 /// Of the row that says up to where the requests of read marks were forgotten.
 pub(crate) fn marks_key() -> [u8; 17] {
     key(what::MARKS, &[0; 16])
+}
+
+pub(super) fn expired_key(room: RoomId, with_labels: bool) -> [u8; 17] {
+    key(if with_labels { what::EXPIRED_WITH_LABELS } else { what::EXPIRED }, room.as_bytes())
 }
 
 pub(super) fn kept_key(of: RetentionTarget) -> [u8; 17] {
@@ -100,8 +106,8 @@ pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
 }
 
 /// Nothing up to that seq of a room is left whose time could end: so nobody looks there again.
-pub(crate) fn put_expired(stage: &mut Stage<'_>, room: RoomId, seq: u64) {
-    stage.put(Table::Keeping, &key(what::EXPIRED, room.as_bytes()), Some(encode(&seq)));
+pub(crate) fn put_expired(stage: &mut Stage<'_>, room: RoomId, seq: u64, with_labels: bool) {
+    stage.put(Table::Keeping, &expired_key(room, with_labels), Some(encode(&seq)));
 }
 
 pub(super) fn reasoned(reason: &str) -> Result<(), Refusal> {

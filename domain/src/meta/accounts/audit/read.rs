@@ -316,8 +316,8 @@ pub(crate) fn erasures<R: Rows>(rows: &R) -> Result<Option<Bytes>, R::Error> {
 }
 
 /// Up to which seq of a room nothing is left whose time could end.
-pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId) -> Result<u64, R::Error> {
-    let row = rows.get(Table::Keeping, &keeping::key(what::EXPIRED, room.as_bytes()))?;
+pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId, with_labels: bool) -> Result<u64, R::Error> {
+    let row = rows.get(Table::Keeping, &keeping::expired_key(room, with_labels))?;
     Ok(row.map_or(0, |row| expect_intact(decode(&row), Table::Keeping)))
 }
 

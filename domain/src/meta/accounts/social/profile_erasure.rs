@@ -89,10 +89,18 @@ impl ProfileEntry {
 
     /// Whether one of these legal holds covers it.
     pub fn is_held(&self, holds: &[Reach]) -> bool {
-        let Header { actor, time_us, .. } = self.header;
-        holds.iter().any(|hold| {
-            hold.has_profile(actor) && hold.has_time(time_us) && self.texts.iter().any(|text| hold.has_word(text))
-        })
+        holds.iter().any(|hold| hold.has_time(self.header.time_us) && self.matches(hold))
+    }
+
+    /// Whether it published a picture that is still shown and under a hold. The time of the upload does not matter.
+    pub fn shows_held_picture<R: Rows>(&self, rows: &R, holds: &[Reach]) -> Result<bool, R::Error> {
+        let published = self.published(&|table, key| rows.get(table, key))?;
+        let is_picture = matches!(published, Some(Published::Avatar(_) | Published::Emoji(_)));
+        Ok(is_picture && holds.iter().any(|hold| self.matches(hold)))
+    }
+
+    fn matches(&self, hold: &Reach) -> bool {
+        hold.has_profile(self.header.actor) && self.texts.iter().any(|text| hold.has_word(text))
     }
 
     /// Whether other users can still read its content. Such an entry does not expire.
@@ -122,16 +130,18 @@ impl ProfileEntry {
             | AccountAction::MakeAccount { person, attributes: written, .. } => {
                 let person = people::joined(&account, *person)?;
                 let account = account(person)?;
-                let changes = removal(&account.attributes, written);
+                let has_origin = self.header.kind == Kind::AccountChanged && self.header.level >= GOVERNED_CONTENT;
+                let changes = removal(&account.attributes, written, has_origin);
                 (!changes.is_empty()).then_some(Published::Account(person, account, changes))
             }
             AccountAction::Social(SocialAction::SetFace { person, picture }) => {
                 (account(*person)?.attributes.get(Attribute::Face) == picture.digest.0)
                     .then_some(Published::Avatar(*person))
             }
-            AccountAction::Social(SocialAction::AddEmoji { name, .. }) => {
+            AccountAction::Social(SocialAction::AddEmoji { name, picture }) => {
                 let row = get(Table::Emoji, &name_key(name))?.map(|row| expect_intact(decode(&row), Table::Emoji));
-                row.filter(|emoji: &CustomEmoji| emoji.creator == self.header.actor).map(Published::Emoji)
+                row.filter(|emoji: &CustomEmoji| emoji.creator == self.header.actor && emoji.digest == picture.digest)
+                    .map(Published::Emoji)
             }
             AccountAction::Social(
                 SocialAction::CreateGroup { group, name, .. } | SocialAction::RenameGroup { group, name },
@@ -203,11 +213,16 @@ impl Published {
 }
 
 /// The changes that remove `written` from an account. A chosen name gives way to the assigned one.
-fn removal(account: &Attributes, written: &Attributes) -> Attributes {
+/// `has_origin` is true if the change recorded that its name was chosen, so that an equal assigned name is not a copy.
+fn removal(account: &Attributes, written: &Attributes, has_origin: bool) -> Attributes {
     let name = written.text(Attribute::Name);
     let has_name = |attribute| !name.is_empty() && account.text(attribute) == name;
     let mut changes = Attributes::default();
-    if has_name(Attribute::Name) {
+    if has_origin {
+        if has_name(Attribute::Name) && account.has(Attribute::NameChosen) {
+            changes = name_origin(account, false).with(Attribute::Name, account.assigned_name());
+        }
+    } else if has_name(Attribute::Name) {
         let assigned = if has_name(Attribute::AssignedName) { "" } else { account.text(Attribute::AssignedName) };
         changes = name_origin(account, false).with(Attribute::Name, assigned);
     } else if has_name(Attribute::AssignedName) {

@@ -5,6 +5,7 @@ use crate::base::ids::{GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::level::{GOVERNED_CONTENT, SOCIAL};
 use crate::lookup::leaf::leaf;
+use crate::meta::accounts::audit::Reach;
 use crate::meta::accounts::tests::{ANN, World};
 use crate::meta::accounts::{AccountAction, Attribute, Attributes};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome};
@@ -56,6 +57,31 @@ fn an_erased_value_of_either_level_is_in_no_row() {
             assert_eq!((has_secret(&world), hash(&world)), (false, before), "{action:?}");
         }
     }
+}
+
+#[test]
+fn the_assigned_name_survives_erasure_even_if_the_user_typed_it() {
+    for names in [[SECRET, "ann Müller"], ["ann Müller", SECRET]] {
+        let mut world = World::with_operator();
+        for entry in names.map(|name| write(&mut world, GOVERNED_CONTENT, set(Attribute::Name, name))) {
+            assert_eq!(erase(&mut world, &entry, 0, "GDPR 17"), Ok(()));
+        }
+        assert_eq!((has_secret(&world), world.account(ANN).attributes.text(Attribute::Name)), (false, "ann Müller"));
+    }
+}
+
+// Promise holds-keep.
+#[test]
+fn a_hold_keeps_the_current_picture_even_if_it_is_older_than_the_hold() {
+    let mut world = World::with_operator();
+    let add = |data: &'static str| SocialAction::AddEmoji { name: "deal".into(), picture: Picture::new(data.into()) };
+    let [old, _, current] = [add("old"), SocialAction::RemoveEmoji { name: "deal".into() }, add(SECRET)]
+        .map(|action| write(&mut world, SOCIAL, AccountAction::Social(action)));
+    let (people, from_us) = (Some(vec![ANN]), current.header.time_us + 1);
+    let holds = [Reach { people, rooms: Vec::new(), from_us, until_us: i64::MAX, words: Vec::new() }];
+    assert_eq!([&old, &current].map(|entry| entry.shows_held_picture(&world.rows, &holds).unwrap()), [false, true]);
+    assert_eq!(erase(&mut world, &old, 0, "GDPR 17"), Ok(()));
+    assert!(has_secret(&world), "the newer picture of the same name remains");
 }
 
 #[test]
