@@ -9,6 +9,7 @@ use std::{
 use hansard_patience::within;
 use serde_json::{Value, json};
 
+use crate::caller::Caller;
 use crate::harness::{Cluster, Conn, Over, Person, Router, hansard, request_id, shared};
 
 const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
@@ -216,6 +217,46 @@ fn retrying_a_rejected_revocation_fails() {
         assert_eq!(revoke(request).1["reason"], "ACT_ENDED");
     }
     assert_eq!(revoke(&effective).0, 200);
+}
+
+// Promise two-person-rule.
+#[test]
+fn redirecting_an_account_with_rooms_needs_approval_before_its_first_sign_in() {
+    let (cluster, mark) = (shared(), request_id());
+    // The directory has its own bot, so that the approval does not affect other tests.
+    let bot = Caller::bot(cluster, "alice");
+    let token = cluster.run("alice", 0, &["token", "create", "directory", "--for", &bot.id, "--scope", "provision"]);
+    let scim = |method: &str, path: &str, body: Value| {
+        http(cluster, method, &format!("/scim/v2/Users{path}"), token.trim(), &body)
+    };
+    let [member, recipient] = ["member", "recipient"].map(|name| {
+        let name = format!("{name}-{mark}");
+        scim("POST", "", json!({"userName": name, "externalId": name})).1["id"].as_str().unwrap().to_owned()
+    });
+    let patch = |id: &str, value: Value| {
+        scim("PATCH", &format!("/{id}"), json!({"Operations": [{"op": "replace", "value": value}]}))
+    };
+    let writer = Caller::new(cluster, &format!("writer-{mark}"));
+    let room = writer.room(&format!("plans-{mark}"), "PRIVATE", &[]);
+    writer.ok("RoomService/InviteMember", json!({"room": room, "person": member}));
+    writer.ok("RoomService/OpenDirectRoom", json!({"person": recipient}));
+
+    let other = format!("other-{mark}");
+    for id in [&member, &recipient] {
+        assert_eq!(patch(id, json!({"externalId": other})).0, 503);
+    }
+    let (status, deactivated) = patch(&recipient, json!({"externalId": other, "active": false}));
+    assert_eq!((status, &deactivated["externalId"]), (200, &json!(format!("recipient-{mark}"))));
+    assert_eq!(patch(&recipient, json!({"externalId": other, "active": true})).0, 503);
+
+    let approver = Caller::operator(cluster, &format!("approver-{mark}"));
+    let open = approver.ok("AccountService/ListActs", json!({"onlyOpen": true}));
+    let pending = open["acts"].as_array().unwrap().iter().find(|act| act["what"]["changeSignIns"] == bot.id).unwrap();
+    approver.ok("AccountService/ConfirmAct", json!({"id": pending["id"]}));
+    assert_eq!(patch(&member, json!({"externalId": other})).0, 200);
+    assert_eq!(Caller::new(cluster, &other).id, member);
+    let events = approver.ok("AuditService/ListDeeds", json!({})).to_string();
+    assert!(events.contains(&format!("{member} signs in as {other}")), "{events}");
 }
 
 // Promise sign-in-is-safe: The first operator comes by a link that only a node's machine makes.

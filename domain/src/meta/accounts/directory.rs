@@ -11,7 +11,7 @@ use super::{Checked, Cx, acts, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::level::SECOND_PEOPLE;
+use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
 use crate::rules::rule_id::RuleId;
@@ -67,6 +67,10 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
         return Ok(Err(Refusal::IsOperator));
     }
     if known.attributes.has(Attribute::Awaited) {
+        // The router has required an approval if the user already has rooms.
+        if cx.level >= GOVERNED_CONTENT {
+            audit::note(cx, Kind::SubjectLinked);
+        }
         cx.stage.put(Table::Subject, known.attributes.get(Attribute::Awaited), None);
         amend(cx, person, known, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
         return Ok(Ok(()));

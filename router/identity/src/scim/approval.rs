@@ -1,13 +1,19 @@
 //! Changes that a directory's token may not make alone. They are put to a second operator, and the directory is told to
 //! try again.
 
-use hansard_domain::meta::accounts::{AccountAction, Attributes, Deed};
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, Deed};
 use hansard_domain::{PersonId, Refusal};
+use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
+use hansard_proto::convert::bytes;
+use hansard_proto::methods::Unary;
 use hansard_proto::rpc::Status;
-use hansard_proto::status;
+use hansard_proto::{any, status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::wrong_answer;
 use tonic::Code;
 
 use super::Scim;
+use crate::accounts::Holder;
 
 impl Scim<'_> {
     /// Changes an account. `revision`: the one that was read; 0 for any.
@@ -31,8 +37,51 @@ impl Scim<'_> {
         if !status::has_reason(&refused, Refusal::SecondPerson.reason()) {
             return refused;
         }
-        let what = "the sign-in name of a user who has already signed in cannot be changed";
+        let what = "the sign-in name of a user who has signed in or may have messages cannot be changed";
         self.ask_operators(Deed::ChangeSignIns(self.who.person), what).await
+    }
+
+    /// Refuses an unapproved new identity for a user who has rooms but has never signed in. `meta` checks all other
+    /// users itself, but cannot see room memberships.
+    pub(super) async fn check_new_identity(&self, person: PersonId) -> Result<(), Status> {
+        let user = self.holder(person).await?;
+        if !user.account.attributes.has(Attribute::Awaited) {
+            return Ok(());
+        }
+        let directory = self.holder(self.who.person).await?.account.attributes;
+        let now_us = self.identity.clock.now_us();
+        let is_approved = directory.number(Attribute::SignInsOpenUntil).is_some_and(|until_us| now_us < until_us);
+        if !is_approved && self.may_have_rooms(&user).await {
+            return Err(status::from_refusal(Refusal::SecondPerson));
+        }
+        Ok(())
+    }
+
+    async fn holder(&self, person: PersonId) -> Result<Holder, Status> {
+        let call = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(person)], only_open: false });
+        match self.identity.upstream.call(Some(&self.who), Target::Meta, call).await? {
+            Outcome::People(page) if page.people.len() == 1 => Holder::read(&page.people[0]),
+            _ => Err(wrong_answer().into_status()),
+        }
+    }
+
+    /// Returns false only if every shard confirms that the user has no room or direct message there.
+    async fn may_have_rooms(&self, user: &Holder) -> bool {
+        let who = user.principal();
+        let list = v1::ListRoomsRequest { page_size: 1, ..Default::default() };
+        for shard in 0..self.identity.directory.shards() {
+            let read = wire::Read {
+                method: v1::ListRoomsRequest::PATH.to_owned(),
+                request: any::pack(&list).value.into(),
+                request_id: self.identity.entropy.id().to_vec().into(),
+            };
+            let answer = self.identity.upstream.call(Some(&who), Target::Ordinal(shard), Call::Read(read)).await;
+            // A complete list without rooms is encoded as zero bytes.
+            if !matches!(answer, Ok(Outcome::Response(page)) if page.is_empty()) {
+                return true;
+            }
+        }
+        false
     }
 
     async fn ask_operators(&self, deed: Deed, what: &str) -> Status {

@@ -51,7 +51,11 @@ impl Scim<'_> {
     async fn link(&self, person: PersonId, id: &str, is_new: bool, inactive: bool) -> Result<bool, Refused> {
         let (issuer, subject) = (self.identity.auth.issuer().to_owned(), id.to_owned());
         let link = AccountAction::LinkSubject { person, issuer, subject };
-        let Err(refused) = self.change(self.draw(), &link).await else { return Ok(true) };
+        let linked = async {
+            self.check_new_identity(person).await?;
+            self.change(self.draw(), &link).await
+        };
+        let Err(refused) = linked.await else { return Ok(true) };
         if !is_new {
             // The id is unchanged and the request is about something else, so it must not fail.
             tracing::warn!(
