@@ -108,7 +108,7 @@ class Cluster(Dev):
         address, headers = self._access(who)
         return self.http("GET", address, f"/v1/files/{room}/{seq}/1", None, headers)[2]
 
-    def send_frame(self, who: str, **send: str) -> None:
+    def send_frame(self, who: str, **send: Any) -> None:
         """Sends a message in a WebSocket session."""
         host, port = self.address.rsplit(":", 1)
         with socket.create_connection((host, int(port)), PATIENCE) as connection, connection.makefile("rb") as stream:

@@ -14,6 +14,8 @@ from cluster import MEETING_HOST, Cluster, Json, Refused, wait
 
 # A user whom no rule separates from any author, and who also approves contacts.
 COLLEAGUE = "colleague"
+# A user on the other side of the information barrier, who approves contacts too.
+TRADER = "trader"
 
 
 def unique(prefix: str = "") -> str:
@@ -79,7 +81,7 @@ class Sample:
                 "GetPictures": {"people": people, "emoji": [self.emoji] if self.emoji else []},
                 "ListEmoji": {"pageSize": 1000},
                 "ListCustomGroups": {"pageSize": 1000},
-                "ListContacts": {"all": who == COLLEAGUE},
+                "ListContacts": {"all": who in (COLLEAGUE, TRADER)},
             }
         if self.file_seq and self.has_trace_in(self.cluster.download(who, self.room, self.file_seq)):
             return True

@@ -19,9 +19,10 @@ from typing import Any
 
 import fields
 from cluster import FORMATS, GUEST, PATIENCE, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
-from drivers import COLLEAGUE, DRIVERS, Medium, Sample
+from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample
+from identifiers import AccountNames, check_mentions
 
-OFFICER, APPROVER, AUDITOR, TRADER = "alice", "approver", "auditor", "trader"
+OFFICER, APPROVER, AUDITOR = "alice", "approver", "auditor"
 LOOK = {"case": "matrix", "reason": "test"}
 ALL_FORMATS = "--format=eml,html,rsmf"
 
@@ -50,7 +51,7 @@ ERASURES = ("erasure", "erasure after replacement")
 
 POLICY = """
 outside_talks_to = ["sales", "nofiles", "staff"]
-approval = { by = ["staff"], days = 1 }
+approval = { by = ["staff", "trading"], days = 1 }
 wall = [{ name = "Barrier", between = ["research"], and = ["trading"] }]
 files = [{ name = "No files", from = ["nofiles"] }, { name = "No files to guests", from = ["sales"], to = ["outside"] }]
 content = [
@@ -132,6 +133,8 @@ class Matrix:
         token = cluster.command("token", "issue", "--subject", APPROVER, "--role=operator", "--data", cluster.data)
         cluster.keep(APPROVER, token)
         segments = {team: self.ids(team) for team in ("research", "sales", "nofiles")}
+        self.account_names = AccountNames(cluster, OFFICER)
+        segments["research"].append(self.account_names.invited)
         segments["trading"] = [cluster.id(TRADER)]
         segments["staff"] = [cluster.id(COLLEAGUE), cluster.id("bob"), *self.ids("staff")]
         guest = cluster.id(GUEST)
@@ -287,6 +290,13 @@ class Matrix:
         self.blocked("file rule", "nofiles", "", "FILE_BARRED")
         self.blocked("scanning", "staff", VIRUS)
 
+    def identifiers(self) -> None:
+        check_mentions(self.cluster)
+        self.account_names.check_barrier()
+        for name, user in self.account_names.authors.items():
+            hits = str(self.search(name).get("hits"))
+            assert name in hits and user in hits, f"{name} is not in the profile history of {user}: {hits}"
+
     def retention(self) -> None:
         """Runs last, because the rule applies to everything."""
         self.expect_searchable("retention")
@@ -307,7 +317,7 @@ class Matrix:
 
     def run(self) -> None:
         steps = self.set_up, self.write_records, self.subject_access, self.records, self.erasure, self.policy
-        for step in (*steps, self.retention):
+        for step in (*steps, self.identifiers, self.retention):
             start = time.monotonic()
             step()
             print(f"{step.__name__}: {time.monotonic() - start:.1f} s", flush=True)

@@ -325,6 +325,25 @@ impl Content {
         ids(self.mentions.as_deref()).filter_map(|id| id.parse().ok())
     }
 
+    /// The ids of the users and groups that it mentions.
+    pub fn mentioned_ids(&self) -> impl Iterator<Item = &str> {
+        ids(self.mentions.as_deref()).chain(ids(self.groups.as_deref()))
+    }
+
+    /// The same content, mentioning only the users and groups that `keep` accepts.
+    pub fn retain_mentions<E>(mut self, keep: impl Fn(&str) -> Result<bool, E>) -> Result<Self, E> {
+        for value in [&mut self.mentions, &mut self.groups] {
+            let mut kept = String::new();
+            for id in ids(value.as_deref()) {
+                if keep(id)? {
+                    kept.push_str(id);
+                }
+            }
+            *value = (!kept.is_empty()).then_some(kept);
+        }
+        Ok(self)
+    }
+
     /// The text of canonical bytes, in place; none if they say none.
     pub fn text_in(bytes: &[u8]) -> Option<&str> {
         // It has the lowest number.

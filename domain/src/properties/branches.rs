@@ -209,3 +209,16 @@ fn the_formats_of_branches() {
     lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| ours.iter().any(|table| name.starts_with(table))));
     golden("level3_branches.hex", &lines);
 }
+
+#[test]
+fn a_branch_follows_the_erasure_of_the_name_that_it_copied() {
+    let mut home = Offices::new().home;
+    for (seq, name) in [(3, "secret"), (4, "other")] {
+        assert_eq!(home.run_at(4, ANN, Action::Rename { room: ROOM }, &named(name)), Ok(seq));
+    }
+    let Ok(applied) = home.shard.erase_for_tests(&home.rows, ROOM, 3);
+    home.rows.commit(&applied.changes);
+    let erased = [2, 3, 4].map(|head| read::labels::is_name_erased(&home.rows, ROOM, head));
+    assert_eq!(erased, [Ok(false), Ok(true), Ok(false)]);
+    assert_eq!(branches::name_parts("deal (new) (denver)"), Some(("deal (new)", "denver")));
+}

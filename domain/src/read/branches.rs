@@ -110,6 +110,11 @@ fn branch_name(origin: &str, office: &str) -> String {
     format!("{} ({office})", cut(origin, MAX_NAME_BYTES - office.len() - " ()".len()))
 }
 
+/// Splits a branch's name into the copy of its origin's name and its office.
+pub fn name_parts(name: &str) -> Option<(&str, &str)> {
+    name.strip_suffix(')')?.rsplit_once(" (")
+}
+
 fn cut(text: &str, most: usize) -> &str {
     let end = (0..=most.min(text.len())).rfind(|at| text.is_char_boundary(*at));
     &text[..end.unwrap_or(0)]

@@ -48,6 +48,15 @@ pub fn unseen_authors<R: Rows>(
     Ok([unseen(room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1))?, unseen(room.topic_seq)?])
 }
 
+/// Whether the name that a room had at `head` has been erased or has expired.
+pub fn is_name_erased<R: Rows>(rows: &R, id: RoomId, head: u64) -> Result<bool, R::Error> {
+    let mut seq = super::room(rows, id)?.and_then(|room| room.settings.name_seq).unwrap_or(1);
+    while seq > head.max(1) {
+        seq = event(rows, id, seq)?.and_then(|row| row.target).filter(|before| *before < seq).unwrap_or(1);
+    }
+    Ok(event(rows, id, seq)?.is_some_and(|row| matches!(row.body, Body::Erased(_))))
+}
+
 /// The part of a label's entry that the room still shows.
 pub(super) fn in_use(room: &Room, seq: u64, row: &EventRow) -> Content {
     let Content { name, topic, .. } = content(row);

@@ -2,6 +2,7 @@
 
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Sealed;
 use crate::dedup::requests;
 use crate::model::content::Content;
 use crate::proposal::command::{Action, Command};
@@ -44,6 +45,26 @@ pub fn started_call<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outco
     Ok((is_same && row.action == command.action.number()).then_some(row.outcome))
 }
 
+/// The first outcome of a request, whose first attempt may have been stored without the mentions that were unknown then.
+pub fn outcome<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
+    let Some(row) = requests::find(rows, &requests::owner(command), command.request)? else { return Ok(None) };
+    let event = |seq| command.action.room().map_or(Ok(None), |room| super::event(rows, room, seq));
+    let mut retry = command.clone();
+    if let (Outcome::Committed { seq, .. }, Some(room)) = (row.outcome, command.action.room())
+        && let Ok(content) = Content::decode(&command.content.open())
+        && content.mentions_somebody()
+        && let Some(first) = event(seq)?.as_ref().map(super::labels::content)
+    {
+        // The mention of a member is never dropped, so a request that adds one is not a retry.
+        let was_kept = |id: &str| -> Result<bool, R::Error> {
+            let member = id.parse::<PersonId>().ok().map(|person| super::member(rows, room, person)).transpose()?;
+            Ok(member.flatten().is_some_and(|member| member.since < seq) || first.mentioned_ids().any(|it| it == id))
+        };
+        retry.content = Sealed::clear(content.retain_mentions(was_kept)?.encode());
+    }
+    row.settle(&retry, event).map(Some)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -77,5 +98,20 @@ mod tests {
         world.apply(vec![start("https://meet.example/abc")]);
         assert!(matches!(started_call(&world.rows, &start("abc")), Ok(Some(Outcome::Committed { seq: 2, .. }))));
         assert_eq!(started_call(&world.rows, &start("other")), Ok(None));
+    }
+
+    // Promise retries-are-safe.
+    #[test]
+    fn a_retry_may_repeat_mentions_that_were_dropped() {
+        let mut world = World::with_room(Visibility::Private);
+        let send = |text: &str, mention: Option<PersonId>| {
+            let content = Content { mentions: mention.map(|id| id.to_string()), ..Content::text(text) };
+            Command { level: 4, ..command(90, ANN, Action::SendMessage { room: ROOM }, &content) }
+        };
+        world.apply(vec![send("hi", None)]);
+        assert!(matches!(outcome(&world.rows, &send("hi", Some(BOB))), Ok(Some(Outcome::Committed { seq: 2, .. }))));
+        for other in [send("other", Some(BOB)), send("hi", Some(ANN))] {
+            assert_eq!(outcome(&world.rows, &other), Ok(Some(Outcome::Refused(Refusal::RequestReused))));
+        }
     }
 }

@@ -7,11 +7,13 @@ use hansard_domain::{
     limits::MAX_PAGE,
     meta::MetaView,
     read::branches::{OriginView, Seat, origin_view},
+    read::labels,
 };
 use hansard_proto::{
     cluster::v1::{self as wire},
     convert::bytes,
 };
+use hansard_storage::ShardRows;
 use tonic::{Code, Status};
 
 use crate::member::{
@@ -29,6 +31,8 @@ pub(crate) struct OriginAnswer {
     pub(crate) origin: OriginView,
     /// The replica can't reach its leader, so that this is how the origin stood before.
     pub(crate) is_out_of_reach: bool,
+    /// Whether the name that the branch copied has been erased.
+    pub(crate) is_name_erased: bool,
 }
 
 /// Why no replica told.
@@ -41,14 +45,15 @@ pub(crate) enum OriginError {
 }
 
 /// Reads a room, and which of at most [`MAX_PAGE`] people are in it, at the nearest replica that answers.
+/// `branched_seq` is the room's newest seq when a branch copied its name, or 0 to get the name for a new branch.
 pub(crate) async fn read(
     member: &ClusterMember,
     view: &MetaView,
-    room: RoomId,
+    (room, branched_seq): (RoomId, u64),
     people: &[PersonId],
 ) -> Result<OriginAnswer, OriginError> {
     let (cluster, people) = (member.binding.to_wire(), people.iter().copied().map(bytes).collect());
-    let request = &wire::ReadOriginRequest { cluster, room: bytes(room), people };
+    let request = &wire::ReadOriginRequest { cluster, room: bytes(room), people, branched_seq };
     let mut untold = OriginError::OutOfReach;
     for node in nearest_first(member, view.shard_of(room).into_iter().flat_map(|place| place.replicas())) {
         let answer = match node == member.local.id {
@@ -106,7 +111,15 @@ pub(crate) async fn read_here(
     } else if leader_contact::as_of_us(member, &view, &replica).is_none() {
         return Err(Status::failed_precondition("this node's replica of the room is older than the lease"));
     }
-    let origin = replica.read_applied(move |rows| origin_view(rows, room, &people)).await.map_err(|_| elsewhere())?;
+    let (rules, branched_seq) = (member.host.rules().clone(), asked.branched_seq);
+    let look = move |rows: &ShardRows| {
+        let mut origin = origin_view(rows, room, &people)?;
+        if branched_seq == 0 && rules.is_name_barred(rows, room)? {
+            origin.name = labels::placeholder(room);
+        }
+        Ok((origin, branched_seq > 0 && labels::is_name_erased(rows, room, branched_seq)?))
+    };
+    let (origin, name_erased) = replica.read_applied(look).await.map_err(|_| elsewhere())?;
     let seat = |seat: &Seat| wire::OriginSeat {
         person: bytes(seat.person),
         role: seat.role.number().into(),
@@ -118,6 +131,7 @@ pub(crate) async fn read_here(
         bars: origin.bars.map_or(0, |refusal| refusal.number().into()),
         seats: origin.seats.iter().map(seat).collect(),
         name: origin.name,
+        name_erased,
     })
 }
 
@@ -130,7 +144,8 @@ pub(crate) async fn link_here(
     let branch = RoomId::from_slice(&asked.branch).map_err(invalid)?;
     let shard = member.view().and_then(|view| member.host.get(view.shard_of(room)?.shard)).ok_or_else(elsewhere)?;
     match shard.link_branch(room, branch, asked.name.clone()).await {
-        Ok(Outcome::Committed { .. }) => Ok(wire::LinkBranchResponse {}),
+        // An earlier attempt may have linked the branch under another name.
+        Ok(Outcome::Committed { .. } | Outcome::Refused(Refusal::RequestReused)) => Ok(wire::LinkBranchResponse {}),
         Ok(Outcome::Refused(refusal)) if refusal.is_final() => Ok(wire::LinkBranchResponse {}),
         Ok(Outcome::Refused(_)) | Err(_) => Err(elsewhere()),
     }
@@ -148,7 +163,7 @@ fn told(answer: wire::ReadOriginResponse) -> Option<OriginAnswer> {
     };
     let seats = answer.seats.iter().map(seat).collect::<Option<_>>()?;
     let origin = OriginView { name: answer.name, head: answer.head_seq, bars, seats };
-    Some(OriginAnswer { origin, is_out_of_reach: answer.out_of_reach })
+    Some(OriginAnswer { origin, is_out_of_reach: answer.out_of_reach, is_name_erased: answer.name_erased })
 }
 
 fn invalid(why: impl ToString) -> Status {

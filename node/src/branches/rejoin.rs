@@ -62,18 +62,21 @@ async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, ro
     let (state, members, name) = shard.read_applied(look).await.ok()?;
     let (origin, closed) = state.and_then(|state| Some((state.origin?, state.closed)))?;
     let members = if closed { &[][..] } else { &members[..] };
-    if origin.rejoined && members.is_empty() {
+    let copied_name = branches::name_parts(&name).map(|(copy, _)| copy.to_owned());
+    if origin.rejoined && members.is_empty() && copied_name.is_none() {
         return Some(());
     }
-    let mut has_ended = false;
+    let (mut has_ended, mut is_name_erased) = (false, false);
     for members in members.chunks(MAX_PAGE).chain(members.is_empty().then_some(members)) {
         let people: Vec<_> = members.iter().map(|member| member.person).collect();
-        let told = origins::read(member, view, origin.room, &people).await.ok();
+        let told = origins::read(member, view, (origin.room, origin.since), &people).await.ok();
         let told = told.filter(|told| !told.is_out_of_reach)?;
         for action in told.origin.differences(room, members) {
             shard.follow_origin(action).await.ok()?;
         }
         has_ended = told.origin.has_ended();
+        // Retention repeats a name that is still in use before its first entry expires.
+        is_name_erased = told.is_name_erased && copied_name.as_ref().is_some_and(|copy| *copy != told.origin.name);
     }
     if !origin.rejoined {
         (has_ended || origins::link(member, view, origin.room, room, name).await).then_some(())?;
@@ -82,6 +85,9 @@ async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, ro
     }
     if has_ended && !closed {
         shard.follow_origin(Action::Close { room }).await.ok()?;
+    }
+    if is_name_erased {
+        shard.erase_branch_name(room).await.ok()?;
     }
     Some(())
 }

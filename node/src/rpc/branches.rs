@@ -51,8 +51,8 @@ pub(super) async fn enter(
         _ => {}
     }
     let office = office.unwrap_or_default();
-    let OriginAnswer { origin: mut told, is_out_of_reach } =
-        match origins::read(&node.member, view, origin, &[person]).await {
+    let OriginAnswer { origin: mut told, is_out_of_reach, .. } =
+        match origins::read(&node.member, view, (origin, 0), &[person]).await {
             Ok(told) => told,
             Err(OriginError::OutOfReach) => return refuse(Refusal::OutOfReach).await,
             Err(OriginError::NotNow) => return Err(reply::not_leader(None)),

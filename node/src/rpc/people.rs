@@ -25,7 +25,7 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::{
     calls::{Principal, limit},
-    reply,
+    profile, reply,
     visibility::Visibility,
 };
 use crate::{error::invalid, meta, shard::MetaShard, state::Node};
@@ -47,7 +47,6 @@ pub(super) async fn resolve(
         let sees = replica.read_applied(move |_| sight.sees(person)).await.map_err(reply::reading)?;
         return if sees { Ok(found) } else { Err(status::from_refusal(Refusal::PersonUnknown)) };
     }
-    let by = by.map(|by| by.person);
     let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
     let (asked, former) = (wanted.clone(), wanted.former_subject.clone());
     let look = move |rows: &ShardRows| {
@@ -85,8 +84,13 @@ pub(super) async fn resolve(
     let person = births.person(&wanted.site, PersonId::from_bytes(node.member.random_bytes()));
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
     let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
-    let actor = by.filter(|_| bounded).unwrap_or(PersonId::SYSTEM);
+    let actor = by.filter(|_| bounded).map_or(PersonId::SYSTEM, |by| by.person);
     let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.random_bytes()), action);
+    if by.is_some_and(|by| !by.operator && !by.provision) {
+        // Only the leader records the subject, so that attempts in an isolated office do not fill the history.
+        replica.read(|_| Ok(())).await.map_err(reply::reading)?;
+        Box::pin(profile::record(node, &command)).await?;
+    }
     let outcome = replica.propose(command).await.map_err(reply::proposing)?;
     match outcome {
         MetaOutcome::Enrolled { person, epoch, not_before_s, .. } => Ok(wire::PersonView {

@@ -4,35 +4,35 @@ use std::sync::Arc;
 
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::meta::accounts::social::{ProfileItem, is_answered, profile_items, replaced_picture};
-use hansard_domain::meta::accounts::{AccountAction, Attribute, audit};
+use hansard_domain::meta::accounts::{AccountAction, Attribute, audit, credential};
 use hansard_domain::meta::book::{ContentAction, Segments, Zone};
 use hansard_domain::meta::{MetaAction, MetaCommand};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{people::read_meta, refusals, visibility::picture_rules};
+use super::{refusals, reply, visibility::picture_rules};
 use crate::member::shard_calls::{ask, elsewhere, nearest_first};
+use crate::meta;
 use crate::shard::{ProposeError, Rules};
 use crate::state::Node;
 
 /// Checks and records what a command publishes. Returns whether it added to the actor's history.
 pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bool, Status> {
     let items = profile_items(command.actor, &command.action);
-    let is_concerned = matches!(
-        command.action,
-        MetaAction::Account(AccountAction::Social(_) | AccountAction::AcceptInvitation { .. })
-    );
-    if items.is_empty() && !is_concerned {
+    if items.is_empty() && !matches!(command.action, MetaAction::Account(AccountAction::Social(_))) {
         return Ok(false);
     }
     let (rules, checked) = (node.member.host.rules().clone(), command.clone());
     let check = move |rows: &ShardRows| match is_answered(rows, checked.actor, checked.request)? {
         true => Ok(None),
+        false if ignores_names(rows, &checked.action)? => Ok(None),
         false => Ok(Some((objection(&rules, &checked)?, held_picture(rows, &checked)?))),
     };
     // A retry gets its first outcome, whatever the policy says now.
-    let Some((objection, held)) = read_meta(node, check).await? else { return Ok(false) };
+    let Some((objection, held)) = meta::read(&node.member, check).await.map_err(reply::reading)? else {
+        return Ok(false);
+    };
     if let Some((refusal, note)) = objection {
         refusals::note(node, command.actor, refusal).await;
         return Err(status::from_refusal_with(refusal, &note));
@@ -70,6 +70,12 @@ pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: Re
     }
 }
 
+/// Whether an action accepts an invitation that creates no account, because it is unknown or resets a password.
+fn ignores_names(rows: &ShardRows, action: &MetaAction) -> Result<bool, StoreError> {
+    let MetaAction::Account(AccountAction::AcceptInvitation { invitation, .. }) = action else { return Ok(false) };
+    Ok(credential(rows, *invitation)?.is_none_or(|found| found.attributes.has(Attribute::Guest)))
+}
+
 fn automatic(text: String) -> Content {
     Content { automatic: Some(String::new()), ..Content::text(text) }
 }
@@ -78,7 +84,8 @@ fn screened(items: &[ProfileItem]) -> String {
     items.iter().map(ProfileItem::screened).collect::<Vec<_>>().join("\n")
 }
 
-/// Applies file rules, and content rules where no history does: before its feature level, and before the account exists.
+/// Applies file rules, and content rules where a history cannot: before its feature level, and for an author
+/// whose account, and so whose zone, does not exist yet.
 fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, String)>, StoreError> {
     let Some(book) = rules.book() else { return Ok(None) };
     let (text, writer) = if let MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) =

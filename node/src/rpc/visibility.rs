@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use hansard_domain::{
-    PersonId,
+    Meeting, PersonId,
     meta::{
         PersonView,
         accounts::{
-            Account, Attribute, Attributes,
+            Account, Attribute, Attributes, OWN_ISSUER,
             social::{Picture, ProfileField},
         },
         book::{Book, FileRule, Segments, Zone},
@@ -51,6 +51,12 @@ impl Visibility {
         }
     }
 
+    /// Whether an information barrier separates the caller from a user.
+    pub(super) fn is_across_barrier(&self, person: PersonId) -> Result<bool, StoreError> {
+        let Some((rules, who)) = &self.by else { return Ok(false) };
+        Ok(rules.may_meet([*who, person], self.now_us)? == Meeting::Never)
+    }
+
     /// Keeps the people that the caller may find.
     pub(super) fn found(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
         let mut found = Vec::with_capacity(people.len());
@@ -71,7 +77,12 @@ impl Visibility {
         // A name that a user chose, for themselves or for a bot, could carry a message.
         let all = &person.account.attributes;
         let name = if all.has(Attribute::Owner) { "" } else { all.assigned_name() };
-        let attributes = all.only(KNOWN).changed(&Attributes::default().with(Attribute::Name, name));
+        let mut changes = Attributes::default().with(Attribute::Name, name);
+        // Invited users choose their own user name.
+        if person.issuer == OWN_ISSUER && !all.has(Attribute::Managed) && self.is_across_barrier(person.person)? {
+            changes.set(Attribute::UserName, "");
+        }
+        let attributes = all.only(KNOWN).changed(&changes);
         Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
     }
 

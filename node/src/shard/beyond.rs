@@ -203,7 +203,7 @@ impl ShardHandle {
         self.read_index().await.map_err(|_| ProposeError::NotLeader { leader: None })?;
         let first = match generated_link {
             true => read::retries::started_call(&self.rows(), &unstamped(request)).map_err(unreadable)?,
-            false => read::first_answer(&self.rows(), &unstamped(request)).map_err(unreadable)?,
+            false => read::retries::outcome(&self.rows(), &unstamped(request)).map_err(unreadable)?,
         };
         // That an id is used for something else is a new refusal, which could not be recorded.
         let first = first.filter(|first| *first != Outcome::Refused(Refusal::RequestReused));

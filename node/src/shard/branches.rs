@@ -1,11 +1,14 @@
 //! Proposes what concerns branches. The caller has read the other room, which lies in another shard.
 
 use hansard_domain::{
-    Action, Content, Facts, Outcome, Refusal, RequestId, RoomId, RuleId, authorize, level::OFFICES, read,
+    Action, Content, Facts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, authorize,
+    level::{GOVERNED_CONTENT, OFFICES},
+    read,
 };
 
 use super::{
     batch::Permitted,
+    erasure::ErasureTarget,
     error::ProposeError,
     handle::{ShardHandle, unreadable},
     request::ProposeRequest,
@@ -50,6 +53,9 @@ impl ShardHandle {
         name: String,
     ) -> Result<Outcome, ProposeError> {
         let action = Action::LinkBranch { room };
+        // A further copy of the room's name would outlive its erasure, and would have no author for barriers.
+        let parts = read::branches::name_parts(&name).filter(|_| self.level() >= GOVERNED_CONTENT);
+        let name = parts.map(|(_, office)| office.to_owned()).unwrap_or(name);
         let content = Content { name: Some(name), branch: Some(branch.to_string()), ..Content::default() };
         // Replicas of earlier releases could not read it.
         if let Err(refusal) = action.takes().check(&content, self.level().min(OFFICES)) {
@@ -57,6 +63,15 @@ impl ShardHandle {
         }
         let request = RequestId::derive_answer(&[b"link to a branch", branch.as_bytes()]);
         self.put(Permitted { request, ..self.own(action, &content, RuleId::BranchFollowsOrigin) }).await
+    }
+
+    /// Erases a branch's copy of its origin's name, unless a legal hold or a minimum retention period keeps it.
+    ///
+    /// # Errors
+    /// Without an outcome. A repeated call has no further effect.
+    pub(crate) async fn erase_branch_name(&self, branch: RoomId) -> Result<(), ProposeError> {
+        let name = ErasureTarget::Messages(vec![1]);
+        self.erase(PersonId::SYSTEM, self.draw(), branch, name, REASON.to_owned()).await.map(drop)
     }
 
     /// Does in a branch what follows from its origin. A refusal is ignored: the goal is met, or out of reach for good.

@@ -3,7 +3,7 @@
 
 use hansard_domain::content::ids;
 use hansard_domain::limits::{MAX_MENTIONED, MAX_NAME_BYTES, MAX_PAGE};
-use hansard_domain::meta::accounts::{Attribute, members_of, social};
+use hansard_domain::meta::accounts::{self, Attribute, members_of, social};
 use hansard_domain::meta::{PersonView, brake, person};
 use hansard_domain::read::acknowledgements::Answers;
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
@@ -78,6 +78,18 @@ impl People {
             }
         }
         Ok(found)
+    }
+
+    /// Whether an id names a user or a group. A room's members count even if this node's replica of meta lags.
+    pub(super) fn is_known(&self, rows: &ShardRows, room: RoomId, id: &str) -> Result<bool, StoreError> {
+        let (Ok(user), Ok(group)) = (id.parse::<PersonId>(), id.parse::<GroupId>()) else { return Ok(false) };
+        if read::membership(rows, room, user)?.is_some() {
+            return Ok(true);
+        }
+        let Some(meta) = self.meta()? else { return Ok(false) };
+        Ok(person(&meta, user)?.is_some()
+            || social::group(&meta, group)?.is_some()
+            || accounts::group(&meta, group)?.is_some())
     }
 
     /// Whether a person has left, or is locked out.

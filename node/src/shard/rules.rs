@@ -181,7 +181,10 @@ impl Rules {
                 Some(known) => known,
                 None => {
                     let (found, owner) = book::standing_of(&rows, &book, *person)?;
-                    new.push((*person, found, owner));
+                    // An invited user's names are screened before the account exists, and so before it has a zone.
+                    if hansard_domain::meta::person(&rows, *person)?.is_some() {
+                        new.push((*person, found, owner));
+                    }
                     found
                 }
             });

@@ -7,6 +7,8 @@ use crate::preview::{TURN, decode, encode};
 
 /// The width and height below which a picture is not worth showing.
 const SMALLEST_SIDE: u32 = 32;
+/// The length of a run of pixel bytes that does not appear in compressed data by chance.
+const VERBATIM_BYTES: usize = 16;
 
 /// What a small picture is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,13 +42,27 @@ fn shrink(picture: &[u8], kind: Icon, most_bytes: usize) -> Option<Vec<u8>> {
     }
     while side >= SMALLEST_SIDE {
         let fits = image.width().max(image.height()) <= side;
-        let made = encode(if fits { image.clone() } else { image.thumbnail(side, side) })?;
+        let made = encode_lossy(if fits { image.clone() } else { image.thumbnail(side, side) })?;
         if made.len() <= most_bytes {
             return Some(made);
         }
         side -= side / 4;
     }
     None
+}
+
+/// PNG stores pixels that do not compress as they are, so they could carry a file past the virus scanner. Rounding the
+/// alpha channel of such a picture rewrites every fourth byte.
+fn encode_lossy(image: DynamicImage) -> Option<Vec<u8>> {
+    let mut pixels = image.to_rgba8();
+    let made = encode(image)?;
+    if !pixels.as_raw().get(..VERBATIM_BYTES).is_some_and(|start| made.windows(start.len()).any(|part| part == start)) {
+        return Some(made);
+    }
+    for pixel in pixels.pixels_mut() {
+        pixel[3] = (pixel[3] >> 4) * 17;
+    }
+    encode(pixels.into())
 }
 
 fn middle_square(image: &DynamicImage) -> DynamicImage {
@@ -80,5 +96,15 @@ mod tests {
         let noise = RgbaImage::from_fn(192, 192, |x, y| Rgba((x * 193 + y).wrapping_pow(7).to_le_bytes()));
         let made = shrink(&encode(noise.into()).unwrap(), Icon::Face, MOST).unwrap();
         assert!(made.len() <= MOST && preview_type(&made) == "image/png");
+    }
+
+    #[test]
+    fn bytes_in_pixels_that_do_not_compress_are_not_copied() {
+        let states = std::iter::successors(Some(1_u32), |state| Some(state.wrapping_mul(1_664_525).wrapping_add(1)));
+        let payload: Vec<u8> = states.map(|state| state.to_be_bytes()[0]).take(32 * 32 * 4).collect();
+        let upload = encode(RgbaImage::from_raw(32, 32, payload.clone()).unwrap().into()).unwrap();
+        let has_payload = |file: &[u8]| file.windows(64).any(|part| part == &payload[..64]);
+        assert!(has_payload(&upload));
+        assert!(!has_payload(&shrink(&upload, Icon::Emoji, MOST).unwrap()));
     }
 }

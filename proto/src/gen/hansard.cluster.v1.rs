@@ -1057,6 +1057,9 @@ pub struct ReadOriginRequest {
     /// The users to check, 16 bytes each. At most 1,000.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// The room's newest seq when an existing branch copied its name; otherwise 0.
+    #[prost(uint64, tag = "4")]
+    pub branched_seq: u64,
 }
 impl ::prost::Name for ReadOriginRequest {
     const NAME: &'static str = "ReadOriginRequest";
@@ -1087,6 +1090,9 @@ pub struct ReadOriginResponse {
     /// The requested users who are members.
     #[prost(message, repeated, tag = "5")]
     pub seats: ::prost::alloc::vec::Vec<OriginSeat>,
+    /// True if the name that the room had at `branched_seq` has been erased or has expired.
+    #[prost(bool, tag = "6")]
+    pub name_erased: bool,
 }
 impl ::prost::Name for ReadOriginResponse {
     const NAME: &'static str = "ReadOriginResponse";

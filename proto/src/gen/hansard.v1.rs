@@ -42,7 +42,8 @@ pub struct Event {
     /// room_created, joined, invited, role: the user's new role.
     #[prost(enumeration = "Role", tag = "9")]
     pub role: i32,
-    /// room_created, renamed: the room's name, which is empty for a group DM. branch_linked: the branch's name.
+    /// room_created, renamed: the room's name, which is empty for a group DM. branch_linked: the branch's office,
+    /// or its name before feature level 4.
     #[prost(string, tag = "10")]
     pub name: ::prost::alloc::string::String,
     /// room_created, topic: the room's topic.
@@ -63,13 +64,13 @@ pub struct Event {
     /// message: the seq of the thread's root message; 0 if the message is not a reply.
     #[prost(uint64, tag = "16")]
     pub thread_seq: u64,
-    /// message, edit: the ids of the users mentioned by name.
+    /// message, edit: the ids of the users mentioned by name. From feature level 4, unknown ids are dropped.
     #[prost(string, repeated, tag = "17")]
     pub mentions: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// message, edit: true if all members of the room are mentioned.
     #[prost(bool, tag = "18")]
     pub mention_all: bool,
-    /// message, edit: the ids of the mentioned groups.
+    /// message, edit: the ids of the mentioned groups. From feature level 4, unknown ids are dropped.
     #[prost(string, repeated, tag = "19")]
     pub mention_groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// message: true if a program sent it, for example as an automatic reply.

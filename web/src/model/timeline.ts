@@ -162,6 +162,19 @@ export class Timeline {
     this.lose();
   }
 
+  /** Drops erased reactions. Their entries may be outside this timeline, so only the server knows which remain. */
+  async pruneReactions(read: (afterSeq: string) => Promise<ListHistoryResponseJson>): Promise<void> {
+    let page: ListHistoryResponseJson = {};
+    for (const { seq, reactions } of this.rows) {
+      if (!reactions.length) continue;
+      if (seq > seqOf(page.toSeq)) page = await read(String(seq - 1));
+      const left = page.reactions?.find(message => seqOf(message.seq) === seq)?.counts;
+      // A reaction that changed while the page was read is newer than the page.
+      const stays = (one: Reaction) => !reactions.includes(one) || left?.some(it => it.reaction === one.reaction);
+      this.rows = this.rows.map(row => (row.seq === seq ? { ...row, reactions: row.reactions.filter(stays) } : row));
+    }
+  }
+
   private note({ kind, goneSeqs = [] }: EventJson): void {
     const why = kind === 'expired' ? 'GAP_REASON_RETENTION' : 'GAP_REASON_ERASED';
     for (const seq of goneSeqs) this.gone.set(Number(seq), why);

@@ -126,7 +126,7 @@ export async function forgetMessages(room: string, seqs?: readonly string[]): Pr
   const tx = (await open()).transaction('history', 'readwrite');
   const page = await tx.store.get(room);
   const left = page?.events?.filter(({ seq = '' }) => seqs && !seqs.includes(seq)) ?? [];
-  void (left.length ? tx.store.put({ ...page, events: left }, room) : tx.store.delete(room));
+  void (left.length ? tx.store.put({ ...page, events: left, reactions: [] }, room) : tx.store.delete(room));
   await tx.done;
 }
 

@@ -228,3 +228,12 @@ test('whoever is mentioned in a reply that is also sent to the room sees it ther
   timeline.addEvent(say(3, copyOfReply('r/1', '@Ann')));
   assert.deepEqual(seqs(), [1, 3]);
 });
+
+test('an erased reaction is dropped even if its entry was never loaded', async () => {
+  const timeline = new Timeline(ANN, 0);
+  const withReactions = (...texts: string[]) =>
+    page([say(1, 'a')], { reactions: [{ seq: '1', counts: texts.map(reaction => ({ reaction, people: '1' })) }] });
+  timeline.addPage(withReactions('secret', 'ok'));
+  await timeline.pruneReactions(() => Promise.resolve(withReactions('ok')));
+  assert.deepEqual(timeline.find(1)?.reactions, [{ reaction: 'ok', people: 1, own: false }]);
+});

@@ -59,4 +59,12 @@ pub async fn the_origin_links_to_its_branch(cluster: &Cluster, branch: &str) {
     assert!(refusal(cluster, "dave", BANGALORE, &["send", branch, "still here?"]).contains("ROOM_UNKNOWN"));
     assert!(refusal(cluster, "bob", BOSTON, &["room", "branch", launch, "--join", branch]).contains("NOT_MEMBER"));
     assert_eq!(links(), [branch]);
+
+    let has_name = |room: &str| {
+        let history = events(cluster, "erin", BOSTON, room);
+        history.is_empty() || history.iter().any(|event| event["name"].to_string().contains("launch"))
+    };
+    assert!(has_name(branch));
+    cluster.run("alice", BOSTON, &["audit", "erase", launch, "1", "--ground", "GDPR 17"]);
+    eventually("no copy of the erased name remains", || !has_name(launch) && !has_name(branch)).await;
 }

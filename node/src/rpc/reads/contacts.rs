@@ -15,7 +15,7 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::{audit, calls::Principal, people::read_meta};
+use crate::rpc::{audit, calls::Principal, people::read_meta, visibility::Visibility};
 
 impl Read for v1::ListContactsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListContactsResponse, Status> {
@@ -51,7 +51,18 @@ pub(in crate::rpc) async fn asks(
 ) -> Result<Listing<(u64, Ask)>, Status> {
     let caller = cx.who.person;
     let theirs = move |ask: &Ask| if all { book::is_open(ask) } else { ask.asker == caller };
-    let look = move |rows: &ShardRows| book::asks(rows, before, size, theirs);
+    // Barriers apply to these texts even if the approver is an operator.
+    let visibility = Visibility::of(cx.node, Some(Principal { operator: false, ..cx.who }));
+    let look = move |rows: &ShardRows| {
+        let mut found = book::asks(rows, before, size, theirs)?;
+        for (_, ask) in &mut found.items {
+            if visibility.is_across_barrier(ask.asker)? {
+                ask.name.clear();
+                ask.reason.clear();
+            }
+        }
+        Ok(found)
+    };
     let mut found = read(cx, all, "who asks for contacts, and why", look).await?;
     if !all {
         // The requester must not learn whether that person exists.

@@ -70,7 +70,12 @@ export class OpenRoom implements Watcher {
     this.heedErasures = effect(() => {
       const here = erased.value.filter(({ room }) => room === id);
       for (const event of here) this.timeline.forget(event);
-      if (here.length) this.showRows();
+      if (!here.length) return;
+      this.showRows();
+      this.timeline
+        .pruneReactions(afterSeq => call('MessageService/ListHistory', { room: id, afterSeq, pageSize: PAGE }))
+        .then(() => this.showRows())
+        .catch(() => undefined);
     });
     let wasAway = false;
     this.heedRoom = effect(() => {

@@ -7,7 +7,7 @@ use super::read::{emoji, emoji_picture, face};
 use super::{Picture, SocialAction};
 use crate::base::ids::PersonId;
 use crate::meta::MetaAction;
-use crate::meta::accounts::{AccountAction, Attribute, Attributes};
+use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind};
 use crate::meta::book::BookAction;
 use crate::model::content::Content;
 use crate::store::rows::Rows;
@@ -37,6 +37,8 @@ pub enum ProfileField {
     Bot,
     /// The name and the reason in a contact request.
     ContactRequest,
+    /// A name that identifies a new account, by its label. `meta` keeps it permanently.
+    AccountName(&'static str),
 }
 
 /// A new value of a field.
@@ -68,7 +70,7 @@ impl ProfileItem {
     /// The message that records it.
     pub fn message(&self) -> Content {
         let label = match self.field {
-            ProfileField::Account(label) => label,
+            ProfileField::Account(label) | ProfileField::AccountName(label) => label,
             ProfileField::Avatar => "Avatar",
             ProfileField::Emoji => "Custom emoji",
             ProfileField::Group => "Custom group",
@@ -112,6 +114,19 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
             if attributes.id(Attribute::Owner) == Some(actor) =>
         {
             one(ProfileField::Bot, attributes.text(Attribute::Name), None)
+        }
+        MetaAction::EnrollPerson { subject, .. } => one(ProfileField::AccountName("New user"), subject, None),
+        MetaAction::Account(AccountAction::MakeCredential { kind: CredentialKind::Invitation, attributes, .. })
+            if attributes.has(Attribute::Name) && !attributes.has(Attribute::Guest) =>
+        {
+            one(ProfileField::AccountName("Invited user"), attributes.text(Attribute::Name), None)
+        }
+        MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) => {
+            [(Attribute::Name, "Display name"), (Attribute::UserName, "User name")]
+                .into_iter()
+                .filter(|(attribute, _)| attributes.has(*attribute))
+                .map(|(it, label)| ProfileItem::new(ProfileField::AccountName(label), attributes.text(it), None))
+                .collect()
         }
         MetaAction::Account(AccountAction::Social(action)) => match action {
             SocialAction::SetFace { picture, .. } => one(ProfileField::Avatar, "", Some(picture)),

@@ -1,0 +1,55 @@
+"""Tests the identifiers that users choose: the names of new accounts, and the ids in mentions."""
+
+import base64
+import hashlib
+import secrets
+
+from cluster import Cluster, Json, wait
+from drivers import COLLEAGUE, TRADER, unique
+
+
+class AccountNames:
+    """Writes each field of the class `account_name`. No policy may be active yet."""
+
+    def __init__(self, cluster: Cluster, operator: str) -> None:
+        self.cluster = cluster
+        subject, self.assigned, name, user_name = (unique() for _ in range(4))
+        cluster.call(COLLEAGUE, "ResolvePerson", subject=subject)
+        secret = secrets.token_bytes(32)
+        digest = base64.b64encode(hashlib.sha256(secret).digest()).decode()
+        cluster.call(operator, "CreateInvitation", secretHash=digest, name=self.assigned)
+        token = base64.urlsafe_b64encode(secret).decode().rstrip("=")
+        host = cluster.address.replace("127.0.0.1", "localhost")
+        headers = {"authorization": f"Bearer hansard_{token}", "host": host, "origin": f"http://{host}"}
+        status, answer = cluster.ask(
+            "POST", cluster.address, "/v1/invitation", {"name": name, "user_name": user_name}, headers
+        )
+        assert status == 204, answer
+        self.invited = cluster.call(operator, "FindPeople", query=name)["people"][0]["id"]
+        self.chosen = name, user_name
+        self.authors = {subject: cluster.id(COLLEAGUE), self.assigned: cluster.id(operator)}
+        self.authors |= dict.fromkeys(self.chosen, self.invited)
+
+    def check_barrier(self) -> None:
+        near, far = (str(self.cluster.call(who, "GetPeople", ids=[self.invited])) for who in (COLLEAGUE, TRADER))
+        assert all(name in near and name not in far for name in self.chosen) and self.assigned in far, (near, far)
+
+
+def check_mentions(cluster: Cluster) -> None:
+    """Readers get only the ids of users and groups that exist."""
+    room = cluster.call(COLLEAGUE, "CreateRoom", name="mentions", visibility="VISIBILITY_PRIVATE")["room"]["id"]
+    user, unknown = cluster.id("bob"), b"sell before noon".hex()
+    group = cluster.call(COLLEAGUE, "CreateCustomGroup", name=unique(), members=[user])["group"]
+    body = {"room": room, "text": "hello", "mentions": [unknown, user], "mentionGroups": [group, unknown]}
+    seq = cluster.call(COLLEAGUE, "SendMessage", **body)["commit"]["seq"]
+    cluster.call(COLLEAGUE, "EditMessage", targetSeq=seq, **body)
+    cluster.call(COLLEAGUE, "ScheduleMessage", sendAt="2020-01-01T00:00:00Z", **body)
+    cluster.send_frame(COLLEAGUE, **body)
+
+    def texts() -> list[Json]:
+        events = cluster.call(COLLEAGUE, "ListHistory", room=room)["events"]
+        return [event for event in events if event["kind"] in ("message", "edit")]
+
+    wait("a scheduled message", lambda: len(texts()) == 4)
+    for event in texts():
+        assert (event["mentions"], event["mentionGroups"]) == ([user], [group]), event
