@@ -67,4 +67,5 @@ mod terminal;
 mod threads;
 mod traces;
 mod trunks;
+mod tutorials;
 mod watched;

@@ -28,6 +28,15 @@ test('every language says all that English says, with the same names in it', () 
   }
 });
 
+test('the user tutorial names only labels that exist', () => {
+  const strings = FOLDERS.map(folder => readFileSync(`${folder}/en.ftl`, 'utf8')).join('\n');
+  const page = readFileSync('../docs/use/tutorial.md', 'utf8');
+  const labels = [...page.matchAll(/(?<!\*)\*([A-Z][^*]+)\*/g)].map(([, label = '']) => label.replace('\n', ' '));
+  const missing = labels.filter(label => !strings.includes(` = ${label}\n`));
+  assert.notEqual(labels.length, 0);
+  assert.deepEqual(missing, []);
+});
+
 test('each of them can be read', () => {
   for (const folder of FOLDERS) {
     for (const [name, text] of filesIn(folder)) {
