@@ -33,7 +33,7 @@ pub(crate) fn parse() -> Cli {
 
 /// Self-hosted company chat that stores every message in a replicated audit log.
 #[derive(Debug, Parser)]
-#[command(name = "hansard", version, max_term_width = 110, after_help = exit::HELP)]
+#[command(name = "hansard", version, max_term_width = groups::MAX_WIDTH, after_help = exit::HELP)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Command,

@@ -12,8 +12,9 @@ Exit codes:
   0   success
   1   local error, such as an unreadable file, a bad configuration or a bug
   2   invalid command line
-  3   refused: the operation was not performed, and a retry gives the same result
-  4   outcome unknown: the operation may have succeeded; retry with --request-id and the printed id
+  3   refused: nothing was done, and a retry gives the same result
+  4   outcome unknown: the operation may have succeeded;
+      retry with --request-id and the printed id
   5   authentication failed: the token is missing, invalid, expired or revoked
   6   room, user, node or shard not found
   7   no router is reachable

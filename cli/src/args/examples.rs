@@ -89,7 +89,9 @@ fn append(parent: &mut Command, path: &[&str], example: &str) {
         Some(before) => format!("{before}\n\nExamples:\n{example}"),
         None => format!("Examples:\n{example}"),
     };
-    *command = std::mem::take(command).after_help(help);
+    // clap wraps `{after-help}`, and a wrapped command cannot be pasted. It leaves a template's own text as it is.
+    let template = format!("{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{all-args}}\n\n{help}");
+    *command = std::mem::take(command).help_template(template).after_help(help);
     append(command, &path[1..], example);
 }
 
@@ -108,7 +110,7 @@ mod tests {
             if let Err(error) = Cli::try_parse_from(words.iter().take_while(|word| word.as_str() != ">")) {
                 panic!("{line}\n{error}");
             }
-            let help = root.find_subcommand(&words[1]).unwrap().clone().render_help().to_string();
+            let help = root.find_subcommand(&words[1]).unwrap().clone().term_width(60).render_help().to_string();
             assert!(help.contains(line), "{line}\n{help}");
         }
     }

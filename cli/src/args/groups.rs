@@ -2,6 +2,9 @@
 
 use clap::Command;
 
+/// Help wraps at the width of the terminal, up to this many columns.
+pub(super) const MAX_WIDTH: usize = 110;
+
 /// Each heading with its commands, separated by spaces, in the order in which help shows them.
 pub(super) const GROUPS: [(&str, &str); 6] = [
     ("For users (sending)", "send reply quote forward edit redact react pin scheduled confirm confirmations call"),
@@ -17,19 +20,25 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
 
 /// Replaces the flat list of commands in the top-level help.
 pub(super) fn apply(root: Command) -> Command {
-    let (header, literal) = (*root.get_styles().get_header(), *root.get_styles().get_literal());
-    let width = root.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
+    let header = *root.get_styles().get_header();
     let mut lines = vec!["{about-with-newline}\n{usage-heading} {usage}".to_owned()];
     for (heading, names) in GROUPS {
         lines.push(format!("\n{header}{heading}:{header:#}"));
-        for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            lines.push(format!("  {literal}{:width$}{literal:#}  {about}", command.get_name()));
-        }
+        lines.push(listing(&root, names).render_help().ansi().to_string().trim_end().to_owned());
     }
     lines.push("\nRun `hansard help COMMAND` for details and examples.".to_owned());
     lines.push(format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}"));
     root.help_template(lines.join("\n"))
+}
+
+/// A command whose help lists only these subcommands of `root`, so that clap aligns and wraps them.
+fn listing(root: &Command, names: &'static str) -> Command {
+    let summary = |name: &'static str| Some(Command::new(name).about(root.find_subcommand(name)?.get_about()?.clone()));
+    Command::new("group")
+        .subcommands(names.split(' ').filter_map(summary))
+        .disable_help_subcommand(true)
+        .max_term_width(MAX_WIDTH)
+        .help_template("{subcommands}")
 }
 
 #[cfg(test)]
@@ -48,11 +57,22 @@ mod tests {
     }
 
     #[test]
+    fn help_wraps_at_the_terminal_width() {
+        let root = command();
+        let node = root.find_subcommand("node").unwrap().clone();
+        for page in [listing(&root, GROUPS[0].1), node] {
+            let help = page.term_width(80).render_long_help().to_string();
+            assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+        }
+    }
+
+    #[test]
     fn help_lists_each_command_under_its_heading() {
         let help = command().render_help().to_string();
         for (heading, names) in GROUPS {
             let section = help.split("\n\n").find(|section| section.starts_with(heading)).expect(heading);
-            let listed: Vec<&str> = section.lines().skip(1).filter_map(|line| line.split_whitespace().next()).collect();
+            let rows = section.lines().skip(1).filter(|line| !line.starts_with("   "));
+            let listed: Vec<&str> = rows.filter_map(|line| line.split_whitespace().next()).collect();
             assert_eq!(listed.join(" "), names);
         }
         assert!(help.contains("--version") && help.contains("Exit codes:"), "{help}");
