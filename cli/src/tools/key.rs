@@ -227,7 +227,7 @@ fn lock(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
         key(passphrase, salt, rounds).seal_in_place_append_tag(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
     sealed.expect("a key file is within the cipher's size limit");
     let lines: Vec<String> = bytes.chunks(32).map(|line| HEXLOWER.encode(line)).collect();
-    format!("# A Hansard cluster's keys. A passphrase opens them: hansard key restore\n{head}\n{}\n", lines.join("\n"))
+    format!("# A Hansard cluster's keys. Decrypt them with: hansard key restore\n{head}\n{}\n", lines.join("\n"))
 }
 
 fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {

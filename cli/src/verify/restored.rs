@@ -3,7 +3,7 @@
 use chrono::DateTime;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::restored::Statement;
-use hansard_domain::{Body, Content, Header, Kind, ShardId};
+use hansard_domain::{Body, Content, Header, Kind, ShardId, stored_text};
 use hansard_evidence::{Checkpoint, node_name};
 
 use super::trusted::TrustedState;
@@ -26,6 +26,7 @@ pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
 /// Describes a restore in a line of the report.
 pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     let Statement { cluster, size, until_us, source, by: [one, other], .. } = statement;
+    let source = stored_text::display_source(source);
     let until =
         DateTime::from_timestamp_micros(*until_us).map_or_else(|| until_us.to_string(), |time| time.to_rfc3339());
     format!(

@@ -78,15 +78,15 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         None => BTreeSet::new(),
     };
     let what = match (args.person, rooms.len()) {
-        (Some(person), _) => format!("export of what {person} did"),
-        (None, 0) => "export of everything".to_owned(),
+        (Some(person), _) => format!("export of the data of {person}"),
+        (None, 0) => "export of the entire audit log".to_owned(),
         (None, 1..=MAX_ROOMS_NAMED) => {
             format!("export of the rooms {}", Vec::from_iter(manifest.rooms.clone()).join(", "))
         }
         (None, count) => format!("export of {count} rooms"),
     };
     // The entry has the worker by an id, which says nothing to people.
-    let what = format!("{what}, by the worker {}", args.name);
+    let what = format!("{what} by the worker {}", args.name);
     manifest.noted = note(&record, &args.name, (args.case, args.reason, what)).await?;
     let worker = Arc::new(Export::new(args.name, &args.folder, rooms, person.clone()));
     let work = async {

@@ -94,7 +94,7 @@ fn no_operator_looks_far_back_or_decides_about_themselves() {
     alice.ok("OperatorService/ListStopped", json!({}));
     alice.ok("AccountService/ListCredentials", json!({"person": ann.id}));
     let deeds = alice.ok("AuditService/ListDeeds", json!({})).to_string();
-    for look in ["who has approved contacts", "whose messages are stopped", &format!("by what {} comes in", ann.id)] {
+    for look in ["approved contacts of all", "blocked by the spam throttle", &format!("credentials of {}", ann.id)] {
         assert!(deeds.contains(look), "{look}: {deeds}");
     }
 

@@ -287,7 +287,7 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
 
     // The auditors of other tests look meanwhile, and each look is a line.
     let log = cluster.run("alice", 0, &["audit", "log", "--limit", "10000"]);
-    let listed = log.lines().find(|line| line.contains(&format!("export of what {name} did, by the worker ")));
+    let listed = log.lines().find(|line| line.contains(&format!("export of the data of {name} by the worker ")));
     assert!(listed.is_some_and(|line| line.contains("  export  ")), "{log}");
 
     // Also where she is no more, and in whichever shard.

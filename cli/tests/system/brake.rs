@@ -134,7 +134,7 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
     let left = cluster.run("alice", 0, &["operator", "sent", "mallory"]);
     assert!(left.contains("0 messages sent in 0 rooms"), "{left}");
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    let looks: Vec<&str> = looks.lines().filter(|line| line.contains("has sent something since")).collect();
+    let looks: Vec<&str> = looks.lines().filter(|line| line.contains("has posted since")).collect();
     assert!(looks.iter().any(|line| line.contains("a stolen account")), "{looks:?}");
     assert!(looks.len() < 12, "there is not one for each shard: {looks:?}");
 
@@ -195,7 +195,7 @@ async fn whoever_floods_from_a_browser_is_slowed_and_named_to_operators() {
     let table = cluster.run("alice", 0, &busiest);
     assert!(table.contains("carol") && table.contains("Counted from the audit log since"), "{table}");
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    assert!(looks.contains("who has written most since"), "{looks}");
+    assert!(looks.contains("most active users since"), "{looks}");
     let refused = cluster.try_run("mallory", 0, &busiest);
     assert!(!refused.status.success() && refused.stdout.is_empty(), "for operators alone: {refused:?}");
 }

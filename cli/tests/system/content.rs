@@ -173,7 +173,7 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     let read = cluster.run("rita", 0, &["audit", "read", &room, "--case", "7", "--reason", "when it was written"]);
     assert!(read.contains("and held for review) (released by rita)"), "{read}");
     let log = cluster.run("alice", 0, &["audit", "log", "--case", "7"]);
-    assert!(log.contains("every morning") && log.contains("releases"), "{log}");
+    assert!(log.contains("every morning") && log.contains("released item"), "{log}");
 
     // What a reviewer's own bot writes is for somebody else.
     let robot = rita.create_bot("robot").await.expect("a bot").id;

@@ -44,9 +44,9 @@ async fn the_entry_of_a_look_says_what_was_seen() {
 
     let log = log(cluster, &case);
     for what in [
-        "talk up to its end, 100 at most",
-        "talk before seq 3, 2 at most, as written, redacted texts too, and who was there",
-        "talk from seq 2 on, 100 at most, as of 2100-01-01T00:00:00Z",
+        "conversation up to the latest entry, 100 or fewer entries",
+        "conversation before seq 3, 2 or fewer entries, with original and deleted text, with membership history",
+        "conversation from seq 2, 100 or fewer entries, as of 2100-01-01T00:00:00Z",
         &format!("file 1 of message {seq}"),
     ] {
         assert!(log.iter().any(|deed| deed["what"] == what && deed["room"] == *room), "{what}: {log:?}");
@@ -115,7 +115,7 @@ async fn nobody_counts_how_much_is_said_unless_two_people_let_it() {
 
     let read = cluster.try_run(&manager, 0, &["audit", "rooms", "--case", &case, "--reason", "who talks"]);
     assert_eq!(read.status.code(), Some(3), "{}", String::from_utf8_lossy(&read.stderr));
-    assert!(log(cluster, &case).iter().any(|deed| deed["what"] == "figures of 2020-02, without names"));
+    assert!(log(cluster, &case).iter().any(|deed| deed["what"] == "anonymous statistics for 2020-02"));
     let scopes = cluster.run("alice", 0, &["audit", "scope", "list", "--case", &case]);
     assert!(scopes.contains("anonymous statistics"), "{scopes}");
 }

@@ -81,7 +81,7 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     assert_eq!(split.room.as_ref().map(|room| &room.leaving[..]), Some(&[sam.person()][..]));
     assert_eq!((&*rule.name, &*rule.answer, rule.messages), ("Deals", "hold", 2));
     let log = cluster.run("alice", 0, &["audit", "log", "--case", "7"]);
-    assert!(log.contains("the new wall") && log.contains("would have stopped in the last 30 days"), "{log}");
+    assert!(log.contains("the new wall") && log.contains("policy dry run on the last 30 days"), "{log}");
 
     assert_eq!(reason(backlog(&rita).await), "NOT_RECORDS_OFFICER");
     assert_eq!(backlog(&alice).await.expect("an operator").held.unwrap_or_default().messages, 0);

@@ -204,7 +204,7 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
     drop(frozen);
     let cuts = || String::from_utf8(cluster.try_run("alice", 0, &["audit", "cuts"]).stdout).unwrap();
     eventually("auditors see the cut, and its end", || {
-        cuts().lines().any(|line| line.contains("boston is alone since") && !line.contains("not yet"))
+        cuts().lines().any(|line| line.contains("boston has been isolated since") && !line.contains("not yet"))
     })
     .await;
     let refused = cluster.try_run("rita", 0, &["audit", "cuts"]);

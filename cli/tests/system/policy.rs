@@ -147,8 +147,8 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     assert!(before.contains("These users can communicate."), "{before}");
     cluster.run("rita", 0, &["policy", "explain", &sam.id]);
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
-    assert!(looks.contains("a rule book would split"), "{looks}");
-    let asked = looks.lines().filter(|line| line.contains(" may talk")).count();
+    assert!(looks.contains("a policy would split"), "{looks}");
+    let asked = looks.lines().filter(|line| line.contains(" can communicate")).count();
     assert_eq!(asked, 2, "what people ask about themselves is no look: {looks}");
     let worker = cluster.data().join("dev/worker.toml");
     let book = cluster.data().join("book.toml");

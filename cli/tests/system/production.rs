@@ -86,9 +86,9 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     let found = all(&folder);
     assert!(!found.contains(&secret), "{found}");
     for mark in [
-        "Counsel says [blackened: privilege], so I offer 1.60",
-        "I offer 1.42, as [blackened: privilege]",
-        "[file] [blackened: third person]",
+        "Counsel says [masked: privilege], so I offer 1.60",
+        "I offer 1.42, as [masked: privilege]",
+        "[file] [masked: third person]",
         "apples 1.60",
         "<caption>Masked content</caption>",
     ] {

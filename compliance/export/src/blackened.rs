@@ -209,7 +209,7 @@ fn occurrences(text: &str, passage: &str) -> Vec<Range<usize>> {
 }
 
 fn mark(grounds: &BTreeSet<&str>) -> String {
-    format!("[blackened: {}]", Vec::from_iter(grounds.iter().copied()).join(", "))
+    format!("[masked: {}]", Vec::from_iter(grounds.iter().copied()).join(", "))
 }
 
 /// A text with marks in the place of what is kept back.
@@ -261,7 +261,7 @@ fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut 
         grounds.extend(why.into_iter().map(str::to_owned));
     }
     if !is_name(&file.name) {
-        file.name = "[blackened]".to_owned();
+        file.name = "[masked]".to_owned();
     }
 }
 
@@ -319,7 +319,7 @@ mod tests {
     fn passages_match_in_any_normalisation_and_line_ending() {
         let content = Content::text("Zo\u{eb}\nLee and Zoe\u{308}\r\nLee");
         for passage in ["Zo\u{eb}\r\nLee", "Zoe\u{308}\nLee"] {
-            assert_eq!(masked(&content, passage).text.as_deref(), Some("[blackened: x] and [blackened: x]"));
+            assert_eq!(masked(&content, passage).text.as_deref(), Some("[masked: x] and [masked: x]"));
         }
         assert!(occurrences("Zo\u{eb}", "Zoe").is_empty());
     }
@@ -340,20 +340,20 @@ mod tests {
         );
         let blackened = read(&rows).unwrap();
         let first = blackened.left(&talk[0]).unwrap();
-        let text = "[blackened: privilege]; ask [blackened: privilege, third person] Ann";
+        let text = "[masked: privilege]; ask [masked: privilege, third person] Ann";
         assert_eq!(
             (first.content.text.as_deref(), &first.grounds[..]),
             (Some(text), &["privilege".into(), "third person".into()][..])
         );
         let files = first.content.attached();
-        assert_eq!([&files[0].name, &files[1].name], ["[blackened: third person].txt", "[blackened: privilege]"]);
+        assert_eq!([&files[0].name, &files[1].name], ["[masked: third person].txt", "[masked: privilege]"]);
         assert_eq!([is_black(&files[0]), is_black(&files[1])], [false, true]);
-        assert_eq!(blackened.left(&talk[2]).unwrap().content.text.as_deref(), Some("Ask [blackened: third person]"));
+        assert_eq!(blackened.left(&talk[2]).unwrap().content.text.as_deref(), Some("Ask [masked: third person]"));
         assert!(blackened.left(&talk[1]).is_none());
         let elsewhere = blackened.elsewhere(&Vec::from_iter(&talk), ["Ann Lee", "Bob"].into_iter()).unwrap();
         assert_eq!(elsewhere, format!("seq 5 of room {ROOM}\n  the name \"Ann Lee\""));
         let all = read(&format!("room,seq,ground\n{ROOM},4,privilege")).unwrap().left(&talk[0]).unwrap().content;
-        assert!(all.text.as_deref() == Some("[blackened: privilege]") && all.attached().iter().all(is_black));
+        assert!(all.text.as_deref() == Some("[masked: privilege]") && all.attached().iter().all(is_black));
     }
 
     #[test]

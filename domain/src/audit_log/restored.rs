@@ -24,6 +24,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::base::ids::{ClusterId, NodeId};
+use crate::base::stored_text::{FAILOVER_AFTER_LEASE, FAILOVER_IMMEDIATE, FAILOVER_SOURCE};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_OFFICE_BYTES, MAX_REASON_BYTES, MAX_VOTERS};
 
@@ -59,24 +60,23 @@ pub fn fits(text: &str) -> bool {
     !text.trim().is_empty() && text.len() <= MAX_STATEMENT_TEXT_BYTES && !text.chars().any(char::is_control)
 }
 
-const RESCUE: &str = "rescue without nodes [";
-
 /// The source of a shard that goes on without these voters, which were lost with an office.
 pub fn rescue_source(office: &str, gone: bool, lost: &[NodeId]) -> String {
     let lost: Vec<String> = lost.iter().map(NodeId::to_string).collect();
-    format!("{RESCUE}{}] of {office}, {}", lost.join(" "), if gone { "said to be gone" } else { "after its lease" })
+    let when = if gone { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE };
+    format!("{FAILOVER_SOURCE}{}] of {office}, {when}", lost.join(" "))
 }
 
 impl Statement {
     /// The office that was lost, if this is the statement of a failover.
     pub fn lost_office(&self) -> Option<&str> {
-        Some(self.source.strip_prefix(RESCUE)?.split_once("] of ")?.1.rsplit_once(", ")?.0)
+        Some(self.source.strip_prefix(FAILOVER_SOURCE)?.split_once("] of ")?.1.rsplit_once(", ")?.0)
     }
 
     /// The voters that were lost, if this is the statement of a rescue. Both branches of the record are of one cluster
     /// then, and only their signatures tell a checkpoint of what was given up from a later one.
     pub fn lost_voters(&self) -> Option<Vec<NodeId>> {
-        let (lost, _) = self.source.strip_prefix(RESCUE)?.split_once(']')?;
+        let (lost, _) = self.source.strip_prefix(FAILOVER_SOURCE)?.split_once(']')?;
         lost.split_whitespace().map(|node| node.parse().ok()).collect()
     }
 }

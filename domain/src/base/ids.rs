@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use sha2::{Digest, Sha256};
 
+use crate::base::stored_text::{FAILOVER_MARK_DOMAIN, FAILOVER_ROOM_DOMAIN};
 use crate::limits::SLOTS;
 
 /// A node: drawn at random when its disk was empty, never used again.
@@ -133,7 +134,7 @@ impl PersonId {
         hash.update(b"hansard worker ");
         hash.update(name);
         let full: [u8; 32] = hash.finalize().into();
-        Self(*full.first_chunk().expect("32 bytes begin with 16"))
+        Self(*full.first_chunk().expect("a hash has 32 bytes"))
     }
 
     /// The slot whose shard is the person's home: claims and refusals of the person are recorded there.
@@ -274,7 +275,7 @@ impl RoomId {
     /// the origin's newest seq that the office has. The id is yet to be put into a slot of that office.
     pub fn derive_branch(cluster: ClusterId, origin: Self, office: &str, since: u64) -> Self {
         let office: [u8; 32] = Sha256::digest(office).into();
-        let office = office.first_chunk().expect("32 bytes begin with 16");
+        let office = office.first_chunk().expect("a hash has 32 bytes");
         Self(digest(b"hansard branch room", &[&cluster.0, &origin.0, office, &u128::from(since).to_be_bytes()]))
     }
 
@@ -285,7 +286,7 @@ impl RoomId {
         if rescues == 0 {
             return self;
         }
-        let mut id = digest(b"hansard rescued room", &[&self.0, &u128::from(rescues).to_be_bytes()]);
+        let mut id = digest(FAILOVER_ROOM_DOMAIN, &[&self.0, &u128::from(rescues).to_be_bytes()]);
         id[12..].copy_from_slice(&rescue_mark(rescues));
         Self(id).in_slot(self.slot())
     }
@@ -303,7 +304,7 @@ impl RoomId {
 
 /// How the ids of rooms end that begin in a shard after so many rescues.
 fn rescue_mark(rescues: u64) -> [u8; 4] {
-    *digest(b"hansard rescue mark", &[&u128::from(rescues).to_be_bytes()]).first_chunk().expect("16 bytes begin with 4")
+    *digest(FAILOVER_MARK_DOMAIN, &[&u128::from(rescues).to_be_bytes()]).first_chunk().expect("a digest has 16 bytes")
 }
 
 fn digest(domain: &[u8], parts: &[&[u8; 16]]) -> [u8; 16] {
@@ -314,7 +315,7 @@ fn digest(domain: &[u8], parts: &[&[u8; 16]]) -> [u8; 16] {
         hash.update(part);
     }
     let full: [u8; 32] = hash.finalize().into();
-    *full.first_chunk().expect("32 bytes begin with 16")
+    *full.first_chunk().expect("a hash has 32 bytes")
 }
 
 fn first_12_bits(bytes: &[u8; 16]) -> u16 {

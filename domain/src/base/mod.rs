@@ -4,4 +4,5 @@ pub mod bug;
 pub mod ids;
 pub mod kind;
 pub mod refusal;
+pub mod stored_text;
 pub(crate) mod wire;

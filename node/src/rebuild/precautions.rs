@@ -44,10 +44,10 @@ fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
     let Restored { cluster, source, until_us } = restored;
     let case = format!("restore-{:.8}", cluster.to_string());
     let reason = format!(
-        "The cluster was restored from {source}. Holds that were placed after that state, and retention that was lengthened, are lost. Place \
-         and lengthen them again, then lift this hold: until then nothing that was said before is erased."
+        "The cluster was restored from {source}. Any later legal holds and retention extensions were lost. Apply \
+         them again, then lift this hold. Until then, no restored message can be erased."
     );
-    let title = "Restored: what else is to be kept?".to_owned();
+    let title = "Restored: check legal holds and retention".to_owned();
     let extent = Extent { until_us: *until_us, ..Extent::default() };
     vec![
         AuditAction::SaveCase { number: case.clone(), title, closed: false },

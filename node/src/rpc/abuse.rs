@@ -47,7 +47,7 @@ pub(super) async fn look_at_sent(
     let person: PersonId = id_of_bytes("person", &wanted.person)?;
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
     let (since_us, limit) = (wanted.since_us, limit(wanted.limit));
-    let what = format!("where {person} has sent something since {}", convert::timestamp(since_us));
+    let what = format!("rooms in which {person} has posted since {}", convert::timestamp(since_us));
     audit::look_by_role(node, who, &wanted.reason, what).await?;
     let look = move |rows: &ShardRows| read::sent(rows, person, since_us, after, limit).map(Ok);
     let (mut found, next) = calls::read(shard, look).await?;
@@ -89,6 +89,6 @@ pub(super) async fn stopped(
     let (after, now_us) = (after.map_err(Into::into)?, node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| brake::stops(rows, after, limit, now_us);
     let found = replica(node)?.read(look).await.map_err(reply::reading)?;
-    audit::note_look(node, who, "whose messages are stopped".to_owned()).await?;
+    audit::note_look(node, who, "users blocked by the spam throttle".to_owned()).await?;
     Ok((found.items, found.more))
 }

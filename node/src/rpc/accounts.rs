@@ -242,7 +242,7 @@ pub(super) async fn credentials_of(
     let found = read_meta(node, look).await?;
     let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
     if !own {
-        super::audit::note_look(node, who, format!("by what {person} comes in")).await?;
+        super::audit::note_look(node, who, format!("credentials of {person}")).await?;
     }
     deferrals::as_in_office(node, person, found).await
 }

@@ -98,7 +98,7 @@ pub(super) async fn list(
     };
     let (rows, next) = found.map_err(status::from_refusal)?;
     if listed == Listed::Acceptances {
-        note_look(node, principal, "who has accepted the notice".to_owned()).await?;
+        note_look(node, principal, "users who have accepted the notice".to_owned()).await?;
     }
     Ok((rows, next))
 }

@@ -10,6 +10,7 @@ use hansard_domain::{
         self,
         audit::{AuditedEntry, Presence, RoomInScope, TalkPage, TalkRequest},
     },
+    stored_text::event,
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -27,9 +28,6 @@ use super::{
     refusals, reply,
 };
 use crate::{shard::ShardHandle, state::Node};
-
-/// Seqs from this value up mean the end of a conversation. It is the largest integer that JavaScript represents safely.
-const TALKS_END: u64 = (1 << 53) - 1;
 
 /// An auditor's look that is not recorded yet.
 pub(super) struct PendingLook<'a> {
@@ -72,7 +70,7 @@ impl<'a> PendingLook<'a> {
         after: Option<RoomId>,
         limit: usize,
     ) -> Result<(Vec<RoomInScope>, Option<RoomId>), Status> {
-        let reaches = self.record_reading(None, "rooms in scope".to_owned()).await?;
+        let reaches = self.record_reading(None, event::ROOMS.to_owned()).await?;
         let people = self.shard.people().clone();
         let look = move |rows: &ShardRows| {
             let (mut found, next) = read::audit::rooms(rows, &reaches, after, limit)?;
@@ -86,7 +84,7 @@ impl<'a> PendingLook<'a> {
 
     /// All versions of a message.
     pub(super) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
-        let reaches = self.record_reading(Some(room), format!("versions of message {seq}")).await?;
+        let reaches = self.record_reading(Some(room), format!("{}{seq}", event::VERSIONS)).await?;
         calls::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await
     }
 
@@ -117,10 +115,7 @@ pub(super) async fn messages(
     let (look, room) = (PendingLook::of_call(node, shard.clone(), who, wanted)?, id_of_bytes("room", &wanted.room)?);
     audit_search::check_seqs(&wanted.seqs)?;
     let named = wanted.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-    let what = match wanted.file {
-        0 => format!("messages {named}"),
-        file => format!("file {file} of message {named}"),
-    };
+    let what = event::messages(&named, wanted.file);
     let (reaches, seqs) = (look.record_reading(Some(room), what).await?, wanted.seqs.clone());
     let found = calls::read(shard, move |rows| read::audit::written(rows, room, &reaches, &seqs).map(Ok)).await?;
     Ok(page_of(found))
@@ -134,20 +129,15 @@ pub(super) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
 
 /// Describes a look at a conversation for its entry in the record.
 fn talk_words(request: &TalkRequest, with_people: bool) -> String {
-    let part = match request.before {
-        0 => format!("from seq {} on", request.after.saturating_add(1)),
-        TALKS_END.. => "up to its end".to_owned(),
-        before => format!("before seq {before}"),
-    };
-    let mut said = format!("talk {part}, {} at most", request.limit);
+    let mut said = event::conversation(request.after, request.before, request.limit);
     if request.at_us != 0 {
-        said += &format!(", as of {}", timestamp(request.at_us));
+        said += &format!("{}{}", event::AS_OF, timestamp(request.at_us));
     }
     if request.as_written {
-        said += ", as written, redacted texts too";
+        said += event::AS_WRITTEN;
     }
     if with_people {
-        said += ", and who was there";
+        said += event::WITH_MEMBERS;
     }
     said
 }

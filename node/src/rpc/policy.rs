@@ -99,7 +99,7 @@ async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Res
     }
     if about_others {
         let at = if at_us == 0 { String::new() } else { format!(" at {}", convert::timestamp(at_us)) };
-        let what = format!("whether {} and {} may talk{at}", pair[0], pair[1]);
+        let what = format!("whether {} and {} can communicate{at}", pair[0], pair[1]);
         audit::look_by_role(node, who, "", what).await?;
     }
     let look = move |rows: &ShardRows| match at_us {
@@ -263,7 +263,7 @@ pub(super) async fn check_rooms(
     };
     let (split, rooms) = shard.read(look).await.map_err(reply::reading)?;
     // Record which people the answer reveals before returning it.
-    let what = format!("the rooms and conversations that a rule book would split{}", whom(&split));
+    let what = format!("conversations that a policy would split{}", whom(&split));
     audit::look_by_role(node, who, "", what).await?;
     let last = rooms.items.last().map(|room| bytes(*room)).unwrap_or_default();
     Ok(wire::SplitRooms { rooms: split, last, more: rooms.more })
@@ -279,10 +279,10 @@ fn whom(split: &[wire::SplitRoom]) -> String {
         .collect();
     match people.len() {
         0 => String::new(),
-        1..=NAMED => format!(", which parts {}", people.into_iter().collect::<Vec<_>>().join(", ")),
+        1..=NAMED => format!(", removing {}", people.into_iter().collect::<Vec<_>>().join(", ")),
         more => {
             let first: Vec<String> = people.into_iter().take(NAMED).collect();
-            format!(", which parts {} and {} more", first.join(", "), more - NAMED)
+            format!(", removing {} and {} more", first.join(", "), more - NAMED)
         }
     }
 }

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use hansard_domain::meta::accounts::voice_of;
 use hansard_domain::read::Quarantined;
-use hansard_domain::{Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict, read};
+use hansard_domain::{
+    Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict, read, stored_text::RELEASE_SCANNER,
+};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::id_of_bytes;
 use hansard_proto::rpc::Status;
@@ -20,9 +22,6 @@ use super::{
     refusals, reply,
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
-
-/// Stands in place of the scanner's name in the verdict of a manually released file.
-const OFFICER: &str = "records officer";
 
 /// Lists a shard's files, and returns the key after which the next page begins.
 pub(super) async fn list(
@@ -48,7 +47,7 @@ pub(super) async fn release(
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     let (file, found) = (wanted.place as usize, wanted.reason.clone());
-    let said = Verdict { file, state: FileState::Clean, signatures_s: 0, scanner: OFFICER.to_owned(), found };
+    let said = Verdict { file, state: FileState::Clean, signatures_s: 0, scanner: RELEASE_SCANNER.to_owned(), found };
     let said = said.to_string();
     if Verdict::read(&said).is_none() {
         return Err(invalid(
@@ -63,7 +62,7 @@ pub(super) async fn release(
         let text = "you or one of your bots sent this file: another records officer or operator must release it";
         return Err(status::new(Code::FailedPrecondition, Refusal::OwnAct.reason(), text));
     }
-    let what = format!("releases file {file} of message {} in room {room}", wanted.seq);
+    let what = format!("released file {file} of message {} in room {room}", wanted.seq);
     audit::look_by_role(node, principal, &wanted.reason, what).await?;
     match shard.judge_file(who, Some(request), action, &content).await.map_err(reply::proposing)? {
         Outcome::Committed { .. } => Ok(wire::QuarantinePage::default()),

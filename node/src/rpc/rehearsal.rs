@@ -73,8 +73,9 @@ pub(super) async fn run(
     // Calls to all shards within a minute share one record entry. A different book gets its own entry, and so does a
     // call with a new scope, which would otherwise get the previous call's refusal.
     let scopes = audit_search::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
-    let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
-    let what = format!("what a rule book would have stopped in the last {days} days");
+    let what = format!("policy dry run on the last {days} days");
+    // The id covers the description, so releases that word it differently do not reuse each other's ids.
+    let asked = [case.as_bytes(), reason.as_bytes(), what.as_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
     let (request, look) =
         (RequestId::derive_minute(now_us, &asked), AuditAction::Look { case, reason, room: None, what });
     let looked_us = audit::commit(node, who, request, look).await?;

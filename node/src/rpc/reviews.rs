@@ -10,6 +10,7 @@ use hansard_domain::{
         voice_of,
     },
     read,
+    stored_text::event,
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -69,13 +70,13 @@ pub(super) async fn decide(
     let decide = wanted.decide.as_ref().ok_or_else(|| invalid("the decision is missing"))?;
     let (room, item) = (id_of_bytes::<RoomId>("room", &decide.room)?, decide.item);
     let (decision, said) = match decide.decision {
-        1 => (Decision::Released, "releases"),
-        2 => (Decision::Rejected, "rejects"),
-        3 => (Decision::Seen, "has seen"),
+        1 => (Decision::Released, event::RELEASED),
+        2 => (Decision::Rejected, event::REJECTED),
+        3 => (Decision::Seen, event::SEEN),
         _ => return Err(invalid("unknown decision")),
     };
-    // This text is part of the request's fingerprint. Rewording it would break retries across an upgrade.
-    let look = AuditAction::Look { case, reason, room: Some(room), what: format!("{said} {item} of the review queue") };
+    let what = format!("{said}{item}{}", event::REVIEW_ITEM);
+    let look = AuditAction::Look { case, reason, room: Some(room), what };
     let reaches = audit::reaches(node, principal, request, look, Grant::Reviews).await?;
     let (who, note, meta) = (principal.person, wanted.reason.clone(), replica(node)?.rows());
     let find = move |rows: &ShardRows| {
@@ -127,7 +128,7 @@ pub(super) async fn list(
     after: u64,
     limit: usize,
 ) -> Result<(Vec<QueuedReview>, u64), Status> {
-    let what = if decided { "the review queue, what was decided" } else { "the review queue" };
+    let what = if decided { event::DECIDED_REVIEWS } else { event::PENDING_REVIEWS };
     let reaches = look.record(None, what.to_owned(), Grant::Reviews).await?;
     let (meta, who) = (replica(look.node)?.rows(), look.who.person);
     let read_queue = move |rows: &ShardRows| {

@@ -91,8 +91,8 @@ fn due(terms: &Terms, signs: Signs) -> Vec<(Action, Option<String>)> {
     } else if meta_is_silent || lacks_copy {
         let meta_us = if meta_is_silent { heard_us.unwrap_or(state.heard_us) } else { now_us };
         let since_us = if beyond { meta_us.min(now_us.saturating_sub(micros(copy_lag))) } else { meta_us };
-        let why = if meta_is_silent { "meta does not answer" } else { "no copy outside keeps up" };
-        let reason = format!("{} is alone since {}: {why}", terms.site, timestamp_s(since_us / 1_000_000));
+        let why = if meta_is_silent { "the meta shard is unreachable" } else { "no off-site replica is up to date" };
+        let reason = format!("{} has been isolated since {}: {why}", terms.site, timestamp_s(since_us / 1_000_000));
         due.push((Action::OfficeAlone { since_us, revision }, Some(reason)));
     }
     due

@@ -29,7 +29,7 @@ const AT_ONCE: usize = 256;
 /// The delay before a failed pass over the rooms is retried.
 const AGAIN: Duration = Duration::from_millis(500);
 /// What is given as the reason of a removal.
-const REASON: &str = "the company's rules";
+const REASON: &str = "company policy";
 
 impl ShardHandle {
     /// The current term and rule book version, under which commands are evaluated.

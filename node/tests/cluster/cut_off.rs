@@ -235,7 +235,7 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
     assert_eq!((erased.erased, erased.held_seqs), (0, vec![2]));
     until("the record says that it is back", async || (!it.is_alone().await).then_some(())).await;
     let cut = it.cuts(operator(it.officer)).await.unwrap().pop().unwrap();
-    assert!(cut.reason.starts_with("boston is alone since 20"), "{cut:?}");
+    assert!(cut.reason.starts_with("boston has been isolated since 20"), "{cut:?}");
     assert!(status::has_reason(&it.cuts(principal(ALICE)).await.unwrap_err(), "NOT_RECORDS_OFFICER"));
     it.cluster.shutdown().await;
 }

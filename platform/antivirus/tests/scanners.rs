@@ -139,7 +139,7 @@ async fn what_is_refused_without_a_reason_can_be_released_unless_it_can_only_be_
         assert!(matches!(virus, Verdict::Infected(_)), "{virus:?}");
         let encrypted = scan(&scanner, include_bytes!("samples/password.zip")).await.unwrap();
         assert!(matches!(encrypted, Verdict::Unscannable(_)), "{encrypted:?}");
-        let why = "held back with HTTP/1.1 403 Forbidden".to_owned();
+        let why = "blocked by the scanner with HTTP/1.1 403 Forbidden".to_owned();
         let expected = if names_viruses { Verdict::Unscannable(why) } else { Verdict::Infected(why) };
         assert_eq!(scan(&scanner, b"It is refused.").await.unwrap(), expected);
         service.abort();

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, RecordDeed, RetentionTarget};
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Deed};
 use hansard_domain::meta::book::Zone;
-use hansard_domain::{ErasureId, read::RecordEntry};
+use hansard_domain::{ErasureId, read::RecordEntry, stored_text::display_event};
 
 use super::{clamped_timestamp, named, optional_timestamp};
 use crate::v1;
@@ -14,10 +14,9 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     let RecordDeed { case, act, entry } = RecordDeed::decode(&Bytes::copy_from_slice(row)).ok()?;
     let action = entry.content().and_then(|content| AuditAction::from_content(entry.header.kind, &content).ok());
     let (reason, room, what) = match &action {
-        Some(AuditAction::Look { reason, room, what, .. } | AuditAction::Export { reason, room, what, .. }) => {
-            (reason.clone(), *room, what.clone())
-        }
-        Some(AuditAction::NoteErasure { ground, room, what, .. }) => (ground.clone(), *room, what.clone()),
+        Some(AuditAction::Look { reason, room, what, .. }) => (reason.clone(), *room, display_event(what)),
+        Some(AuditAction::Export { reason, room, what, .. }) => (reason.clone(), *room, what.clone()),
+        Some(AuditAction::NoteErasure { ground, room, what, .. }) => (ground.clone(), *room, display_event(what)),
         Some(AuditAction::PlaceHold { reason, hold, .. }) => (reason.clone(), None, format!("hold {hold}")),
         Some(AuditAction::SaveCase { title, closed, .. }) => {
             (String::new(), None, if *closed { format!("closed: {title}") } else { title.clone() })
@@ -64,7 +63,7 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
     Some(if changes.has(Attribute::Cut) {
         format!("suspended {person}")
     } else if changes.has(Attribute::Inactive) {
-        format!("locked out {person}")
+        format!("deactivated {person}")
     } else if changes.speaks_of(Attribute::Inactive) {
         format!("reactivated {person}")
     } else if changes.speaks_of(Attribute::Ends) {
@@ -88,7 +87,7 @@ fn act_words(act: Deed) -> String {
         Deed::SetLeast { of, least } => least_words(of, least),
         Deed::EraseEarly(erasure) => format!("early erasure {erasure}"),
         Deed::ResetPassword(person) => format!("password reset link for {person}"),
-        Deed::LockOut(person) => format!("lock out {person} (deactivated in the directory)"),
+        Deed::LockOut(person) => format!("deactivate {person} (requested by the directory)"),
         Deed::ChangeSignIns(directory) => format!("allow {directory} to change sign-in names for one day"),
         Deed::SetOperator { .. }
         | Deed::SetOfficer { .. }

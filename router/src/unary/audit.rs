@@ -4,7 +4,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::limits::{MAX_CASE_BYTES, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
 use hansard_domain::meta::accounts::audit::{AuditAction, Extent, Grant, Listed};
 use hansard_domain::meta::accounts::{AccountAction, Deed};
-use hansard_domain::{GroupId, HoldId, PersonId, RequestId, ScopeId};
+use hansard_domain::{GroupId, HoldId, PersonId, RequestId, ScopeId, stored_text};
 use hansard_proto::audit_fields::{key_of_token, time_us, token_of_key};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -157,9 +157,6 @@ pub(super) async fn lift_hold(cx: &Cx<'_>, asked: v1::LiftHoldRequest) -> Result
     Ok(v1::LiftHoldResponse { act: act(cx, request, &lift).await? })
 }
 
-/// The prefix of the list of seqs that holds protected from an erasure, in the entry that records them.
-const KEPT: &str = "holds keep ";
-
 /// Derives the request id for a second entry that follows the request's own.
 fn second(request: RequestId) -> RequestId {
     let mut id = *request.as_bytes();
@@ -213,7 +210,7 @@ pub(super) async fn erase_messages(
             0 => second(request),
             after => RequestId::derive_answer(&[b"held in a step", request.as_bytes(), &after.to_be_bytes()]),
         };
-        cx.change(step, &note(format!("{KEPT}{held}"))).await?;
+        cx.change(step, &note(format!("{}{held}", stored_text::event::HELD))).await?;
     }
     let act = match done.early_seqs.is_empty() {
         true => None,

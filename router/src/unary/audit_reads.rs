@@ -84,7 +84,7 @@ fn searched(text: &str, search: &wire::Search) -> String {
         }
     };
     say("in rooms", &search.rooms);
-    say("by people", &search.senders);
+    say("by users", &search.senders);
     for (what, us) in [("from", search.from_us), ("until", search.until_us)] {
         if us > 0 {
             said.push(format!("{what} {}", convert::timestamp(us)));

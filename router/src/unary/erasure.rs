@@ -1,7 +1,7 @@
 //! `AuditService.ErasePerson`: erases all that a person has said, room by room and shard by shard, and last their picture.
 
 use hansard_domain::meta::accounts::social::SocialAction;
-use hansard_domain::{PersonId, Refusal, RequestId, RoomId};
+use hansard_domain::{PersonId, Refusal, RequestId, RoomId, stored_text};
 use hansard_proto::cluster::v1::FindNextRoom;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -30,7 +30,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
     let (place, after_seq) = (PageCursor::read(place)?, after_seq.parse().map_err(wrong)?);
     let Some((place, room)) = next_room(cx, person, place).await? else {
         let erase = SocialAction::EraseFace { person, case: asked.case, ground: asked.ground };
-        let request = RequestId::derive_answer(&[b"erasure of a face", request.as_bytes()]);
+        let request = RequestId::derive_answer(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
         let face_held = match social::change(cx, request, erase).await {
             Ok(_) => false,
             Err(fault) if fault.has_reason(Refusal::Held.reason()) => true,

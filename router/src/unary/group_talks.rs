@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_GROUP_TALK, MAX_PAGE};
-use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, RoomId, Visibility};
+use hansard_domain::{Action, Content, PersonId, Refusal, RequestId, Role, RoomId, Visibility, stored_text};
 use hansard_proto::cluster::v1::ReuseRoom;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -133,7 +133,8 @@ async fn invite(cx: &Cx<'_>, request: RequestId, room: RoomId, person: PersonId)
 
 /// The part of a request that is about one person. Its id keeps the request's time, so that later ids are above it.
 fn step(request: RequestId, person: PersonId, room: RoomId, action: Action) -> Proposal {
-    let mut id = *RequestId::derive_answer(&[b"group talk", request.as_bytes(), person.as_bytes()]).as_bytes();
+    let mut id =
+        *RequestId::derive_answer(&[stored_text::GROUP_DM_DOMAIN, request.as_bytes(), person.as_bytes()]).as_bytes();
     id[..6].copy_from_slice(&request.as_bytes()[..6]);
     Proposal { request: RequestId::from_bytes(id), room, action, content: Bytes::new() }
 }

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use hansard_domain::stored_text::KEY_LIST_HEADER;
+
 use super::keys::{KeyId, Keyring};
 use crate::disk::Disk;
 use crate::error::OpenError;
 
 pub(crate) const FILE: &str = "SEALED";
-const VERSION: &str = "hansard sealed 1";
 /// Something from before may still be in the clear.
 const CLEAR: &str = "clear";
 
@@ -26,7 +27,7 @@ impl Note {
         let unreadable = || OpenError::damaged("unreadable content", FILE);
         let text = std::str::from_utf8(&bytes).map_err(|_| unreadable())?;
         let mut lines = text.lines();
-        if lines.next() != Some(VERSION) {
+        if lines.next() != Some(KEY_LIST_HEADER) {
             return Err(unreadable());
         }
         let mut note = Self::default();
@@ -44,7 +45,7 @@ impl Note {
     pub(super) fn write(&self, disk: &dyn Disk) -> std::io::Result<()> {
         let keys = self.keys.iter().map(|id| format!("{id}\n"));
         let clear = self.clear.then(|| format!("{CLEAR}\n"));
-        let text: String = std::iter::once(format!("{VERSION}\n")).chain(keys).chain(clear).collect();
+        let text: String = std::iter::once(format!("{KEY_LIST_HEADER}\n")).chain(keys).chain(clear).collect();
         disk.replace(FILE, text.as_bytes())
     }
 

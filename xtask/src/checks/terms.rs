@@ -1,6 +1,7 @@
 //! Keeps non-standard terms out of the tree.
 //!
-//! Markdown and the web client's strings may contain none. Other text has recorded counts, which may only fall.
+//! Markdown, messages and the web client's strings may contain none. Other text has recorded counts, which may only
+//! fall.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +19,12 @@ const EXEMPT: [&str; 4] = ["/gen/", "web/dist/", "deploy/helm/hansard/files/", "
 const MANUAL: &str = "manual";
 /// The area of the web client's strings.
 const INTERFACE: &str = "interface";
-/// The area of Rust string literals outside tests. Its recorded counts are for sentences that stored formats freeze.
+/// The area of Rust string literals outside tests.
 const MESSAGES: &str = "messages";
+/// The area of the string literals in [`STORED_MODULES`].
+const STORED: &str = "stored";
+/// The modules whose text is part of a stored format and cannot be reworded.
+const STORED_MODULES: [&str; 2] = ["cli/src/verify/legacy/wording.rs", "domain/src/base/stored_text.rs"];
 
 /// An area and a term. Comments, tests and scripts belong to the area named after their top-level folder.
 type Key<'a> = (&'a str, &'a str);
@@ -35,8 +40,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
             let what = format!("the count of \"{term}\" in {area} rose from {limit} to {count}; write: {instead}");
             findings.push(Finding::file(COUNTS, what));
         }
-        // Where few occurrences are allowed, a list of all of them leads to the new one.
-        if count > limit && (limit == 0 || area == MESSAGES) {
+        if limit == 0 {
             for Occurrence { path, form } in places {
                 findings.push(Finding::file(path, format!("non-standard term \"{form}\"; write: {instead}")));
             }
@@ -62,11 +66,11 @@ fn terms(tree: &Tree) -> impl Iterator<Item = (Vec<&str>, &str)> {
     rows.map(|(forms, instead)| (forms.split(", ").collect(), instead))
 }
 
-/// Returns the allowed counts. Rows for the manual and the interface are ignored, so that their limit is always 0.
+/// Returns the allowed counts. Rows for the manual, the interface and messages are ignored: their limit is always 0.
 fn recorded(tree: &Tree) -> BTreeMap<Key<'_>, usize> {
     let rows = tree.get(COUNTS).unwrap_or_default().lines().map(|line| line.split('\t'));
     let counts = rows.filter_map(|mut cells| Some(((cells.next()?, cells.next()?), cells.next()?.parse().ok()?)));
-    counts.filter(|((area, _), _)| ![MANUAL, INTERFACE].contains(area)).collect()
+    counts.filter(|((area, _), _)| ![MANUAL, INTERFACE, MESSAGES].contains(area)).collect()
 }
 
 struct Occurrence<'a> {
@@ -126,7 +130,8 @@ fn passages<'a>(path: &'a str, text: &str, is_test: bool) -> Vec<(&'a str, Strin
             let (product, tests) = text.split_at(source::without_tests(text).len());
             let (literals, code) = source::split_literals(product);
             let messages = literals.into_iter().filter(|literal| literal.contains(' '));
-            let messages = messages.map(|message| (MESSAGES, message_prose(message)));
+            let area = if STORED_MODULES.contains(&path) { STORED } else { MESSAGES };
+            let messages = messages.map(|message| (area, message_prose(message)));
             messages.chain([(folder, code_prose(&(code + tests)))]).collect()
         }
         _ => vec![(folder, code_prose(text))],
@@ -214,10 +219,13 @@ mod tests {
     }
 
     #[test]
-    fn a_message_cannot_use_the_allowance_for_comments() {
+    fn only_stored_modules_have_an_allowance_for_literals() {
         let code = "fail(\"cannot frob\")";
-        assert_eq!(check(&tree("cli\tfrob\t1\n", "cli/a.rs", code))[0].path, "cli/a.rs");
-        assert_eq!(check(&tree("messages\tfrob\t1\n", "cli/a.rs", code)), []);
+        for area in ["cli", MESSAGES, STORED] {
+            assert_eq!(check(&tree(&format!("{area}\tfrob\t1\n"), "cli/a.rs", code))[0].path, "cli/a.rs");
+        }
+        assert_eq!(check(&tree("stored\tfrob\t1\n", STORED_MODULES[0], code)), []);
+        assert_eq!(check(&tree("stored\tfrob\t1\n", STORED_MODULES[0], &code.repeat(2))).len(), 1);
     }
 
     #[test]

@@ -131,7 +131,7 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let mut request = [0; 16];
     rand::fill(&mut request)?;
     let of = DateTime::<Utc>::from_timestamp_micros(month.from_us).map(|from| from.format("%Y-%m").to_string());
-    let what = format!("figures of {}, without names", of.unwrap_or_default());
+    let what = format!("anonymous statistics for {}", of.unwrap_or_default());
     let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what };
     record.note_figures(&note, month.from_us..month.until_us).await?;
     let read = std::cell::Cell::new(0);

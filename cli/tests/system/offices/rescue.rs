@@ -70,7 +70,7 @@ pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { m
     let (export, known) = (folder.path().join("export"), folder.path().join("watch.json"));
     succeeds(cluster, &["worker", "export", "--name", "after-the-fire", "--folder"], &export);
     let verified = succeeds(cluster, &["audit", "verify", "--known", known.to_str().unwrap()], &export);
-    assert!(verified.contains("of bangalore, said to be gone"), "{verified}");
+    assert!(verified.contains("of bangalore, declared destroyed"), "{verified}");
     assert!(verified.contains("may be incomplete") && verified.trim_end().ends_with("may be lost"), "{verified}");
     let read = reads(&export);
     assert!(read.status.success(), "{read:?}");

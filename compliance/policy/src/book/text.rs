@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use hansard_domain::limits::MAX_SEGMENTS;
 use hansard_domain::meta::book::{Book, Chapters, Effect, Rule, Segment, Segments, Zone};
-use hansard_domain::{GroupId, PersonId, RoomId};
+use hansard_domain::{GroupId, PersonId, RoomId, stored_text};
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -134,8 +134,8 @@ impl Draft {
         if !outside_talks_to.is_empty() {
             let (outside, hosts) = (Segments::zone(Zone::Outside), self.side(outside_talks_to)?);
             for (effect, other, name) in [
-                (Effect::Contacts, Segments::EVERYBODY, "Others need an approval to talk to people from outside"),
-                (Effect::Open, hosts, "Who talks to people from outside"),
+                (Effect::Contacts, Segments::EVERYBODY, stored_text::EXTERNAL_CONTACT_RULE),
+                (Effect::Open, hosts, stored_text::EXTERNAL_OPEN_RULE),
             ] {
                 let (name, between, note) = (name.to_owned(), [outside, other], String::new());
                 chapters.rules.push(Rule { name, effect, between, note });
@@ -223,7 +223,7 @@ pub fn write(book: &Book, group: impl Fn(GroupId) -> String, person: impl Fn(Per
         list(zones.into_iter().chain(named))
     };
     let mut out = String::new();
-    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("strings take all");
+    let mut line = |text: std::fmt::Arguments<'_>| writeln!(out, "{text}").expect("writing to a string cannot fail");
     if !common_rooms.is_empty() {
         line(format_args!("common_rooms = {}", list(common_rooms.iter().map(ToString::to_string))));
     }
@@ -269,7 +269,9 @@ pub(super) fn quoted(text: &str) -> String {
     for letter in text.chars() {
         match letter {
             '"' | '\\' => out.extend(['\\', letter]),
-            _ if letter.is_control() => write!(out, "\\u{:04x}", u32::from(letter)).expect("strings take all"),
+            _ if letter.is_control() => {
+                write!(out, "\\u{:04x}", u32::from(letter)).expect("writing to a string cannot fail")
+            }
             _ => out.push(letter),
         }
     }

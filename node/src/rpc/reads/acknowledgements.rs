@@ -4,6 +4,7 @@ use hansard_domain::read::{
     Listing,
     acknowledgements::{self as read, Answers, Recipient, RequestView},
 };
+use hansard_domain::stored_text::event::CONFIRMATIONS;
 use hansard_proto::{
     convert::timestamp,
     fields::{self, TimePosition},
@@ -80,8 +81,7 @@ impl Read for v1::AuditAcknowledgementsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::AuditAcknowledgementsResponse, Status> {
         let (room, seq) = (fields::room(&self.room)?, fields::seq("seq", self.seq)?);
         let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
-        let reaches =
-            look(cx, self.look)?.record_reading(Some(room), format!("who has confirmed message {seq}")).await?;
+        let reaches = look(cx, self.look)?.record_reading(Some(room), format!("{CONFIRMATIONS}{seq}")).await?;
         let (page, due_us) =
             cx.read(&cx.shard()?, move |rows| read::audited(rows, &reaches, (room, seq), after, size)).await?;
         let (people, next_page_token) = people(cx, page).await?;

@@ -4,7 +4,7 @@
 use hansard_domain::{
     Content,
     meta::accounts::audit::{self as keeping, Grant},
-    office, read,
+    office, read, stored_text,
 };
 use hansard_proto::{convert::timestamp, fields, rpc::Status, v1};
 use hansard_storage::ShardRows;
@@ -33,7 +33,9 @@ impl Read for v1::ListCutsRequest {
                     Some(statement) => statement.lost_office().map(|office| {
                         format!("failover: messages written in the office {office} during this period may be lost")
                     }),
-                    None => content.and_then(|bytes| Content::decode(&bytes).ok()?.reason),
+                    None => content
+                        .and_then(|bytes| Content::decode(&bytes).ok()?.reason)
+                        .map(|reason| stored_text::display_partition(&reason)),
                 };
                 cuts.push(v1::Cut {
                     shard: shard.to_string(),

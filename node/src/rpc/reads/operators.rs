@@ -28,8 +28,7 @@ impl Read for v1::ListBusiestRequest {
         if since_us < cx.node.member.seams.clock.now_us() - abuse::ALONE_SEES_US {
             return Err(invalid("`since` must be within the last day: older activity is not counted"));
         }
-        audit::note_look(cx.node, cx.who, format!("who has written most since {}", convert::timestamp(since_us)))
-            .await?;
+        audit::note_look(cx.node, cx.who, format!("most active users since {}", convert::timestamp(since_us))).await?;
         let found = cx.rows(move |rows| read::busiest(rows, id, since_us, limit)).await?;
         let people = found.people.into_iter().map(|(person, written)| v1::BusyPerson {
             person: person.to_string(),
