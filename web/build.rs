@@ -9,7 +9,7 @@ use std::{env, fs};
 fn main() {
     println!("cargo::rerun-if-changed=dist");
     println!("cargo::rerun-if-changed=build.rs");
-    let dist = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo names it")).join("dist");
+    let dist = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("set by cargo")).join("dist");
     let mut files = BTreeSet::new();
     find(&dist, "", &mut files);
     let mut table = "&[\n".to_owned();
@@ -34,7 +34,7 @@ fn main() {
         );
     }
     table.push(']');
-    let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo names it"));
+    let out = PathBuf::from(env::var_os("OUT_DIR").expect("set by cargo"));
     fs::write(out.join("files.rs"), table).expect("cargo's folder can be written");
 }
 

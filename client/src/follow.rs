@@ -22,7 +22,7 @@ pub enum Start {
 /// What a follow hands out. Events, gaps and holes together cover every seq once, in order.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-#[expect(clippy::large_enum_variant, reason = "programs take the event as it is: boxed, it would break them")]
+#[expect(clippy::large_enum_variant, reason = "boxing the event would break the public API")]
 pub enum Item {
     /// The follow stands; also after each reconnect. Left out when the reader is behind.
     Followed {

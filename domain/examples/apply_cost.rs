@@ -120,7 +120,7 @@ fn decode_all(payloads: &[Bytes]) -> usize {
 }
 
 fn decode(payload: &Bytes) -> Batch {
-    Batch::decode(payload).expect("what was encoded can be decoded")
+    Batch::decode(payload).expect("an encoded batch decodes")
 }
 
 /// Decodes and applies; says how many rows of how many bytes came of it. Nothing is committed: all that sends ask for is remembered

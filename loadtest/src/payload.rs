@@ -52,7 +52,7 @@ impl Writer {
         let mut text = Vec::with_capacity(bytes.max(HEADER));
         let Stamp { publisher, counter, intended_us } = stamp;
         write!(text, "{publisher:08x}{:012x}{:012x}", counter & 0xffff_ffff_ffff, intended_us & 0xffff_ffff_ffff)
-            .expect("a Vec takes all");
+            .expect("writing to a Vec cannot fail");
         text.resize(bytes.max(HEADER), 0);
         for chunk in text[HEADER..].chunks_mut(10) {
             let mut bits = self.next();

@@ -35,7 +35,7 @@ pub fn cover(range: Range<u64>) -> Vec<Subtree> {
 /// If the range is empty.
 pub fn range_hash<E>(range: Range<u64>, mut subtree: impl FnMut(Subtree) -> Result<Hash, E>) -> Result<Hash, E> {
     let mut hashes = cover(range).into_iter().rev().map(&mut subtree);
-    let last = hashes.next().expect("a side of a node has entries")?;
+    let last = hashes.next().expect("a subtree is not empty")?;
     hashes.try_fold(last, |right, left| Ok(node_hash(&left?, &right)))
 }
 

@@ -68,13 +68,13 @@ impl EventBlock {
         if self.count == 0 {
             Common::of(row).encode_to(&mut self.bytes);
         }
-        let common = self.common().expect("it was just put there");
+        let common = self.common().expect("inserted above");
         let start = self.bytes.len();
         self.bytes.put_array(&[0; 4]);
         row.encode_to(&common, &mut self.bytes);
         let len = u32::try_from(self.bytes.len() - start - 4).expect("content is bounded");
         self.bytes[start..start + 4].copy_from_slice(&len.to_be_bytes());
-        self.count = self.count.checked_add(1).expect("it is full long before");
+        self.count = self.count.checked_add(1).expect("block size is bounded");
         self.bytes[1..HEAD].copy_from_slice(&self.count.to_be_bytes());
     }
 

@@ -240,7 +240,7 @@ pub fn leaf_hashes<'a>(entries: impl Iterator<Item = (Header, &'a Body)>) -> Vec
     commit_all(kept, &mut made);
     let mut made = made.into_iter();
     let commitments = entries.iter().map(|(_, body)| match body {
-        Body::Kept { .. } => made.next().expect("one for each that is kept"),
+        Body::Kept { .. } => made.next().expect("one per retained entry"),
         Body::Erased(commitment) => *commitment,
     });
     let commitments: Vec<Commitment> = commitments.collect();

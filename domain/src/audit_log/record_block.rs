@@ -20,10 +20,7 @@ const MAX_ENTRIES: usize = 1 << 16;
 const WITHHELD: u8 = 0xff;
 
 /// Where an entry of the record is.
-#[allow(
-    clippy::large_enum_variant,
-    reason = "nearly all are of the small kind; the large ones are rare, and soon gone"
-)]
+#[allow(clippy::large_enum_variant, reason = "the large variant is rare and short-lived")]
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Recorded {
     /// It is an entry of a room: header, salt and content are there.

@@ -38,8 +38,8 @@ pub(super) fn change(
     target: u64,
     state: ContentState,
 ) -> Result<EventRow, ReadFailed> {
-    let mut row = stage.event(room, target)?.expect("authorize has seen the target");
-    row.changed_by = stage.room(room).expect("the rules have seen the room").head;
+    let mut row = stage.event(room, target)?.expect("authorisation found the target");
+    row.changed_by = stage.room(room).expect("authorisation found the room").head;
     row.state = state;
     stage.replace_event(room, target, &row)?;
     Ok(row)

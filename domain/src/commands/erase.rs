@@ -45,7 +45,7 @@ pub(super) fn apply(
         }
     }
     let done = add_entry(stage, allowed, kind, room, Draft::default());
-    let by = stage.room(room).expect("the rules have seen the room").head;
+    let by = stage.room(room).expect("authorisation found the room").head;
     super::erase_contents::entries(stage, room, &seqs, by, state)?;
     if let Some(through) = content.through.and_then(|through| through.parse().ok()) {
         put_expired(stage, room.id(), through, allowed.command.level >= GOVERNED_CONTENT);

@@ -42,7 +42,7 @@ fn mark(
 
 /// The seq is the newest that the room has.
 fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, fingerprint: Fingerprint) -> Done {
-    let seq = stage.room(room).expect("the rules have seen the room").head;
+    let seq = stage.room(room).expect("authorisation found the room").head;
     Done::New(Outcome::Committed { seq, time_us, repeated: false }, fingerprint)
 }
 

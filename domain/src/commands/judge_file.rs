@@ -64,7 +64,7 @@ fn about(
 ) -> Result<Result<(EventRow, Verdict), Refusal>, ReadFailed> {
     let said = Content::decode(&allowed.command.content.open()).unwrap_or_default();
     let Some(said) = said.verdict.as_deref().and_then(Verdict::read) else { return Ok(Err(Refusal::InvalidContent)) };
-    let row = stage.event(room, target)?.expect("the rules have seen the target");
+    let row = stage.event(room, target)?.expect("authorisation found the target");
     let files = match &row.body {
         Body::Kept { content, .. } => Content::decode(&content.open()).unwrap_or_default().attached().len(),
         Body::Erased(_) => 0,

@@ -15,7 +15,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     let key = keys::person_room(allowed.command.actor, room.id());
     let before =
         stage.get(Table::ReadMark, &key)?.map_or(0, |row| expect_intact(Mark::decode(&row), Table::ReadMark).seq);
-    let wanted = seq.min(stage.room(room).expect("the rules have seen the room").head);
+    let wanted = seq.min(stage.room(room).expect("authorisation found the room").head);
     // A mark has no entry, hence no time of its own in the record.
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
     if wanted > before {
@@ -30,7 +30,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 
 /// Sets or clears the mark "unread from here". It is a row of its own, since the read mark never moves back.
 pub(super) fn unread(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Done {
-    let seq = seq.min(stage.room(room).expect("the rules have seen the room").head);
+    let seq = seq.min(stage.room(room).expect("authorisation found the room").head);
     let key = keys::person_room(allowed.command.actor, room.id());
     stage.put(Table::UnreadMark, &key, (seq > 0).then(|| SeqRow { seq }.encode()));
     Done::New(allowed.committed(seq, false), Fingerprint::Nothing)

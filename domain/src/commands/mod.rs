@@ -185,7 +185,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::Unsave { seq, .. }, _) => save::remove(stage, allowed, room, seq),
         (Action::ClaimReminder { person, seq, end, .. }, _) => save::claim(stage, allowed, (person, room), seq, end),
         (Action::Resume { kept, seq, .. }, _) => Ok(restore::resume(stage, allowed, room, kept, seq)),
-        (action, _) => unreachable!("{action:?} is done in no room, or without the person whom it is about"),
+        (action, _) => unreachable!("{action:?} has no room or no affected user"),
     }
 }
 
@@ -210,7 +210,7 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::NoteLease { heard_us, alone_s, revision } => lease::note(stage, allowed, heard_us, alone_s, revision),
         Action::EraseEntry { index, holds } => erase::entry(stage, allowed, index, holds),
         Action::EraseUnsaid { holds } => erase::unsaid(stage, allowed, holds),
-        action => unreachable!("{action:?} is done in a room"),
+        action => unreachable!("{action:?} is a room action"),
     }
 }
 

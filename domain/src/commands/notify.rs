@@ -14,7 +14,7 @@ pub(super) fn apply(
     (room, actor): (RoomAt, MemberAt),
     notify: Option<Notify>,
 ) -> Done {
-    let seq = stage.room(room).expect("the rules have seen the room").head;
+    let seq = stage.room(room).expect("authorisation found the room").head;
     // It has no entry, hence no time of its own in the record.
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
     let outcome = |repeated| Outcome::Committed { seq, time_us, repeated };
@@ -23,7 +23,7 @@ pub(super) fn apply(
         stage.member_mut(actor).set_notify(notify, None);
         return Done::New(outcome(false), Fingerprint::Nothing);
     }
-    let member = stage.member(actor).expect("the rules have seen the member");
+    let member = stage.member(actor).expect("authorisation found the member");
     match member.notified_by.iter().find(|(by, _)| *by == request) {
         Some((_, first)) if *first != notify => Done::Refused(Refusal::RequestReused),
         Some(_) => Done::Already(outcome(true)),

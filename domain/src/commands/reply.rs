@@ -16,7 +16,7 @@ pub(super) fn apply(
     room: RoomAt,
     target: u64,
 ) -> Result<Done, ReadFailed> {
-    let replied_to = stage.event(room, target)?.expect("the rules have seen the target");
+    let replied_to = stage.event(room, target)?.expect("authorisation found the target");
     let root = root_of(&replied_to).unwrap_or(target);
     let done = add_entry(stage, allowed, Kind::Reply, room, Draft { target: Some(root), ..Draft::default() });
     let (seq, time_us, author) = (stage.room_mut(room).head, stage.warm.head.last_us, allowed.command.actor);

@@ -86,7 +86,7 @@ impl Frontier {
     /// Appends a complete subtree of so many levels above its leaves, by its hash. The tree's size must be a multiple
     /// of the subtree's.
     pub fn push_subtree(&mut self, height: u32, hash: Hash) {
-        assert!(self.size.trailing_zeros() >= height, "a subtree stands where it fits");
+        assert!(self.size.trailing_zeros() >= height, "a subtree must be aligned");
         let mut node = hash;
         for _ in 0..(self.size >> height).trailing_ones() {
             let left = self.nodes.pop().expect("one node for each bit of the size");

@@ -109,7 +109,7 @@ impl RequestBlock {
         self.bytes.extend(id.as_bytes());
         self.bytes.extend(&len.to_be_bytes());
         self.bytes.extend(row);
-        self.count = self.count.checked_add(1).expect("it is full long before");
+        self.count = self.count.checked_add(1).expect("block size is bounded");
         self.bytes[1..HEAD].copy_from_slice(&self.count.to_be_bytes());
     }
 }

@@ -110,7 +110,7 @@ pub fn record<R: Rows>(
         let entry = match recorded {
             Recorded::Whole { header, body } => RecordEntry { header, state: ContentState::Shown, changed_by: 0, body },
             Recorded::InRoom { room, seq } => {
-                let row = blocks.event(room, seq)?.expect("what the record lists is in its room");
+                let row = blocks.event(room, seq)?.expect("a logged entry exists in its room");
                 let state = match row.state.is_hidden() {
                     false if blocks.is_of_redacted(room, &row)? => ContentState::Redacted,
                     _ => row.state,

@@ -135,7 +135,7 @@ pub(super) fn effect(
         MetaAction::OrderPlacement { shard, order } => orders::apply(stage, view, *shard, *order),
         MetaAction::Rescue(_) if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         MetaAction::Rescue(action) => rescue::apply(stage, view, action),
-        MetaAction::NoteTime(_) => unreachable!("that makes no entry"),
+        MetaAction::NoteTime(_) => unreachable!("this action creates no entry"),
     };
     if result.is_ok()
         && command.level >= SCHEDULE_TOKENS

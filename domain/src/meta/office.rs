@@ -187,7 +187,7 @@ impl SiteName {
 
     /// The name.
     pub fn as_str(&self) -> &str {
-        std::str::from_utf8(&self.bytes[..usize::from(self.len)]).expect("it was made of a text")
+        std::str::from_utf8(&self.bytes[..usize::from(self.len)]).expect("built from valid UTF-8")
     }
 }
 

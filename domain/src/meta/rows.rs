@@ -291,6 +291,6 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
         }
         Table::Epoch => encode_epoch(decode_epoch(bytes)?),
         Table::Cluster => encode_cluster(&decode_cluster(bytes)?),
-        _ => return accounts::row(table, bytes).unwrap_or_else(|| unreachable!("the other tables are the rooms'")),
+        _ => return accounts::row(table, bytes).unwrap_or_else(|| unreachable!("other tables belong to room shards")),
     })
 }

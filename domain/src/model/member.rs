@@ -95,7 +95,7 @@ impl Member {
 
     /// Makes a former member a member again, who sees everything from `from` on, and what was seen before.
     pub(crate) fn come_back(&mut self, role: Role, since: u64, from: u64) {
-        assert!(!self.is_current(), "a member can't come in twice");
+        assert!(!self.is_current(), "a member cannot join twice");
         self.role = role;
         self.since = since;
         self.removed = false;
@@ -124,7 +124,7 @@ impl Member {
     /// Ends the membership; its last visible seq is `seq`.
     pub(crate) fn end(&mut self, seq: u64, removed: bool) {
         let last = self.intervals.last_mut().expect("a member has an interval");
-        assert!(last.to.is_none() && last.from <= seq, "only a present membership ends");
+        assert!(last.to.is_none() && last.from <= seq, "only a current membership can end");
         last.to = Some(seq);
         self.removed = removed;
     }

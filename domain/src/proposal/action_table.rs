@@ -49,7 +49,7 @@ macro_rules! actions {
             },)*
         }
 
-        #[allow(unused_variables, reason = "each of these asks for some of the fields")]
+        #[allow(unused_variables, reason = "each use needs only some of the fields")]
         impl Action {
             /// One of each.
             pub const EXAMPLES: &'static [Self] =

@@ -33,7 +33,7 @@ pub enum StoredBlock {
 }
 
 /// What the record has at an index.
-#[allow(clippy::large_enum_variant, reason = "they are soon gone")]
+#[allow(clippy::large_enum_variant, reason = "values are short-lived")]
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum EntryLocation {
     /// An entry of a room.

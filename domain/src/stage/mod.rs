@@ -210,7 +210,7 @@ impl<'a> Stage<'a> {
     /// The room, for changing it. Panics if there is none: authorization must have checked that.
     pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
         let cached = change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
-        cached.as_mut().expect("the rules have seen the room")
+        cached.as_mut().expect("authorisation found the room")
     }
 
     /// Puts a room where none is.
@@ -226,7 +226,7 @@ impl<'a> Stage<'a> {
     /// The membership, for changing it. Panics if there is none: authorization must have checked that.
     pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
         let cached = change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
-        cached.as_mut().expect("the rules have seen the member")
+        cached.as_mut().expect("authorisation found the member")
     }
 
     /// Puts a membership where none is.

@@ -74,6 +74,6 @@ impl AddedEntry {
             changed_by: 0,
             files: FileStates::default(),
         };
-        RoomEvent { room: action.room().expect("what adds an entry has a room"), entry: entry.for_members() }
+        RoomEvent { room: action.room().expect("a command that adds an entry has a room"), entry: entry.for_members() }
     }
 }

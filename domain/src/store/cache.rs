@@ -59,7 +59,7 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
 
     /// Keeps a value whose key is new.
     pub(crate) fn put(&mut self, key: K, value: V) -> CacheIndex {
-        let index = CacheIndex::try_from(self.entries.len()).expect("trimmed long before");
+        let index = CacheIndex::try_from(self.entries.len()).expect("cache size is bounded");
         self.now += 1;
         self.entries.push(CacheEntry { key, value, used: self.now });
         let before = self.indexes.insert(key, index);

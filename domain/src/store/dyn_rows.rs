@@ -25,7 +25,7 @@ impl<'a, R: Rows> ErrorTrap<'a, R> {
 
     /// Turns a [`ReadFailed`] back into the error that caused it.
     pub(crate) fn release<T>(self, result: Result<T, ReadFailed>) -> Result<T, R::Error> {
-        result.map_err(|ReadFailed| self.error.into_inner().expect("what was not read has a reason"))
+        result.map_err(|ReadFailed| self.error.into_inner().expect("a failed read stores its error"))
     }
 
     fn keep<T>(&self, result: Result<T, R::Error>) -> Result<T, ReadFailed> {

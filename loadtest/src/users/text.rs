@@ -36,7 +36,7 @@ impl Stamp {
         let [shortest, longest] = plan.habit(person).text_bytes.map(u64::from);
         let bytes = (shortest + dice.below(longest - shortest + 1)) as usize;
         let mut text = String::with_capacity(bytes + 12);
-        write!(text, "{person:08x}{number:08x}{intended:010x}").expect("a String takes all");
+        write!(text, "{person:08x}{number:08x}{intended:010x}").expect("writing to a string cannot fail");
         while text.len() < bytes {
             text.push(' ');
             push_word(&mut text, &mut dice);

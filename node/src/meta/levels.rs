@@ -38,7 +38,7 @@ pub(crate) fn to_wire(node: &ClusterMember) -> wire::Levels {
 
 /// A level on the wire.
 pub(crate) fn number(level: u64) -> u32 {
-    u32::try_from(level).expect("levels are few")
+    u32::try_from(level).expect("levels are small")
 }
 
 /// Checks a peer's levels. This node must stop if the cluster is at a level that it cannot serve.

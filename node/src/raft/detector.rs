@@ -85,11 +85,11 @@ impl Detector {
     }
 
     pub(super) fn signs(&self, node: u64) -> Arc<Liveness> {
-        self.nodes.lock().expect("no holder panics").entry(node).or_default().clone()
+        self.nodes.lock().expect("lock not poisoned").entry(node).or_default().clone()
     }
 
     fn tick(&self) {
-        let nodes: Vec<_> = self.nodes.lock().expect("no holder panics").values().cloned().collect();
+        let nodes: Vec<_> = self.nodes.lock().expect("lock not poisoned").values().cloned().collect();
         let fell_silent = nodes.iter().filter(|signs| signs.tick()).count();
         if fell_silent > 0 {
             self.changed.send_replace(());
@@ -148,7 +148,7 @@ impl Liveness {
     }
 
     fn seen<T>(&self, look: impl FnOnce(&mut LivenessState) -> T) -> T {
-        look(&mut self.seen.lock().expect("no holder panics"))
+        look(&mut self.seen.lock().expect("lock not poisoned"))
     }
 }
 

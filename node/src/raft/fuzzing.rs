@@ -81,7 +81,7 @@ pub fn snapshot_message(bytes: &[u8]) -> Read {
         vote: Some(convert::from_vote(&read.vote)),
         last: read.meta.last_log_id.as_ref().map(convert::from_log_id),
         membership: Some(convert::from_membership(membership)),
-        format: u32::try_from(read.level).expect("levels are few"),
+        format: u32::try_from(read.level).expect("levels are small"),
         after: Some(super::send_snapshot::from_taken(read.after)),
     };
     Ok(wire::InstallSnapshotRequest { chunk: Some(Chunk::Head(head)) }.encode_to_vec())

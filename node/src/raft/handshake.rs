@@ -37,10 +37,10 @@ impl Handshake {
         let mut request = Request::new(message);
         let headers = request.metadata_mut();
         if let Some(cluster) = self.0.get() {
-            headers.insert(CLUSTER, cluster.to_string().parse().expect("hexadecimal digits are a header"));
+            headers.insert(CLUSTER, cluster.to_string().parse().expect("hex is a valid header value"));
         }
-        headers.insert(FROM, from.to_string().parse().expect("digits are a header"));
-        headers.insert(TO, to.to_string().parse().expect("digits are a header"));
+        headers.insert(FROM, from.to_string().parse().expect("digits are a valid header"));
+        headers.insert(TO, to.to_string().parse().expect("digits are a valid header"));
         request
     }
 }

@@ -94,7 +94,7 @@ impl Link {
     }
 
     fn open(&self) -> MutexGuard<'_, Option<Open>> {
-        self.open.lock().expect("no holder panics")
+        self.open.lock().expect("lock not poisoned")
     }
 
     /// Whether a request may overtake queued appends. All may, except appends with entries and empty appends that refer
@@ -138,7 +138,7 @@ impl Link {
 
     /// Acquires queue capacity for an append, in the order of the calls.
     async fn room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, AcquireError> {
-        let bytes = u32::try_from(bytes.clamp(LEAST_BYTES, QUEUED_BYTES)).expect("it is far below the range");
+        let bytes = u32::try_from(bytes.clamp(LEAST_BYTES, QUEUED_BYTES)).expect("the value is in range");
         if let Ok(room) = self.room.clone().try_acquire_many_owned(bytes) {
             return Ok(room);
         }

@@ -39,7 +39,7 @@ impl LogStore {
         if proposal.decoded.is_none() {
             return;
         }
-        let mut made_here = self.made_here.lock().expect("no holder panics");
+        let mut made_here = self.made_here.lock().expect("lock not poisoned");
         if made_here.len() == REMEMBERED {
             made_here.pop_front();
         }
@@ -47,7 +47,7 @@ impl LogStore {
     }
 
     fn recall(&self, id: LogId) -> Option<Proposal> {
-        let mut made_here = self.made_here.lock().expect("no holder panics");
+        let mut made_here = self.made_here.lock().expect("lock not poisoned");
         let at = made_here.iter().position(|(other, _)| *other == id)?;
         made_here.remove(at).map(|(_, proposal)| proposal)
     }

@@ -107,7 +107,7 @@ impl Peers {
         if node.id == self.local.id {
             return;
         }
-        let known = self.peers.lock().expect("no holder panics").get(&node.id).cloned();
+        let known = self.peers.lock().expect("lock not poisoned").get(&node.id).cloned();
         match known {
             Some(peer) => peer.move_to(node),
             None => drop(self.peer(&node)),
@@ -116,7 +116,7 @@ impl Peers {
 
     /// Like [`Peers::update`], but only if the node is already a peer.
     pub fn moved(&self, node: NodeInfo) {
-        let known = self.peers.lock().expect("no holder panics").get(&node.id).cloned();
+        let known = self.peers.lock().expect("lock not poisoned").get(&node.id).cloned();
         if let Some(peer) = known {
             peer.move_to(node);
         }
@@ -125,12 +125,12 @@ impl Peers {
     /// Whether a consensus stream to the node is open.
     pub fn reachable(&self, node: u64) -> bool {
         node == self.local.id
-            || self.peers.lock().expect("no holder panics").get(&node).is_some_and(|p| p.link().is_some())
+            || self.peers.lock().expect("lock not poisoned").get(&node).is_some_and(|p| p.link().is_some())
     }
 
     /// Whether this node needs a consensus stream to the node, and has none that works.
     pub fn is_failing(&self, node: u64) -> bool {
-        let peer = self.peers.lock().expect("no holder panics").get(&node).cloned();
+        let peer = self.peers.lock().expect("lock not poisoned").get(&node).cloned();
         peer.is_some_and(|peer| peer.link().is_none() || self.detector.lost(node))
     }
 
@@ -141,7 +141,7 @@ impl Peers {
 
     /// Closes every stream.
     pub fn close(&self) {
-        for (_, peer) in self.peers.lock().expect("no holder panics").drain() {
+        for (_, peer) in self.peers.lock().expect("lock not poisoned").drain() {
             peer.close();
         }
     }
@@ -149,7 +149,7 @@ impl Peers {
     /// The peer, its stream being opened if this is its first use.
     #[expect(clippy::disallowed_methods, reason = "ends with the peer")]
     pub(super) fn peer(&self, node: &NodeInfo) -> Arc<Peer> {
-        let mut peers = self.peers.lock().expect("no holder panics");
+        let mut peers = self.peers.lock().expect("lock not poisoned");
         let peer = peers.entry(node.id).or_insert_with(|| {
             let peer = Arc::new(Peer::new(self.local.id, node.clone(), self.dial.clone()));
             tokio::spawn(keep_connected(peer.clone(), self.detector.clone(), self.beat));
@@ -183,7 +183,7 @@ impl Peer {
 
     /// Where it is, as far as is known.
     pub(super) fn node(&self) -> NodeInfo {
-        self.node.lock().expect("no holder panics").clone()
+        self.node.lock().expect("lock not poisoned").clone()
     }
 
     pub(super) fn channel(&self) -> std::io::Result<Channel> {
@@ -196,11 +196,11 @@ impl Peer {
     }
 
     fn link(&self) -> Option<Arc<Link>> {
-        self.link.read().expect("no holder panics").clone()
+        self.link.read().expect("lock not poisoned").clone()
     }
 
     fn move_to(&self, node: NodeInfo) {
-        let mut known = self.node.lock().expect("no holder panics");
+        let mut known = self.node.lock().expect("lock not poisoned");
         let moved = known.address != node.address;
         *known = node;
         drop(known);
@@ -326,7 +326,7 @@ async fn run_link(peer: &Arc<Peer>, detector: &Detector, beat: Duration) -> Resu
     let (link, requests) = Link::new();
     let mut answers = client.consensus(peer.request(Coalesced::new(requests))).await?.into_inner();
     tracing::info!(node = peer.id, address = %peer.node().address, "consensus link is up");
-    *peer.link.write().expect("no holder panics") = Some(link.clone());
+    *peer.link.write().expect("lock not poisoned") = Some(link.clone());
     detector.connected(peer.id);
     let signs = detector.signs(peer.id);
     let mut clock = tokio::time::interval(beat);
@@ -345,7 +345,7 @@ async fn run_link(peer: &Arc<Peer>, detector: &Detector, beat: Duration) -> Resu
             _ = clock.tick() => link.beat(),
         }
     };
-    *peer.link.write().expect("no holder panics") = None;
+    *peer.link.write().expect("lock not poisoned") = None;
     link.abandon();
     tracing::info!(node = peer.id, error = ended.map(|status| status.to_string()), "consensus link is down");
     Ok(())

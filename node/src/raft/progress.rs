@@ -39,19 +39,19 @@ impl Progress {
 
     /// Sets the baseline for `entry_bytes`: the record's size, and the row bytes written so far.
     pub(super) fn begin(&self, entries: u64, written: u64) {
-        *self.began.lock().expect("no holder panics") = (entries, written);
+        *self.began.lock().expect("lock not poisoned") = (entries, written);
     }
 
     /// The average row bytes per record entry since the baseline, or `None` if no entry was applied since.
     pub fn entry_bytes(&self, written: u64) -> Option<f64> {
-        let (entries, before) = *self.began.lock().expect("no holder panics");
-        let size = self.record.lock().expect("no holder panics").size();
+        let (entries, before) = *self.began.lock().expect("lock not poisoned");
+        let size = self.record.lock().expect("lock not poisoned").size();
         let since = size.checked_sub(entries).filter(|since| *since > 0)?;
         Some(written.saturating_sub(before) as f64 / since as f64)
     }
 
     pub(super) fn advance(&self, term: u64, index: u64, record: &Frontier) {
-        self.record.lock().expect("no holder panics").clone_from(record);
+        self.record.lock().expect("lock not poisoned").clone_from(record);
         self.applied.send_replace((term, index));
     }
 
@@ -62,12 +62,12 @@ impl Progress {
 
     /// The size of the record at the last applied entry.
     pub fn record_size(&self) -> u64 {
-        self.record.lock().expect("no holder panics").size()
+        self.record.lock().expect("lock not poisoned").size()
     }
 
     /// The head of the record at the last applied entry.
     pub fn record(&self) -> RecordHead {
-        let record = self.record.lock().expect("no holder panics").clone();
+        let record = self.record.lock().expect("lock not poisoned").clone();
         RecordHead { size: record.size(), root: record.root() }
     }
 }

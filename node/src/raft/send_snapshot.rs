@@ -106,7 +106,7 @@ fn head(shard: ShardId, vote: &Vote, meta: &SnapshotMeta, after: SnapshotProgres
         vote: Some(convert::from_vote(vote)),
         last: meta.last_log_id.as_ref().map(convert::from_log_id),
         membership: Some(convert::from_membership(&meta.last_membership)),
-        format: u32::try_from(level).expect("levels are few"),
+        format: u32::try_from(level).expect("levels are small"),
         after: Some(from_taken(after)),
     }
 }

@@ -49,7 +49,7 @@ impl TestStore {
         if self.kind == Kind::Real {
             return Store::open_real(options, RocksOptions::default()).expect("the store opens");
         }
-        let engine = self.engine.lock().expect("no holder panics").clone();
+        let engine = self.engine.lock().expect("lock not poisoned").clone();
         let seams = Seams {
             disk: Arc::new(self.disk.clone()),
             engine: Box::new(move |check| {
@@ -89,7 +89,7 @@ impl TestStore {
     pub(crate) fn crash(&self) {
         if self.kind == Kind::Simulated {
             self.disk.crash();
-            let mut engine = self.engine.lock().expect("no holder panics");
+            let mut engine = self.engine.lock().expect("lock not poisoned");
             *engine = engine.crash(0);
         }
     }

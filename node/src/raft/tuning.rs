@@ -149,7 +149,7 @@ impl Tuning {
 }
 
 fn millis(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).expect("timeouts are far below the range")
+    u64::try_from(duration.as_millis()).expect("timeouts are in range")
 }
 
 #[cfg(test)]

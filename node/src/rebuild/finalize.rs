@@ -127,7 +127,7 @@ impl Rebuild {
         self.store.flush()?;
         for shard in self.store.shards() {
             let store = self.store.shard(shard)?;
-            let at = store.rows().applied().expect("its record has just gone on").position();
+            let at = store.rows().applied().expect("its audit log was just resumed").position();
             let vote = Vote { term: at.0, node: self.node.id, committed: false };
             let written = store.log().purge(at).wait().and_then(|()| store.log().save_vote(vote).wait());
             written.map_err(|error| RebuildError::log(shard, &error))?;

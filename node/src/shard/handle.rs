@@ -358,7 +358,7 @@ impl ShardHandle {
     }
 
     fn count(&self, person: PersonId, room: Option<RoomId>, reason: Refusal, now_us: i64) -> Verdict {
-        self.refusals.lock().expect("no holder panics").note(person, room, reason, now_us)
+        self.refusals.lock().expect("lock not poisoned").note(person, room, reason, now_us)
     }
 
     /// Transfers leadership after recording the refusal counts, which only the leader holds and would otherwise be
@@ -381,7 +381,7 @@ impl ShardHandle {
         if !self.leads().serving {
             return;
         }
-        let counts = self.refusals.lock().expect("no holder panics").take();
+        let counts = self.refusals.lock().expect("lock not poisoned").take();
         let recording =
             stream::iter(counts).for_each_concurrent(MAX_BATCH_COMMANDS, |report| self.record_or_lose(report));
         if tokio::time::timeout(FAREWELL, recording).await.is_err() {

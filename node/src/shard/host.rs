@@ -134,7 +134,7 @@ impl ShardHost {
     /// # Panics
     /// For [`ShardId::META`]: that is [`ShardHost::start_meta`].
     pub async fn start(&self, shard: ShardId) -> Result<ShardHandle, HostError> {
-        assert!(shard != ShardId::META, "meta is no shard of rooms");
+        assert!(shard != ShardId::META, "meta is not a room shard");
         match self.open(shard).await? {
             Hosted::Rooms(handle) => Ok(handle),
             Hosted::Meta(_) => unreachable!("only META is meta"),
@@ -200,7 +200,7 @@ impl ShardHost {
     pub async fn remove_unless(&self, shard: ShardId, wanted: impl FnOnce() -> bool) -> Result<bool, HostError> {
         let _one = self.changing.lock().await;
         let hosted = {
-            let mut shards = self.shards.lock().expect("no holder panics");
+            let mut shards = self.shards.lock().expect("lock not poisoned");
             if wanted() {
                 return Ok(false);
             }
@@ -303,7 +303,7 @@ impl ShardHost {
 
     /// The shards that are served here, meta first.
     pub fn shards(&self) -> Vec<ShardId> {
-        self.shards.lock().expect("no holder panics").keys().copied().collect()
+        self.shards.lock().expect("lock not poisoned").keys().copied().collect()
     }
 
     /// The rule book, as this node knows it.
@@ -341,11 +341,11 @@ impl ShardHost {
     }
 
     fn hosted(&self, shard: ShardId) -> Option<Hosted> {
-        self.shards.lock().expect("no holder panics").get(&shard).cloned()
+        self.shards.lock().expect("lock not poisoned").get(&shard).cloned()
     }
 
     fn all(&self) -> Vec<Hosted> {
-        self.shards.lock().expect("no holder panics").values().cloned().collect()
+        self.shards.lock().expect("lock not poisoned").values().cloned().collect()
     }
 
     async fn open(&self, shard: ShardId) -> Result<Hosted, HostError> {
@@ -362,7 +362,7 @@ impl ShardHost {
         let (store, rescued_term) = self.open_store(shard).await?;
         let hosted = self.join(shard, store, rescued_term).await?;
         {
-            let mut shards = self.shards.lock().expect("no holder panics");
+            let mut shards = self.shards.lock().expect("lock not poisoned");
             hosted.replica().admission().set(!self.holds.load(Ordering::Relaxed));
             shards.insert(shard, hosted.clone());
         }
@@ -377,7 +377,7 @@ impl ShardHost {
         let config = tuning.config(&shard.to_string()).map_err(|error| HostError::Tuning(error.to_string()))?;
         let progress = Arc::new(Progress::new(self.timings.clone()));
         let (view_told, view) = watch::channel(Arc::new(MetaView::default()));
-        self.machines.lock().expect("no holder panics").insert(shard, view.clone());
+        self.machines.lock().expect("lock not poisoned").insert(shard, view.clone());
         // openraft takes the state that a group opens with for a durable snapshot, and may purge the log up to it.
         // After a restart it is durable. A group that is reopened in a running process may have unflushed rows.
         if let Some(mark) = store.rows().applied() {
@@ -410,7 +410,7 @@ impl ShardHost {
     }
 
     pub(super) async fn close(&self, shard: ShardId) {
-        let hosted = self.shards.lock().expect("no holder panics").remove(&shard);
+        let hosted = self.shards.lock().expect("lock not poisoned").remove(&shard);
         self.end(shard, hosted).await;
     }
 
@@ -422,7 +422,7 @@ impl ShardHost {
             }
         }
         // The state machine outlives its group for a moment, and must not write to a store that is removed or reopened.
-        let machine = self.machines.lock().expect("no holder panics").get(&shard).cloned();
+        let machine = self.machines.lock().expect("lock not poisoned").get(&shard).cloned();
         if let Some(mut machine) = machine {
             while machine.changed().await.is_ok() {}
         }
@@ -461,19 +461,19 @@ async fn hand_over(hosted: &Hosted, detector: &Detector) {
 
 impl Groups for ShardHost {
     fn group(&self, shard: ShardId) -> Option<Group> {
-        let shards = self.shards.lock().expect("no holder panics");
+        let shards = self.shards.lock().expect("lock not poisoned");
         let replica = shards.get(&shard)?.replica();
         replica.admission().is_admitted().then(|| replica.inner.group.clone())
     }
 
     fn floor(&self, shard: ShardId) -> Option<LogId> {
-        self.shards.lock().expect("no holder panics").get(&shard)?.replica().admission().floor()
+        self.shards.lock().expect("lock not poisoned").get(&shard)?.replica().admission().floor()
     }
 }
 
 impl Stores for ShardHost {
     fn store(&self, shard: ShardId) -> Option<ShardStore> {
-        let shards = self.shards.lock().expect("no holder panics");
+        let shards = self.shards.lock().expect("lock not poisoned");
         shards.get(&shard).map(|hosted| hosted.replica().inner.store.clone())
     }
 

@@ -51,7 +51,7 @@ pub(super) struct UnderWay(Arc<Pacer>);
 
 impl Pacer {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no holder panics")
+        self.state.lock().expect("lock not poisoned")
     }
 
     /// Waits until entries may be proposed again. All waiting proposers are released together: if the first one polled

@@ -70,7 +70,7 @@ impl PermitCache {
     }
 
     fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut HashMap<(PersonId, RoomId), CachedFacts>) -> T) -> T {
-        let mut kept = self.0.lock().expect("no holder panics");
+        let mut kept = self.0.lock().expect("lock not poisoned");
         if kept.epoch != epoch {
             *kept = CacheState { epoch, facts: HashMap::new() };
         }

@@ -23,7 +23,7 @@ impl ShardHandle {
             if self.level() > brought && self.leads().serving {
                 brought = self.bring_level().await.unwrap_or(brought);
             }
-            let due = self.refusals.lock().expect("no holder panics").due(self.now_us());
+            let due = self.refusals.lock().expect("lock not poisoned").due(self.now_us());
             for report in due {
                 // A leader that is lost loses its counts with it; those recorded one by one are kept.
                 self.record_or_lose(report).await;

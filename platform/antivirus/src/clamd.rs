@@ -46,7 +46,7 @@ async fn stream(writer: &mut Writer, content: &mut impl Content) -> Result<(), F
 fn verdict(said: &[u8]) -> Result<Verdict, Failure> {
     let text = String::from_utf8_lossy(said);
     if text == "INSTREAM size limit exceeded. ERROR" {
-        return Ok(Verdict::Unscannable("it is larger than clamd's StreamMaxLength".to_owned()));
+        return Ok(Verdict::Unscannable("the file is larger than clamd's StreamMaxLength".to_owned()));
     }
     match text.strip_prefix("stream: ") {
         Some("OK") => Ok(Verdict::Clean),

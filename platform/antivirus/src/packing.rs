@@ -99,19 +99,19 @@ impl fmt::Display for Packing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Password => "an encrypted archive or document",
-            Self::Rar => "a RAR archive, which this scanner does not open",
-            Self::ZipByLzma | Self::Zip => "a ZIP archive packed in a way that few programs know",
-            Self::SevenZip => "a 7z archive that is not whole, or packed in a way that few scanners know",
-            Self::Office => "an Office document with a password",
-            Self::Lzma => "an LZMA archive, which this scanner does not open",
-            Self::Zstandard => "a Zstandard archive, which this scanner does not open",
+            Self::Rar => "a RAR archive, which this scanner cannot unpack",
+            Self::ZipByLzma | Self::Zip => "a ZIP archive with an unsupported compression method",
+            Self::SevenZip => "a 7z archive that is incomplete or has an unsupported compression method",
+            Self::Office => "a password-protected Office document",
+            Self::Lzma => "an LZMA archive, which this scanner cannot unpack",
+            Self::Zstandard => "a Zstandard archive, which this scanner cannot unpack",
             Self::Bzip2Streams => "a bzip2 archive in several streams, of which this scanner reads only the first",
-            Self::PdfAttachment => "a PDF document with an attachment that this scanner does not open",
-            Self::Rare => "an archive of a kind that few scanners open",
-            Self::Cabinet => "a CAB archive that is not whole, or packed by LZX or Quantum",
-            Self::Opaque => "an archive of a kind that may hide from the scanner what it holds",
-            Self::Damaged => "an archive that can't be unpacked to its end",
-            Self::TooMuch => "archives within archives, too deep or too large to tell what they hold",
+            Self::PdfAttachment => "a PDF document with an attachment that this scanner cannot extract",
+            Self::Rare => "an archive in a format that few scanners support",
+            Self::Cabinet => "a CAB archive that is incomplete, or compressed with LZX or Quantum",
+            Self::Opaque => "an archive in a format that can hide content from the scanner",
+            Self::Damaged => "an archive that cannot be fully unpacked",
+            Self::TooMuch => "nested archives that are too deep or too large to inspect",
         })
     }
 }
@@ -166,7 +166,7 @@ fn zip_by_lzma() -> Vec<u8> {
 
 fn all_of(mut encoder: impl Read) -> Vec<u8> {
     let mut packed = Vec::new();
-    encoder.read_to_end(&mut packed).expect("what is in memory can be compressed");
+    encoder.read_to_end(&mut packed).expect("compressing in memory cannot fail");
     packed
 }
 

@@ -19,7 +19,7 @@ use crate::wire::{self, Failure};
 /// Characters of what a scanner found that are kept.
 const NAME: usize = 200;
 /// What is said of a file that a scanner has not let pass, though it has named nothing.
-const HELD_BACK: &str = "held back with";
+const HELD_BACK: &str = "blocked by the scanner with";
 
 /// What a scanner says of a file that it was given.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +49,7 @@ impl Verdict {
     /// The verdict if the scanner has taken all of the file, or only a part of it, of which it can say what it found.
     pub(crate) fn of_all(self, whole: bool) -> Self {
         match self {
-            Self::Clean if !whole => Self::unscannable("the scanner does not look at files of this type or size"),
+            Self::Clean if !whole => Self::unscannable("the scanner skips files of this type or size"),
             said => said,
         }
     }
@@ -137,7 +137,7 @@ impl Scanner {
     /// It is away, or the file can't be read: there is no verdict, and the file is to be scanned again.
     pub async fn scan<C: Content>(&self, size: u64, mut open: impl FnMut() -> C) -> Result<Verdict, ScanError> {
         if size > self.largest {
-            return Ok(Verdict::Unscannable(format!("it has more than {} bytes", self.largest)));
+            return Ok(Verdict::Unscannable(format!("the file is larger than {} bytes", self.largest)));
         }
         if size == 0 {
             return Ok(Verdict::Clean);
@@ -164,7 +164,7 @@ impl Scanner {
                 }
                 (Some(packing), _) => {
                     return Ok(Verdict::Unscannable(format!(
-                        "{packing}; the scanner holds it back, maybe for a virus"
+                        "{packing}; the scanner blocked it, possibly because of a virus"
                     )));
                 }
                 (None, Some(detector)) => {

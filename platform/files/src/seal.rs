@@ -61,7 +61,7 @@ pub(crate) struct Sealer {
 impl Sealer {
     pub(crate) fn new(ticket: &Ticket, what: &str) -> Self {
         let mut salt = [0; SALT];
-        rand::fill(&mut salt).expect("the machine has randomness");
+        rand::fill(&mut salt).expect("the system RNG works");
         let Opener(key) = Opener::new(ticket, what, &salt);
         Self { key, out: salt.to_vec(), at: SALT, number: 0, plain: 0 }
     }

@@ -21,8 +21,8 @@ impl Ticket {
     /// If the machine has no randomness.
     pub fn draw() -> Self {
         let mut ticket = Self { id: [0; 16], key: [0; 32] };
-        rand::fill(&mut ticket.id).expect("the machine has randomness");
-        rand::fill(&mut ticket.key).expect("the machine has randomness");
+        rand::fill(&mut ticket.id).expect("the system RNG works");
+        rand::fill(&mut ticket.key).expect("the system RNG works");
         ticket
     }
 }

@@ -124,7 +124,7 @@ pub(super) async fn read(
     let mut answer = (code, GUARDED, about, Body::from_stream(pieces)).into_response();
     if code == StatusCode::PARTIAL_CONTENT {
         let range = format!("bytes {}-{}/{}", part.start, part.end - 1, file.bytes);
-        answer.headers_mut().insert(CONTENT_RANGE, HeaderValue::try_from(range).expect("numbers are visible"));
+        answer.headers_mut().insert(CONTENT_RANGE, HeaderValue::try_from(range).expect("digits are ASCII"));
     }
     Ok(answer)
 }

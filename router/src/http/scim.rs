@@ -44,7 +44,7 @@ pub(super) async fn answer(
     let answer = match timeout(UNARY_TIMEOUT, scim::answer(&edge.identity, who, request)).await {
         Ok(answer) => answer,
         Err(_) => {
-            let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("they are good");
+            let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("they are valid");
             scim::answer(&edge.identity, Err(refuse::unanswered()), request).await
         }
     };

@@ -39,7 +39,7 @@ impl Writer {
         self.is_closed = opcode == OpCode::Control(Control::Close);
         let (header, length) = (FrameHeader { opcode, ..FrameHeader::default() }, payload.len() as u64);
         self.bytes.reserve(header.len(length) + payload.len());
-        header.format(length, &mut self.bytes).expect("a vector takes all that is written to it");
+        header.format(length, &mut self.bytes).expect("writing to a Vec cannot fail");
         self.bytes.extend_from_slice(payload);
         true
     }

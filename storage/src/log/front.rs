@@ -188,9 +188,9 @@ impl FrontState {
         };
         let end = match last {
             Some(index) if self.bounds.last.is_some_and(|(_, l)| index >= l) => self.bounds.last,
-            Some(index) => Some(self.position(index).expect("a log is cut at one of its entries, above its purge")),
+            Some(index) => Some(self.position(index).expect("a log must be truncated at an entry that is not purged")),
             None => {
-                assert!(self.bounds.purged.is_none(), "a purged log can't be cut to nothing");
+                assert!(self.bounds.purged.is_none(), "a purged log cannot be fully truncated");
                 None
             }
         };

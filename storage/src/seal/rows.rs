@@ -38,7 +38,7 @@ pub(super) fn place(table: u8, key: &[u8]) -> Vec<u8> {
 }
 
 fn salts_key(events: &[u8], number: usize) -> Vec<u8> {
-    [events, &[u8::try_from(number).expect("a block is full long before")]].concat()
+    [events, &[u8::try_from(number).expect("block size is bounded")]].concat()
 }
 
 /// Whether a row is a sealed block of entries: without the salts nobody reads it.
@@ -102,7 +102,7 @@ impl Sealer {
                     let begin = out.len();
                     out.extend_from_slice(content);
                     let sealed = key_of(salt).seal_in_place_separate_tag(once(), Aad::empty(), &mut out[begin..]);
-                    out.extend_from_slice(sealed.expect("the cipher takes so few bytes").as_ref());
+                    out.extend_from_slice(sealed.expect("within the cipher's size limit").as_ref());
                     salts.extend_from_slice(salt);
                 }
                 None => {

@@ -170,7 +170,7 @@ impl Tables {
     pub(crate) fn new_keyspace(&self) -> Result<Keyspace, StoreError> {
         let mut next = self.next_keyspace.lock().unwrap_or_else(PoisonError::into_inner);
         let keyspace = *next;
-        *next = keyspace.checked_add(1).expect("four thousand million generations are enough");
+        *next = keyspace.checked_add(1).expect("the generation counter does not overflow");
         self.write(vec![WriteOp::Put(directory::next_key().into(), next.to_be_bytes().to_vec().into())])?;
         Ok(keyspace)
     }

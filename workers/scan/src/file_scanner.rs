@@ -30,7 +30,7 @@ const FAILURES: u32 = 8;
 /// The longest pause between two tries.
 const PAUSE: Duration = Duration::from_secs(60);
 
-const DAMAGED: &str = "it is damaged in the store of files";
+const DAMAGED: &str = "the stored file is damaged";
 
 /// A file that somebody has sent.
 #[derive(Clone, Debug)]
@@ -94,7 +94,7 @@ impl FileScanner {
                 self.health.doubt();
             }
             if failures >= FAILURES {
-                break (basis, FileState::Unscannable, "the scanner fails at it, and at no other".to_owned());
+                break (basis, FileState::Unscannable, "the scanner repeatedly fails on this file only".to_owned());
             }
             if let Some(lost) = lost(&why) {
                 break (basis, FileState::Unscannable, lost.to_owned());
@@ -148,7 +148,7 @@ fn lost(error: &ScanError) -> Option<&'static str> {
         return Some(DAMAGED);
     }
     match error.get_ref()?.downcast_ref::<FilesError>()? {
-        FilesError::Missing | FilesError::Incomplete => Some("the store of files does not have it"),
+        FilesError::Missing | FilesError::Incomplete => Some("the file is missing from the file store"),
         FilesError::Damaged => Some(DAMAGED),
         _ => None,
     }

@@ -91,7 +91,7 @@ fn main() {
         };
         for entries in (0..SHARDS).map(page).filter(|page| !page.is_empty()) {
             let begun = Instant::now();
-            index.take(entries[0].header.shard, &entries).expect("it takes them");
+            index.take(entries[0].header.shard, &entries).expect("indexing succeeds");
             taking += begun.elapsed();
         }
         at += 12_000;
@@ -118,7 +118,7 @@ fn main() {
         bytes(&folder) as f64 / messages as f64
     );
     search(&index, &words);
-    std::fs::remove_dir_all(&folder).expect("its folder goes");
+    std::fs::remove_dir_all(&folder).expect("its folder is removable");
 }
 
 fn search(index: &Index, words: &[String]) {

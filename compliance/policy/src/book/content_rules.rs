@@ -133,7 +133,7 @@ impl Draft {
 pub(super) fn rule(rule: &ContentRule, names: impl Fn(Segments) -> String) -> String {
     let [one, other] = rule.between.map(names);
     let mut out = format!("\n[[content]]\nname = {}\nbetween = {one}\nand = {other}", quoted(&rule.name));
-    let mut line = |text: std::fmt::Arguments<'_>| write!(out, "\n{text}").expect("strings take all");
+    let mut line = |text: std::fmt::Arguments<'_>| write!(out, "\n{text}").expect("writing to a string cannot fail");
     let lists =
         [("numbers", &rule.numbers), ("words", &rule.words), ("patterns", &rule.patterns), ("near", &rule.near)];
     for (key, found) in lists.into_iter().filter(|(_, found)| !found.is_empty()) {

@@ -51,6 +51,7 @@ pub(super) fn write(rules: &[FileRule], names: impl Fn(Segments) -> String, out:
     for FileRule { name, from, to, types, over_bytes, note } in rules {
         let (name, from, to, types) = (quoted(name), names(*from), names(*to), list(types.iter()));
         let text = format!("\n[[files]]\nname = {name}\nfrom = {from}\nto = {to}\ntypes = {types}");
-        writeln!(out, "{text}\nover_mb = {}\nnote = {}", over_bytes / MB, quoted(note)).expect("strings take all");
+        writeln!(out, "{text}\nover_mb = {}\nnote = {}", over_bytes / MB, quoted(note))
+            .expect("writing to a string cannot fail");
     }
 }

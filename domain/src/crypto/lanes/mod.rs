@@ -52,7 +52,7 @@ pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
 
 /// Takes in blocks on as many lanes as `compress` has, until one message is left at most. `compress` is given as many
 /// blocks for each lane.
-#[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "lanes are known for one kind of processor"))]
+#[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "lanes are implemented for one architecture"))]
 fn side_by_side<const N: usize>(runs: &mut [Run<'_>], compress: impl Fn(&mut [State; N], [Blocks<'_>; N])) {
     let mut next = 0..runs.len();
     let mut lanes = [None; N];

@@ -85,7 +85,7 @@ impl Credential {
 
 /// The id of the credential whose secret has this hash.
 pub fn id_of_hash(hash: &[u8; 32]) -> CredentialId {
-    CredentialId::from_bytes(*hash.first_chunk().expect("32 bytes begin with 16"))
+    CredentialId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }
 
 /// The id of a person's password: there is one.

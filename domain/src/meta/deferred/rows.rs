@@ -70,7 +70,7 @@ pub fn all<R: Rows>(rows: &R) -> Result<Vec<Deferred>, R::Error> {
 pub(super) fn content_of(action: &MetaAction) -> Content {
     let mut digits = String::new();
     for byte in action.content() {
-        write!(digits, "{byte:02x}").expect("strings take all");
+        write!(digits, "{byte:02x}").expect("writing to a string cannot fail");
     }
     Content::text(digits)
 }

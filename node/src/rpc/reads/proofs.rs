@@ -61,7 +61,7 @@ fn prove(rows: &ShardRows, shard: ShardId, old: u64, size: u64) -> Result<Vec<Ha
         .map(|range| {
             range_hash(range, |at| {
                 let hash = read::subtrees(rows, shard, at.height, at.index, 1)?.pop();
-                Ok(hash.expect("a checkpoint is of entries that are applied"))
+                Ok(hash.expect("a checkpoint covers only applied entries"))
             })
         })
         .collect()

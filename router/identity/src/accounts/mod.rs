@@ -346,7 +346,7 @@ impl<'a> Accounts<'a> {
         password: &str,
     ) -> Result<Holder, Status> {
         let names = sha256(&[b"hansard invitation", &invitation.hash(), user_name.as_bytes()]);
-        let request = RequestId::from_bytes(*names.first_chunk().expect("32 bytes begin with 16"));
+        let request = RequestId::from_bytes(*names.first_chunk().expect("a hash has 32 bytes"));
         let accept = AccountAction::AcceptInvitation {
             invitation: invitation.id(),
             person: self.invited(invitation.id()).await?,

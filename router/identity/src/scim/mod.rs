@@ -83,7 +83,7 @@ pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request
         response = response.header(header::CONTENT_TYPE, "application/scim+json");
     }
     let body = answer.body.map(|body| body.to_string().into()).unwrap_or_default();
-    response.body(body).expect("ids and numbers are good in headers")
+    response.body(body).expect("ids and numbers are valid in headers")
 }
 
 impl<'a> Scim<'a> {

@@ -80,7 +80,7 @@ impl Passwords {
 }
 
 fn hasher() -> Argon2<'static> {
-    let params = Params::new(MEMORY, PASSES, 1, None).expect("bounds of the crate hold");
+    let params = Params::new(MEMORY, PASSES, 1, None).expect("the parameters are valid");
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
 }
 

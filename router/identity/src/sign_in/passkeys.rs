@@ -131,7 +131,7 @@ fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, 
 /// Derives the request id from the challenge, so that a replayed answer has the same id.
 fn answer_to(challenge: &str) -> RequestId {
     let hash = sha256(&[b"hansard passkey answer", challenge.as_bytes()]);
-    RequestId::from_bytes(*hash.first_chunk().expect("32 bytes begin with 16"))
+    RequestId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }
 
 fn now_s(sign_in: &SignIn) -> i64 {

@@ -111,7 +111,7 @@ impl Site {
     /// navigations from other sites.
     pub(crate) fn set_cookie(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> HeaderValue {
         let header = self.header(&self.cookie_name(name), value, seconds, from_elsewhere);
-        header.expect("names and values of ours are base64url")
+        header.expect("cookie names and values are base64url")
     }
 
     fn header(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> Option<HeaderValue> {

@@ -63,7 +63,7 @@ impl Open {
                 out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce, alone: None }))))
             }
             RequestFrame::Call(call) => self.call(call, out),
-            RequestFrame::Hello(_) => unreachable!("the session takes hellos itself"),
+            RequestFrame::Hello(_) => unreachable!("the session handles hello frames"),
         }
     }
 

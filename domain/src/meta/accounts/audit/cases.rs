@@ -49,7 +49,7 @@ pub(super) fn check_open(stage: &Stage<'_>, number: &str) -> Checked {
 }
 
 fn put(stage: &mut Stage<'_>, case: &Case) {
-    let key = key(&case.number).expect("it has one, as it was made");
+    let key = key(&case.number).expect("set at creation");
     stage.put(Table::Case, &key, Some(encode(case)));
 }
 

@@ -101,7 +101,7 @@ fn judge(cx: &Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Resu
 }
 
 fn put(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
-    let key = least_key(of).expect("it was judged");
+    let key = least_key(of).expect("validated earlier");
     cx.stage.put(Table::Keeping, &key, least.map(|least| encode(&least)));
     // As for a hold: no shard erases anything by earlier rules once it has heard of this.
     let (revision, count) = holds_row(cx.stage)?;
