@@ -16,7 +16,7 @@ use super::{
 };
 
 /// What is given as the reason where a branch follows its origin.
-const REASON: &str = "as in the room that this branches from";
+const REASON: &str = "to match the original room";
 
 impl ShardHandle {
     /// Brings a member of a branch's origin into the branch, if the rule book lets them meet those who are in it.

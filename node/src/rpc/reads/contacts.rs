@@ -38,8 +38,7 @@ pub(in crate::rpc) async fn contacts(
     size: usize,
 ) -> Result<Listing<Pair>, Status> {
     let (of, now_us) = ((!all).then_some(cx.who.person), cx.node.member.seams.clock.now_us());
-    read(cx, all, "who has approved contacts, with whom", move |rows| book::contacts(rows, of, after, size, now_us))
-        .await
+    read(cx, all, "approved contacts of all users", move |rows| book::contacts(rows, of, after, size, now_us)).await
 }
 
 /// The questions for contacts, the newest first: the caller's, or all that wait.
@@ -63,7 +62,7 @@ pub(in crate::rpc) async fn asks(
         }
         Ok(found)
     };
-    let mut found = read(cx, all, "who asks for contacts, and why", look).await?;
+    let mut found = read(cx, all, "contact requests of all users", look).await?;
     if !all {
         // The requester must not learn whether that person exists.
         found.items.iter_mut().for_each(|(_, ask)| ask.person = PersonId::SYSTEM);
