@@ -11,6 +11,7 @@ from typing import Any
 from wrong import Wrong
 
 FROM_NOW_RULES = (25, 130)
+BRANCH_RULE = 160
 SHARED_HISTORY_RULE = 172
 CHANGES = {"edit": "edited", "redaction": "redacted"}
 USER_TEXT_MARK = re.compile(r"(\A|[\n\r\v\f\x85\u2028\u2029])\| ")
@@ -82,6 +83,8 @@ def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str
                 role = line.get("role", "owner" if line["kind"] == "room_created" else "member")
                 spells.append({"person": one, "role": role, "from_seq": line["seq"], "from": line["time"]})
                 if line["room"] in still_public and line["seq"] > 1 and not (line["level"] >= 3 and line["rule"] in FROM_NOW_RULES):
+                    spells[-1]["reads_from_seq"] = 1
+                if layout >= 1 and line["seq"] > 1 and line["rule"] == BRANCH_RULE:
                     spells[-1]["reads_from_seq"] = 1
                 if line["rule"] == SHARED_HISTORY_RULE:
                     spells[-1]["reads_from_seq"] = shared_from[line["room"]]

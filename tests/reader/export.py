@@ -30,6 +30,8 @@ ROLES = {"owner": 1, "member": 2, "guest": 3}
 VISIBILITIES = {"public": 1, "private": 2, "direct": 3, "group": 4}
 FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rule", "room", "seq", "person", "target_seq", "role", "visibility", "refused", "node",
           "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "content_text", "leaf", "kind_number", "salt", "commitment"}
+MASKABLE_KINDS = {"message", "edit", "redaction", "scheduled", "room_created", "renamed", "topic", "branch_linked", "reaction", "reaction_ended", "removed", "erased",
+                  "closed", "owner_named"}
 PROFILE_KINDS = {"account_created", "account_changed", "face_set", "emoji_added", "emoji_removed", "custom_group_created", "custom_group_renamed", "contact_asked"}
 
 Line = dict[str, Any]
@@ -222,7 +224,7 @@ def check_words(place: str, line: Line) -> None:
     if "refused" in line and record.numbers("`reason_number`").get(line["refused"]["reason_number"]) != line["refused"]["reason"]:
         raise Wrong(f"{place}: it was refused for another reason")
     if "blackened" in line:
-        if line["kind"] not in ("message", "edit", "redaction", "scheduled") or "commitment" not in line or "salt" in line or line["state"] in ("erased", "withheld"):
+        if line["kind"] not in MASKABLE_KINDS or "commitment" not in line or "salt" in line or line["state"] in ("erased", "withheld"):
             raise Wrong(f"{place}: it says that a part of it is blackened, which does not fit to what it is")
     elif bool(line.get("content")) + ("content_hex" in line) + ("commitment" in line) > 1:
         raise Wrong(f"{place}: beside what was recorded it has a content that was not")

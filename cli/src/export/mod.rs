@@ -14,22 +14,21 @@ pub(crate) mod members;
 mod numbers;
 pub(crate) mod profiles;
 pub(crate) mod proofs;
+mod subject;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use hansard_domain::read::RecordEntry;
-use hansard_domain::{Header, Kind, PersonId, RoomId, ShardId, Visibility};
+use hansard_domain::{Kind, PersonId, RoomId, ShardId};
 use hansard_export::{file_of, line};
 use hansard_record::{RecordError, Worker};
-use serde::Deserialize;
 use tokio::task::block_in_place;
 
 use self::lines_file::LinesFile;
+use self::subject::Subject;
 
 /// The worker that appends each shard's selected entries to that shard's file.
 pub(crate) struct Export {
@@ -37,11 +36,8 @@ pub(crate) struct Export {
     folder: PathBuf,
     /// Only these rooms; all that is on the record if there are none.
     rooms: BTreeSet<RoomId>,
-    /// Only what this person did, what was done to them, and their direct talks, by all ids that the record has for them; what everybody did if
-    /// there are none.
-    person: BTreeSet<PersonId>,
-    /// The person's direct talks found so far. Each begins with an entry that names both people.
-    talks: Mutex<BTreeSet<RoomId>>,
+    /// Limits the export to one user's data.
+    subject: Option<Mutex<Subject>>,
     files: Mutex<BTreeMap<ShardId, LinesFile>>,
     read: AtomicU64,
 }
@@ -53,8 +49,7 @@ impl Export {
             name,
             folder: folder.to_owned(),
             rooms,
-            person,
-            talks: Mutex::default(),
+            subject: (!person.is_empty()).then(|| Mutex::new(Subject::new(person))),
             files: Mutex::default(),
             read: AtomicU64::new(0),
         }
@@ -72,39 +67,9 @@ impl Export {
             return true;
         }
         let in_room = self.rooms.is_empty() || header.room.is_some_and(|room| self.rooms.contains(&room));
-        let is_one = |person: PersonId| self.person.contains(&person);
-        let is_theirs = is_one(header.actor) || header.person.is_some_and(is_one);
-        in_room && (self.person.is_empty() || self.is_of_talk(header, is_theirs) || is_theirs)
+        let selects = |subject: &Mutex<Subject>| subject.lock().unwrap_or_else(PoisonError::into_inner).selects(header);
+        in_room && self.subject.as_ref().is_none_or(selects)
     }
-
-    /// Whether an entry is of a direct talk of theirs: what the other one wrote was written to them, unless it was
-    /// only scheduled.
-    fn is_of_talk(&self, header: &Header, is_theirs: bool) -> bool {
-        let Some(room) = header.room else { return false };
-        let mut talks = self.talks.lock().unwrap_or_else(PoisonError::into_inner);
-        if is_theirs && header.kind == Kind::RoomCreated && header.visibility == Some(Visibility::Direct) {
-            talks.insert(room);
-        }
-        talks.contains(&room) && !header.kind.is_concealed()
-    }
-}
-
-/// The direct talks of which an export's lines have the first entry.
-fn direct_talks(path: &Path) -> io::Result<Vec<RoomId>> {
-    #[derive(Deserialize)]
-    struct Line {
-        room: String,
-    }
-    let mut found = Vec::new();
-    for line in BufReader::new(File::open(path)?).lines() {
-        let line = line?;
-        // Only an entry that makes a room says who may see it.
-        if line.contains("\"visibility\":\"direct\"") {
-            let room: Option<RoomId> = serde_json::from_str(&line).ok().and_then(|Line { room }| room.parse().ok());
-            found.extend(room);
-        }
-    }
-    Ok(found)
 }
 
 impl Worker for Export {
@@ -116,12 +81,8 @@ impl Worker for Export {
         let path = file_of(&self.folder, shard);
         let lines =
             block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
-        let next = lines.next;
-        if !self.person.is_empty() {
-            // An earlier run may have found direct talks already.
-            let met = block_in_place(|| direct_talks(&path)).map_err(|error| RecordError::Work(error.to_string()))?;
-            self.talks.lock().unwrap_or_else(PoisonError::into_inner).extend(met);
-        }
+        // A user's conversations follow from entries that the file may lack, so the shard is read from its start.
+        let next = if self.subject.is_some() { 0 } else { lines.next };
         self.read.fetch_add(next, Ordering::Relaxed);
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, lines);
         Ok(Some(next))
@@ -129,7 +90,9 @@ impl Worker for Export {
 
     async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
         let mut text = Vec::new();
-        line::write_all(&entries, |entry| self.wants(entry), &mut text).map_err(RecordError::Work)?;
+        let next = self.files.lock().unwrap_or_else(PoisonError::into_inner).get(&shard).map_or(0, |lines| lines.next);
+        line::write_all(&entries, |entry| self.wants(entry) && entry.header.index >= next, &mut text)
+            .map_err(RecordError::Work)?;
         self.read.fetch_add(entries.len() as u64, Ordering::Relaxed);
         if text.is_empty() {
             return Ok(());

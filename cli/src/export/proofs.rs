@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{BufRead, BufReader};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use hansard_domain::ShardId;
+use hansard_domain::read::RecordEntry;
 use hansard_evidence::{Checkpoint, Ledger, Note, gaps};
 use hansard_export::{file_of, line, proofs};
 use hansard_record::{Record, Run};
@@ -27,23 +29,46 @@ pub(crate) struct End {
     pub(crate) note: Option<String>,
 }
 
-/// Finds a checkpoint for each shard that covers everything acknowledged before the call, and whose signers match the
-/// checkpoint of `meta`.
-pub(crate) async fn ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
-    let (mut ledger, mut next, mut deadline) = (Ledger::default(), 0, None);
-    loop {
-        let ends = latest_ends(record).await?;
-        let size = ends[&ShardId::META].size;
-        let mut follow = record.follow(ShardId::META, next);
-        while next < size {
-            for entry in follow.next().await?.into_iter().filter(|entry| entry.header.index < size) {
+/// What [`ends`] reads from the nodes.
+pub(crate) trait Checkpoints {
+    /// The latest checkpoint of each shard.
+    async fn latest(&self) -> Result<BTreeMap<ShardId, End>>;
+
+    /// The entries of `meta` in this range that define keys and voters.
+    async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>>;
+}
+
+impl Checkpoints for Record {
+    async fn latest(&self) -> Result<BTreeMap<ShardId, End>> {
+        latest_ends(self).await
+    }
+
+    async fn signers(&self, range: Range<u64>) -> Result<Vec<RecordEntry>> {
+        let (mut follow, mut next, mut found) = (self.follow(ShardId::META, range.start), range.start, Vec::new());
+        while next < range.end {
+            for entry in follow.next().await? {
                 next = entry.header.index + 1;
-                if Ledger::is_told_by(entry.header.kind) {
-                    // An invalid entry must still be exported, so that verification can report it.
-                    let _ = ledger.take(entry.header.kind, &entry.content().unwrap_or_default());
+                if next <= range.end && Ledger::is_told_by(entry.header.kind) {
+                    found.push(entry);
                 }
             }
         }
+        Ok(found)
+    }
+}
+
+/// Finds a checkpoint for each shard that covers everything acknowledged before the call, and whose signers match the
+/// checkpoint of `meta`.
+pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, End>> {
+    let (mut ledger, mut next, mut deadline) = (Ledger::default(), 0, None);
+    loop {
+        let ends = nodes.latest().await?;
+        let size = ends[&ShardId::META].size;
+        for entry in nodes.signers(next..size).await? {
+            // An invalid entry must still be exported, so that verification can report it.
+            let _ = ledger.take(entry.header.kind, &entry.content().unwrap_or_default());
+        }
+        next = size.max(next);
         if ends.values().filter_map(|end| end.note.as_deref()).all(|note| proofs::is_accepted(&ledger, note)) {
             return Ok(ends);
         }
@@ -126,9 +151,7 @@ async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathB
         let mut entries = follow.next().await?;
         entries.truncate(usize::try_from(size - next).unwrap_or(usize::MAX));
         next += entries.len() as u64;
-        let wants = |entry: &hansard_domain::read::RecordEntry| {
-            Ledger::is_told_by(entry.header.kind) || chosen.contains(&entry.header.index)
-        };
+        let wants = |entry: &RecordEntry| Ledger::is_told_by(entry.header.kind) || chosen.contains(&entry.header.index);
         line::write_all(&entries, wants, &mut text).map_err(anyhow::Error::msg)?;
     }
     proofs::put_ledger(folder, &text)?;

@@ -63,6 +63,12 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
     if wrong.is_empty() {
         wrong = renderings(folder, manifest, people.as_ref(), &present, report)?;
     }
+    if let found @ [first, ..] = stray_files(folder, manifest)?.as_slice() {
+        let count = found.len();
+        report
+            .unchecked
+            .push(format!("{count} files look like evidence but are not part of the export, such as {first:?}"));
+    }
     if folder.join("unsaid.jsonl").metadata().is_ok_and(|file| file.len() > 0) {
         report
             .unchecked
@@ -70,6 +76,33 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
     }
     report.wrong.extend(wrong.into_iter().map(|what| format!("{what}; request the export again")));
     Ok(())
+}
+
+/// Finds e-mails, pages and lines that no comparison covers, because they are hidden or in another directory.
+fn stray_files(folder: &Path, manifest: &Manifest) -> Result<Vec<String>> {
+    let listed = sums::files(folder)?;
+    let is_covered = |name: &String| match name.split_once('/') {
+        Some(("proof", rest)) => rest == "meta.jsonl",
+        Some(_) => listed.binary_search(name).is_ok(),
+        None => name.strip_suffix(".jsonl").is_some_and(|stem| stem == "unsaid" || manifest.shards.contains_key(stem)),
+    };
+    let (mut found, mut directories) = (Vec::new(), vec![String::new()]);
+    while let Some(directory) = directories.pop() {
+        // A volume's own directories, such as `lost+found`, may be unreadable.
+        let Ok(entries) = folder.join(&directory).read_dir() else { continue };
+        for entry in entries {
+            let entry = entry?;
+            let name = format!("{directory}{}", entry.file_name().to_string_lossy());
+            let extension = name.rsplit('.').next().unwrap_or_default().to_lowercase();
+            if entry.file_type()?.is_dir() {
+                directories.push(name + "/");
+            } else if matches!(extension.as_str(), "eml" | "htm" | "html" | "rsmf" | "jsonl") && !is_covered(&name) {
+                found.push(name);
+            }
+        }
+    }
+    found.sort();
+    Ok(found)
 }
 
 /// Checks that a later entry records each erasure outside rooms.

@@ -138,7 +138,7 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
         ..Header::new(shard, line.index, time_us, kind, actor, request)
     };
     let is_black = !line.blackened.is_empty();
-    let can_be = kind.is_written() || matches!(kind, Kind::Edit | Kind::Redaction);
+    let can_be = hansard_export::blackened::is_maskable(kind);
     if is_black && !(can_be && line.commitment.is_some()) {
         return Err("the entry is marked as masked, which is invalid for this entry".to_owned());
     }

@@ -41,7 +41,7 @@ pub(crate) struct ExportArgs {
     #[arg(long, value_delimiter = ',', value_name = "ROOM,...")]
     rooms: Vec<RoomId>,
     /// Export the data of the user with this id, for a data subject access request: their actions, actions affecting
-    /// them, and their direct messages.
+    /// them, and their direct messages and group DMs.
     #[arg(long, value_name = "PERSON", conflicts_with = "live")]
     person: Option<PersonId>,
     /// Comma-separated formats to write in addition to JSON Lines. Each gets its own subdirectory.

@@ -44,7 +44,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     let [writer, auditor] = ["writer", "auditor"].map(|name| format!("{name}-{}", request_id()));
     let (fay, _) = (client(cluster, &writer).await, client(cluster, &auditor).await);
     let (secret, case) = (format!("s{}", request_id()), request_id());
-    let room = fay.create_room("offers", "", Visibility::Private).await.expect("a room").id;
+    let room = fay.create_room(&secret, &secret, Visibility::Public).await.expect("a room").id;
     let offer = fay.send(&room, format!("Counsel says {secret}, so I offer 1.60")).await.expect("sent").seq;
     fay.edit(&room, offer, &format!("I offer 1.42, as {secret}")).await.expect("edited");
     let [opinion, list] = [&*secret, "apples 1.60"];
@@ -53,6 +53,8 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
         draft = draft.attaching(fay.upload(&name, &mut Cursor::new(held.to_owned())).await.expect("uploaded"));
     }
     let files = fay.send_draft(&room, &draft).await.expect("sent").seq;
+    let late = client(cluster, &format!("late-{}", request_id())).await;
+    fay.invite(&room, &late.person(), Role::Member).await.expect("invited");
     // A file without a verdict is left out of an export.
     let place = tempfile::tempdir().unwrap();
     let (got, second) = (place.path().join("got").display().to_string(), files.to_string());
@@ -65,7 +67,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     cluster.run(&auditor, 0, &["audit", "collection", "make", "The offer", "--case", &case]);
     let first = offer.to_string();
     let note = format!("mind {secret}");
-    let added = run(&["audit", "collection", "add", "The offer", &room, &first, &second, "--note", &note]);
+    let added = run(&["audit", "collection", "add", "The offer", &room, "1", &first, &second, "--note", &note]);
     assert!(added.status.success(), "{}", said(&added));
 
     let (list, folder) = (place.path().join("kept.csv"), place.path().join("offer"));
@@ -80,11 +82,13 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     assert!(said(&mistyped).contains("row 2: \"never said\" was not found in message"), "{}", said(&mistyped));
     assert!(!folder.exists(), "nothing was written");
 
-    let rows = format!("{room},{offer},{secret},,privilege\r\n{room},{files},,1,third person\r\n");
+    let rows =
+        format!("{room},{offer},{secret},,privilege\r\n{room},{files},,1,third person\r\n{room},1,,,privilege\r\n");
     let exported = export(&rows);
     assert!(exported.status.success() && said(&exported).contains("1 files were omitted"), "{}", said(&exported));
     let found = all(&folder);
     assert!(!found.contains(&secret), "{found}");
+    assert!(found.contains(&format!("X-Hansard-Later-Readers: {}", late.person())), "{found}");
     for mark in [
         "Counsel says [masked: privilege], so I offer 1.60",
         "I offer 1.42, as [masked: privilege]",
@@ -112,7 +116,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     }
     assert_eq!(verify().status.code(), Some(3), "somebody may have filled it in");
     let read = reads(&folder);
-    assert!(read.status.success() && said(&read).contains("3 of them have blackened passages"), "{}", said(&read));
+    assert!(read.status.success() && said(&read).contains("4 of them have blackened passages"), "{}", said(&read));
     let original = said(&run(&["audit", "versions", &room, &first]));
     assert!(original.contains(&secret), "the record keeps it: {original}");
 }

@@ -21,8 +21,8 @@ const NAMED: usize = 10;
 enum Extent {
     All,
     Text(String),
-    /// The file at this place.
-    File(usize),
+    /// The file with this position and name.
+    File(usize, String),
 }
 
 struct Passage {
@@ -58,7 +58,8 @@ impl Blackened {
     pub fn left(&self, entry: &RecordEntry) -> Option<Remainder> {
         let passages = self.0.get(&message_of(&entry.header)?)?;
         let (mut content, mut grounds) = (said(entry)?, BTreeSet::new());
-        for text in [&mut content.text, &mut content.reason].into_iter().flatten() {
+        let Content { text, name, topic, reason, reaction, .. } = &mut content;
+        for text in [text, name, topic, reason, reaction].into_iter().flatten() {
             *text = marked(text, passages, &mut grounds);
         }
         let mut files = content.attached();
@@ -78,23 +79,49 @@ impl Blackened {
         Some(Remainder { content, grounds: grounds.into_iter().collect() })
     }
 
+    /// Masks a room's title wherever it repeats a masked part of an entry that named the room.
+    pub(crate) fn title(&self, room: &str, title: &str, entries: &[&RecordEntry]) -> String {
+        let mut parts = Vec::new();
+        for entry in entries.iter().filter(|entry| entry.header.kind.is_label()) {
+            let Some(Content { name: Some(name), branch, .. }) = said(entry) else { continue };
+            if branch.or_else(|| entry.header.room.map(|id| id.to_string())).as_deref() != Some(room) {
+                continue;
+            }
+            for Passage { what, ground } in self.passages(entry) {
+                let part = if let Extent::Text(part) = what { part } else { &name };
+                parts.push(Passage { what: Extent::Text(part.clone()), ground: ground.clone() });
+            }
+        }
+        marked(title, &parts, &mut BTreeSet::new())
+    }
+
+    fn passages(&self, entry: &RecordEntry) -> &[Passage] {
+        message_of(&entry.header).and_then(|message| self.0.get(&message)).map_or(&[], Vec::as_slice)
+    }
+
     /// Where else passages stand that are kept back, in whatever letters: in other messages, or among `names`.
     pub fn elsewhere<'a>(&self, entries: &[&RecordEntry], names: impl Iterator<Item = &'a str>) -> Option<String> {
         let fold = |text: &str| normalised(&text.to_lowercase()).into_iter().map(|(c, _)| c).collect::<String>();
         let texts = self.0.values().flatten().filter_map(|passage| match &passage.what {
-            Extent::Text(text) => Some(fold(text)),
-            _ => None,
+            Extent::Text(text) | Extent::File(_, text) => Some(fold(text)),
+            Extent::All => None,
         });
         let texts: BTreeSet<String> = texts.collect();
+        // An entirely masked text may be as short as "ok", so only exact copies of it count.
+        let mut entire = BTreeSet::<String>::new();
+        for entry in entries {
+            if self.passages(entry).iter().any(|passage| matches!(passage.what, Extent::All)) {
+                entire.extend(said(entry).iter().flat_map(texts_of).map(|text| fold(&text)));
+            }
+        }
         let has = |said: &str| {
             let said = fold(said);
-            texts.iter().any(|text| said.contains(text.as_str()))
+            entire.contains(&said) || texts.iter().any(|text| said.contains(text.as_str()))
         };
         let mut places = Vec::new();
         for entry in entries {
             let left = self.left(entry).map(|left| left.content).or_else(|| said(entry)).unwrap_or_default();
-            let files = left.attached();
-            if (left.typed().any(has) || files.iter().any(|file| has(&file.name)))
+            if texts_of(&left).iter().any(|text| has(text))
                 && let Some((room, seq)) = entry.header.room.zip(entry.header.seq)
             {
                 places.push(format!("seq {seq} of room {room}"));
@@ -108,10 +135,21 @@ impl Blackened {
     }
 }
 
-/// The message that an entry is a version of, or hides.
+/// Whether entries of this kind can be masked.
+pub fn is_maskable(kind: Kind) -> bool {
+    kind.is_erasable() || matches!(kind, Kind::Erased | Kind::Closed | Kind::OwnerNamed)
+}
+
+/// The non-empty texts and file names that a user wrote.
+fn texts_of(content: &Content) -> Vec<String> {
+    let names = content.attached().into_iter().map(|file| file.name);
+    content.typed().map(str::to_owned).chain(names).filter(|text| !text.is_empty()).collect()
+}
+
+/// The entry whose masks apply: the message for an edit or a deletion, and otherwise the entry itself.
 fn message_of(header: &Header) -> Option<(RoomId, u64)> {
     let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
-    let seq = if changes { header.target } else { header.seq.filter(|_| header.kind.is_written()) };
+    let seq = if changes { header.target } else { header.seq.filter(|_| is_maskable(header.kind)) };
     header.room.zip(seq)
 }
 
@@ -123,7 +161,7 @@ fn said(entry: &RecordEntry) -> Option<Content> {
 /// What a row says, and of which message.
 fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passage), String> {
     let Row { room, seq, passage: text, file, ground, .. } = row;
-    let place: (RoomId, u64) = match (room.parse(), seq.parse()) {
+    let place: (RoomId, u64) = match (room.parse(), integer(seq).parse()) {
         (Ok(room), Ok(seq)) => (room, seq),
         _ => return Err(format!("{room:?} and {seq:?} are not a room id and a seq: copy them from an export")),
     };
@@ -131,47 +169,47 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
         return Err(format!("`ground` must give the reason for masking, in one line of at most {LONGEST} bytes"));
     }
     let of = entries.iter().find(|entry| entry.header.room.zip(entry.header.seq) == Some(place));
-    let message = of.and_then(|entry| message_of(&entry.header)).ok_or_else(|| {
+    let of = of.ok_or_else(|| {
         format!("the collection has no message {seq} of room {room}: see `hansard audit collection show`")
     })?;
-    let mut versions =
-        entries.iter().filter(|entry| message_of(&entry.header) == Some(message)).filter_map(|it| said(it));
-    let what =
-        match (text.as_str(), file.as_str()) {
-            ("", "") => Extent::All,
-            (text, "") => {
-                let mut texts: Vec<String> = Vec::new();
-                for version in versions {
-                    texts.extend(version.attached().into_iter().map(|file| file.name));
-                    texts.extend([version.text, version.reason].into_iter().flatten());
-                }
-                if texts.iter().all(|within| occurrences(within, text).is_empty()) {
-                    return Err(format!(
-                        "{text:?} was not found in message {seq} of room {room}: copy it exactly from `hansard audit \
-                     versions {room} {seq}`"
-                    ));
-                }
-                if texts.iter().any(|within| continues_with(within, text, ground)) {
-                    return Err(format!(
-                        "the ground {ground:?} is the text that follows the passage: put the entire passage in double \
-                     quotes, and give another ground"
-                    ));
-                }
-                Extent::Text(text.to_owned())
+    let message = message_of(&of.header);
+    let versions: Vec<Content> =
+        entries.iter().filter(|entry| message_of(&entry.header) == message).filter_map(|it| said(it)).collect();
+    let texts: Vec<String> = versions.iter().flat_map(texts_of).collect();
+    let message = message.filter(|_| !texts.is_empty()).ok_or_else(|| {
+        format!("entry {seq} of room {room} has no content that can be masked: correct the seq, or remove the row")
+    })?;
+    let what = match (text.as_str(), file.as_str()) {
+        ("", "") => Extent::All,
+        (text, "") => {
+            if texts.iter().all(|within| occurrences(within, text).is_empty()) {
+                let advice = "copy it exactly from an unmasked export";
+                return Err(format!("{text:?} was not found in message {seq} of room {room}: {advice}"));
             }
-            ("", file) => {
-                let place =
-                    file.parse().ok().filter(|place| versions.any(|said| (1..=said.attached().len()).contains(place)));
-                Extent::File(place.ok_or_else(|| {
-                    format!("message {seq} of room {room} has no file {file}: files are numbered from 1")
-                })?)
+            if texts.iter().any(|within| continues_with(within, text, ground)) {
+                let advice = "put the entire passage in double quotes, and give another ground";
+                return Err(format!("the ground {ground:?} is the text that follows the passage: {advice}"));
             }
-            _ => {
-                let advice = "use a separate row for each, and put a passage that contains commas in double quotes";
-                return Err(format!("both `passage` and `file` are filled: {advice}"));
-            }
-        };
+            Extent::Text(text.to_owned())
+        }
+        ("", file) => {
+            let mut files = versions.iter().flat_map(|version| version.attached().into_iter().zip(1_usize..));
+            let Some((found, position)) = files.find(|(_, at)| integer(file).parse::<usize>() == Ok(*at)) else {
+                return Err(format!("message {seq} of room {room} has no file {file}: files are numbered from 1"));
+            };
+            Extent::File(position, found.name)
+        }
+        _ => {
+            let advice = "use a separate row for each, and put a passage that contains commas in double quotes";
+            return Err(format!("both `passage` and `file` are filled: {advice}"));
+        }
+    };
     Ok((message, Passage { what, ground: ground.clone() }))
+}
+
+/// Removes the fraction that some programs add to integers. `1.000` stays, because it may mean a thousand.
+fn integer(cell: &str) -> &str {
+    cell.strip_suffix(".0").unwrap_or(cell)
 }
 
 /// Whether `ground` follows `passage` after a separator, which suggests that an unquoted passage was split in two.
@@ -183,11 +221,19 @@ fn continues_with(text: &str, passage: &str, ground: &str) -> bool {
     })
 }
 
-/// Converts a text to Unicode NFD with LF line endings. Each character comes with its byte range in the original.
+/// Converts a text to Unicode NFD with LF line endings, plain spaces and straight quotes. Each character comes with its
+/// byte range in the original.
 fn normalised(text: &str) -> Vec<(char, Range<usize>)> {
     let mut chars: Vec<(char, Range<usize>)> = Vec::new();
     for (at, c) in text.char_indices().filter(|(at, _)| !text[*at..].starts_with("\r\n")) {
-        decompose_canonical(if c == '\r' { '\n' } else { c }, |part| chars.push((part, at..at + c.len_utf8())));
+        let plain = match c {
+            '\r' => '\n',
+            '\u{a0}' | '\u{202f}' => ' ',
+            '\u{2018}'..='\u{201b}' => '\'',
+            '\u{201c}'..='\u{201f}' => '"',
+            c => c,
+        };
+        decompose_canonical(plain, |part| chars.push((part, at..at + c.len_utf8())));
     }
     for cluster in chars.chunk_by_mut(|_, next| canonical_combining_class(next.0) != 0) {
         cluster.sort_by_key(|(c, _)| canonical_combining_class(*c));
@@ -219,7 +265,16 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
         let places = match what {
             Extent::All if !text.is_empty() => std::iter::once(0..text.len()).collect(),
             Extent::Text(part) => occurrences(text, part),
-            _ => Vec::new(),
+            // The text of a message that has only files lists their names, one per line.
+            Extent::File(_, name) => {
+                let is_edge = |c: Option<char>| c.is_none_or(|c| c == '\n');
+                let mut lines = occurrences(text, name);
+                lines.retain(|at| {
+                    is_edge(text[..at.start].chars().next_back()) && is_edge(text[at.end..].chars().next())
+                });
+                lines
+            }
+            Extent::All => Vec::new(),
         };
         found.extend(places.into_iter().map(|place| (place, BTreeSet::from([ground.as_str()]))));
     }
@@ -249,7 +304,7 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
 fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut BTreeSet<String>) {
     let all = passages.iter().filter(|passage| match passage.what {
         Extent::All => true,
-        Extent::File(at) => at == place,
+        Extent::File(at, _) => at == place,
         Extent::Text(_) => false,
     });
     let why: BTreeSet<&str> = all.map(|passage| passage.ground.as_str()).collect();
@@ -271,108 +326,4 @@ pub fn is_black(file: &File) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use hansard_domain::{Body, ContentState, FileId, PersonId, RequestId, Salt, Sealed, ShardId};
-
-    use super::*;
-
-    const ROOM: RoomId = RoomId::from_bytes([5; 16]);
-
-    fn entry(seq: u64, kind: Kind, target: Option<u64>, content: &Content) -> RecordEntry {
-        let (actor, request) = (PersonId::from_bytes([3; 16]), RequestId::from_bytes([4; 16]));
-        let header = Header::new(ShardId::from_bytes([1; 16]), seq, 0, kind, actor, request);
-        let header = Header { room: Some(ROOM), seq: Some(seq), target, ..header };
-        let body = Body::Kept { salt: Salt([0; 32]), content: Sealed::clear(content.encode()) };
-        RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }
-    }
-
-    fn talk() -> Vec<RecordEntry> {
-        let file = |id: u8, name: &str| File {
-            id: FileId::from_bytes([id; 16]),
-            key: FileKey([2; 32]),
-            sha256: [7; 32],
-            bytes: 9,
-            media_type: "text/plain".into(),
-            name: name.into(),
-        };
-        let files = Some(files_text(&[file(1, "Ann Lee.txt"), file(2, "plan.txt")]));
-        let offer = Content { files, ..Content::text("Counsel says: \"no\"; ask Ann Lee, then Ann") };
-        vec![
-            entry(4, Kind::Message, None, &offer),
-            entry(5, Kind::Message, None, &Content::text("ANN LEE is away")),
-            entry(6, Kind::Edit, Some(4), &Content::text("Ask Ann Lee")),
-        ]
-    }
-
-    fn read(rows: &str) -> Result<Blackened, String> {
-        let talk = talk();
-        Blackened::of_text(rows, &Vec::from_iter(&talk))
-    }
-
-    fn masked(content: &Content, passage: &str) -> Content {
-        let message = entry(4, Kind::Message, None, content);
-        let table = format!("room,seq,passage,ground\n{ROOM},4,\"{passage}\",x");
-        Blackened::of_text(&table, &[&message]).unwrap().left(&message).unwrap().content
-    }
-
-    #[test]
-    fn passages_match_in_any_normalisation_and_line_ending() {
-        let content = Content::text("Zo\u{eb}\nLee and Zoe\u{308}\r\nLee");
-        for passage in ["Zo\u{eb}\r\nLee", "Zoe\u{308}\nLee"] {
-            assert_eq!(masked(&content, passage).text.as_deref(), Some("[masked: x] and [masked: x]"));
-        }
-        assert!(occurrences("Zo\u{eb}", "Zoe").is_empty());
-    }
-
-    #[test]
-    fn masking_removes_the_picture() {
-        let content = Content { picture: Some("89504e47".to_owned()), ..Content::text("new avatar") };
-        for passage in ["", "avatar"] {
-            assert_eq!(masked(&content, passage).picture, None);
-        }
-    }
-
-    #[test]
-    fn what_is_kept_back_goes_from_all_versions_and_names_of_files() {
-        let talk = talk();
-        let rows = format!(
-            "\u{feff}room;seq;passage;file;ground\r\n{ROOM};4;\"Counsel says: \"\"no\"\"\";;privilege\r\n{ROOM};4;Ann Lee;;third person\r\n{ROOM};6;Lee, then;;privilege\r\n{ROOM};4;;2;privilege\r\n"
-        );
-        let blackened = read(&rows).unwrap();
-        let first = blackened.left(&talk[0]).unwrap();
-        let text = "[masked: privilege]; ask [masked: privilege, third person] Ann";
-        assert_eq!(
-            (first.content.text.as_deref(), &first.grounds[..]),
-            (Some(text), &["privilege".into(), "third person".into()][..])
-        );
-        let files = first.content.attached();
-        assert_eq!([&files[0].name, &files[1].name], ["[masked: third person].txt", "[masked: privilege]"]);
-        assert_eq!([is_black(&files[0]), is_black(&files[1])], [false, true]);
-        assert_eq!(blackened.left(&talk[2]).unwrap().content.text.as_deref(), Some("Ask [masked: third person]"));
-        assert!(blackened.left(&talk[1]).is_none());
-        let elsewhere = blackened.elsewhere(&Vec::from_iter(&talk), ["Ann Lee", "Bob"].into_iter()).unwrap();
-        assert_eq!(elsewhere, format!("seq 5 of room {ROOM}\n  the name \"Ann Lee\""));
-        let all = read(&format!("room,seq,ground\n{ROOM},4,privilege")).unwrap().left(&talk[0]).unwrap().content;
-        assert!(all.text.as_deref() == Some("[masked: privilege]") && all.attached().iter().all(is_black));
-    }
-
-    #[test]
-    fn a_row_that_speaks_of_nothing_says_what_to_do() {
-        for (rows, wrong) in [
-            (String::new(), "row 1: the column `room` is missing"),
-            ("room,seq,why\n".to_owned(), "row 1: the column `ground` is missing"),
-            ("room,seq,ground\n".to_owned(), "row 2: the table lists no messages"),
-            (format!("room,seq,ground\n{ROOM},4,"), "row 2: `ground` must give"),
-            (format!("room,seq,ground\n{ROOM},four,x"), "row 2: "),
-            (format!("room,seq,ground\n\n{ROOM},9,x"), "row 3: the collection has no message 9"),
-            (format!("room,seq,passage,ground\n{ROOM},4,ann lee,x"), "row 2: \"ann lee\" was not found in message 4"),
-            (format!("room,seq,file,ground\n{ROOM},4,3,x"), "row 2: message 4 of room"),
-            (format!("room,seq,file,passage,ground\n{ROOM},4,1,Ann,x"), "row 2: both `passage` and `file`"),
-            (format!("room,seq,passage,ground\n{ROOM},4,Ann Lee, then Ann"), "row 2: the ground \"then Ann\" is"),
-            (format!("room,seq,passage,ground\n{ROOM},4,\"Ann,x"), "row 2: a quote is not closed"),
-        ] {
-            let found = read(&rows).err().unwrap_or_default();
-            assert!(found.starts_with(wrong), "{rows:?}: {found}");
-        }
-    }
-}
+mod tests;

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 
-use hansard_domain::{Kind, PersonId, RoomId, ShardId};
+use hansard_domain::{Kind, PersonId, RoomId, RuleId, ShardId};
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ErrorContext, ExportError, Result};
@@ -250,8 +250,11 @@ impl Manifest {
                 if !line.contains(SAYS_SOMETHING) {
                     let mut step: Step = serde_json::from_str(&line).doing(damaged)?;
                     if self.layout == 0 {
-                        // That layout lists no later readers in public rooms.
+                        // That layout lists no later readers in public rooms or branches.
                         step.visibility = None;
+                        if step.rule == RuleId::MembersBranch.number() {
+                            step.rule = 0;
+                        }
                     }
                     counted.members.take(&step);
                 }

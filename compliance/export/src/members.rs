@@ -21,7 +21,7 @@ pub struct Spell {
     pub to_seq: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// The first seq that they could read from before they joined, because the room was public or shared its history.
+    /// The first seq that they could read from before they joined, in a public room, a branch or a shared history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads_from_seq: Option<u64>,
 }
@@ -135,6 +135,7 @@ impl Members {
         if step.seq > 1 && !step.hides_earlier() {
             self.unrestricted.push(self.spells.len());
         }
+        let in_branch = (step.seq > 1 && step.rule == RuleId::MembersBranch.number()).then_some(1);
         self.spells.push(Spell {
             person: person.to_owned(),
             role: role.to_owned(),
@@ -142,7 +143,7 @@ impl Members {
             from: step.time.clone(),
             to_seq: None,
             to: None,
-            reads_from_seq: self.shared_from.filter(|_| step.rule == RuleId::ReadsSharedHistory.number()),
+            reads_from_seq: self.shared_from.filter(|_| step.rule == RuleId::ReadsSharedHistory.number()).or(in_branch),
         });
     }
 
@@ -174,6 +175,7 @@ mod tests {
             ("joined", "walled too", walled),
             ("history_unshared", "ann", 0),
             ("joined", "unshared", 0),
+            ("joined", "branch", RuleId::MembersBranch.number()),
         ];
         for ((kind, actor, rule), seq) in steps.into_iter().zip(1..) {
             members.take(&Step {
@@ -187,7 +189,7 @@ mod tests {
             });
         }
         let readers = members.into_spells().into_iter().filter_map(|spell| Some((spell.person, spell.reads_from_seq?)));
-        assert_eq!(readers.collect::<Vec<_>>(), [("public".into(), 1), ("shared".into(), 2)]);
+        assert_eq!(readers.collect::<Vec<_>>(), [("public".into(), 1), ("shared".into(), 2), ("branch".into(), 1)]);
     }
 
     #[test]

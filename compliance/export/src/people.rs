@@ -90,6 +90,11 @@ impl People {
         (email.matches('@').count() == 1 && email.chars().all(fits)).then_some(email)
     }
 
+    /// All current and former names, e-mail addresses and sign-in names.
+    pub(crate) fn texts(&self) -> impl Iterator<Item = &String> {
+        self.0.values().flatten().flat_map(|called| [&called.name, &called.email, &called.subject])
+    }
+
     /// What each was called last.
     pub fn newest(&self) -> BTreeMap<String, String> {
         self.0.keys().map(|person| (person.clone(), self.name(person, "~"))).collect()

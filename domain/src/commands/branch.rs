@@ -4,6 +4,7 @@ use super::{Allowed, Done, Draft, add_entry, join};
 use crate::base::ids::RoomId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
+use crate::level::GOVERNED_CONTENT;
 use crate::model::room::{Origin, Role, Room, RoomSettings, Visibility};
 use crate::proposal::outcome::Outcome;
 use crate::rules::rule_id::RuleId;
@@ -61,6 +62,10 @@ pub(super) fn join(
         let time_us = stage.warm.head.last_us;
         return Done::Already(Outcome::Committed { seq: member.since, time_us, repeated: true });
     }
+    // Exports infer from the recorded rule whether the new member can read the history.
+    let from_now =
+        !from_start && allowed.rule == RuleId::MembersBranch.number() && allowed.command.level >= GOVERNED_CONTENT;
+    let allowed = &Allowed { rule: if from_now { RuleId::SeenFromNow.number() } else { allowed.rule }, ..*allowed };
     let done = add_entry(stage, allowed, Kind::Joined, at, Draft { role: Some(role), ..Draft::default() });
     join::seat(stage, at, actor, role, (from_start && allowed.rule == RuleId::MembersBranch.number()).then_some(1));
     done

@@ -222,3 +222,15 @@ fn a_branch_follows_the_erasure_of_the_name_that_it_copied() {
     assert_eq!(erased, [Ok(false), Ok(true), Ok(false)]);
     assert_eq!(branches::name_parts("deal (new) (denver)"), Some(("deal (new)", "denver")));
 }
+
+#[test]
+fn a_join_records_whether_it_opens_the_history() {
+    use crate::rules::rule_id::RuleId::{MembersBranch, SeenFromNow};
+    for (level, from_start, rule) in [(3, false, MembersBranch), (4, true, MembersBranch), (4, false, SeenFromNow)] {
+        let mut office = Offices::with_branch().office;
+        let join = Action::JoinBranch { room: BRANCH, role: Role::Member, from_start };
+        assert_eq!(office.run_at(level, CID, join, &Content::default()), Ok(3));
+        let Ok(row) = crate::lookup::events::event(&office.rows, BRANCH, 3);
+        assert_eq!(row.map(|row| row.rule), Some(rule.number()));
+    }
+}

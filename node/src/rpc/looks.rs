@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use hansard_domain::{
     PersonId, RequestId, RoomId,
+    limits::MAX_PAGE,
     meta::accounts::audit::{AuditAction, Grant, Reach, may_look},
     read::{
         self,
-        audit::{AuditedEntry, Presence, RoomInScope, TalkPage, TalkRequest},
+        audit::{AuditedEntry, LaterReader, Presence, RoomInScope, TalkPage, TalkRequest},
     },
     stored_text::event,
 };
@@ -94,14 +95,25 @@ impl<'a> PendingLook<'a> {
         room: RoomId,
         mut request: TalkRequest,
         with_people: bool,
-    ) -> Result<(TalkPage, Presence), Status> {
+    ) -> Result<(TalkPage, Presence, Vec<LaterReader>), Status> {
         let reaches = self.record_reading(Some(room), talk_words(&request, with_people)).await?;
         if request.at_us == 0 {
             request.at_us = i64::MAX;
         }
-        let page = calls::read(&self.shard, move |rows| read::audit::talk(rows, room, &reaches, &request)).await?;
+        let scopes = reaches.clone();
+        let page = calls::read(&self.shard, move |rows| read::audit::talk(rows, room, &scopes, &request)).await?;
         let presence = if with_people { presence(&self.shard, room, page.head).await? } else { Presence::default() };
-        Ok((page, presence))
+        let (seq, mut later) = (page.head, Vec::<LaterReader>::new());
+        let mut next = (with_people && request.at_us != i64::MAX).then_some(seq);
+        while let Some(after) = next.filter(|_| later.len() < MAX_PAGE) {
+            let reaches = reaches.clone();
+            let scan = move |rows: &ShardRows| read::audit::later_readers(rows, room, &reaches, seq, after);
+            let (found, rest) = self.shard.read_applied(scan).await.map_err(reply::reading)?;
+            later.extend(found);
+            next = rest;
+        }
+        later.truncate(MAX_PAGE);
+        Ok((page, presence, later))
     }
 }
 

@@ -23,7 +23,9 @@ pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     source.read_to_end(&mut bytes)?;
     let wrong = "the file is neither UTF-8 nor UTF-16; save it as UTF-8";
-    String::from_utf8(utf8(bytes)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, wrong))
+    let text = String::from_utf8(utf8(bytes)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, wrong))?;
+    // Some Mac programs end lines with only a carriage return.
+    Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
 }
 
 /// The UTF-8 of a file that may be UTF-16, without a byte order mark; what is neither stays as it is. No text of ours has a zero
@@ -76,5 +78,11 @@ mod tests {
         assert!(read(file.path()).unwrap_err().to_string().contains("save it as UTF-8"));
         assert_eq!(utf8(b"\xff\xfea".to_vec()), b"\xff\xfea");
         assert_eq!(utf8(Vec::new()), b"");
+    }
+
+    #[test]
+    fn carriage_returns_end_lines_in_a_file_without_line_feeds() {
+        assert_eq!(read_from(&b"# key\rvalue\r"[..]).unwrap(), "# key\nvalue\n");
+        assert_eq!(read_from(&b"a\r\nb"[..]).unwrap(), "a\r\nb");
     }
 }

@@ -46,7 +46,7 @@ impl Https {
     pub(crate) fn new(ca: Option<&Path>, proxy: &str) -> Result<Self, ConfigError> {
         let mut roots = RootCertStore::empty();
         if let Some(path) = ca {
-            let pem = std::fs::read(path).unwrap_or_default();
+            let pem = hansard_runtime::text::utf8(std::fs::read(path).unwrap_or_default());
             roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
             if roots.is_empty() {
                 return Err(ConfigError::Authorities(path.to_owned()));

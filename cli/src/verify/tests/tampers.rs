@@ -442,3 +442,18 @@ fn no_manifest_field_hides_a_forged_page() {
     Manifest { titles, ..genuine }.finish(folder, &proved).unwrap();
     assert!(wrong(folder, &none).contains("room names were added"));
 }
+
+// Promise tampering-is-found.
+#[test]
+fn evidence_added_outside_the_compared_files_is_reported() {
+    for name in ["eml/.1.eml", "eml2/1.EML", "index.html", "proof/1.rsmf", "more.jsonl"] {
+        let folder = tempfile::tempdir().unwrap();
+        let folder = folder.path();
+        sample::export(folder, everything(), &sample::talk(PRICE, ALL), &OWN, &|_| true);
+        fs::create_dir_all(folder.join(name).parent().unwrap()).unwrap();
+        fs::write(folder.join(name), "forged").unwrap();
+        sums_anew(folder);
+        let verdict = checked(folder, &TrustedState::default()).verdict();
+        assert!(verdict.starts_with("is only partly verified") && verdict.contains(name), "{verdict}");
+    }
+}

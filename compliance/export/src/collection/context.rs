@@ -41,6 +41,11 @@ pub(super) async fn readers<C: Cluster>(
         };
         let talk: v1::ListTalkResponse = cluster.call("hansard.v1.AuditService/ListTalk", &request).await?;
         let (spells, before) = (rooms.entry(room.clone()).or_default(), last.insert(room, seq));
+        for reader in talk.later_readers {
+            if spells.iter().all(|spell| spell.from_seq != reader.joined_seq) {
+                spells.push(later_spell(reader));
+            }
+        }
         let (to_seq, to) = (Some(seq + 1), Some(time.clone()));
         for v1::Participant { person, role } in talk.people {
             let goes_on = |spell: &&mut Spell| spell.person == person && spell.to_seq == before.map(|seq| seq + 1);
@@ -48,10 +53,9 @@ pub(super) async fn readers<C: Cluster>(
                 (spell.to_seq, spell.to) = (to_seq, to.clone());
                 continue;
             }
-            let role = u8::try_from(role).ok().and_then(Role::from_number).map_or("-", line::role).to_owned();
             spells.push(Spell {
                 person,
-                role,
+                role: role_name(role),
                 from_seq: seq,
                 from: time.clone(),
                 to_seq,
@@ -60,7 +64,26 @@ pub(super) async fn readers<C: Cluster>(
             });
         }
     }
+    rooms.values_mut().for_each(|spells| spells.sort_by_key(|spell| spell.from_seq));
     Ok(rooms)
+}
+
+/// A period that covers only the user's join entry, and records how far back they could read.
+fn later_spell(reader: v1::LaterReader) -> Spell {
+    let time = line::time(reader.joined.map_or(0, |time| time.seconds * 1_000_000 + i64::from(time.nanos / 1_000)));
+    Spell {
+        person: reader.person,
+        role: role_name(reader.role),
+        from_seq: reader.joined_seq,
+        from: time.clone(),
+        to_seq: Some(reader.joined_seq + 1),
+        to: Some(time),
+        reads_from_seq: Some(reader.reads_from_seq),
+    }
+}
+
+fn role_name(role: i32) -> String {
+    u8::try_from(role).ok().and_then(Role::from_number).map_or("-", line::role).to_owned()
 }
 
 /// What these rooms are called.

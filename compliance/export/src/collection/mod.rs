@@ -88,6 +88,11 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
     let (mut manifest, proved) = write_proved(cluster, folder, collection, &entries, blackened.as_ref()).await?;
     manifest.members = context::readers(cluster, look, &all).await?;
     manifest.titles = context::titles(cluster, look, &manifest.last_seqs).await?;
+    if let Some(masks) = &blackened {
+        for (room, title) in &mut manifest.titles {
+            title.name = masks.title(room, &title.name, &all);
+        }
+    }
     manifest.numbers.clone_from(&options.numbers);
     if options.notes && blackened.is_none() {
         manifest.remarks = context::remarks(cluster, look, collection).await?;
@@ -101,8 +106,9 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
     }
     formats::write(folder, &manifest, &options.formats, &people, &present).await?;
     let manifest = manifest.finish(folder, &proved)?;
-    let names = manifest.titles.values().map(|title| &title.name).chain(manifest.people.values()).chain([collection]);
-    let elsewhere = blackened.and_then(|blackened| blackened.elsewhere(&all, names.map(String::as_str)));
+    let names = manifest.titles.values().map(|title| &title.name).chain(people.texts()).chain([collection]);
+    let names: BTreeSet<&str> = names.map(String::as_str).collect();
+    let elsewhere = blackened.and_then(|blackened| blackened.elsewhere(&all, names.into_iter()));
     Ok(Written { manifest, left_out, elsewhere })
 }
 

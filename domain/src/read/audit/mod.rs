@@ -2,12 +2,14 @@
 //! ever written.
 
 mod by_seq;
+mod later_readers;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
 pub use by_seq::{any_direct, is_own_case, recorded, speaks_of, written};
+pub use later_readers::{LaterReader, later_readers};
 
 use super::rooms::{RoomView, group_of, name_at};
 use crate::audit_log::event::{ContentState, EventRow};

@@ -185,3 +185,19 @@ fn a_hold_keeps_all_versions_of_a_message_that_one_of_them_names() {
     assert_eq!(due(&[reach(Some(vec![BOB]))], 0), (vec![], 2, None));
     assert_eq!(due(&[], now_us - time(&world, 4)), (vec![4], 2, None), "a message stays as long as its edits");
 }
+
+#[test]
+fn later_readers_have_access_to_the_history_and_joined_in_scope() {
+    for (visibility, expected) in [(Visibility::Public, vec![(BOB, 3, 1)]), (Visibility::Private, vec![])] {
+        let mut world = World::with_room(visibility);
+        assert_eq!(world.say(ANN, "before"), Ok(2));
+        assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }), Ok(3));
+        assert_eq!(world.act(BOB, Action::Leave { room: ROOM }), Ok(4));
+        let readers = |reach: Reach| {
+            let Ok((found, _)) = later_readers(&world.rows, ROOM, &[reach], 2, 2);
+            found.iter().map(|it| (it.person, it.joined_seq, it.reads_from_seq)).collect::<Vec<_>>()
+        };
+        assert_eq!(readers(reach(None)), expected);
+        assert!(readers(Reach { until_us: time(&world, 3), ..reach(None) }).is_empty());
+    }
+}

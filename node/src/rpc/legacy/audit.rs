@@ -77,7 +77,7 @@ pub(super) async fn look(cx: &ReadContext<'_>, wanted: &wire::LookAtShard) -> Re
     }
     let wire::LookAtShard { after_seq: after, before_seq: before, at_us, as_written, .. } = *wanted;
     let request = TalkRequest { after, before, limit: limit(wanted.limit), at_us, as_written };
-    let (page, presence) = look.talk(room, request, wanted.with_people).await?;
+    let (page, presence, _) = look.talk(room, request, wanted.with_people).await?;
     let people = presence.members().map(|(person, role)| wire::MemberView {
         person: bytes(person),
         role: role.number().into(),

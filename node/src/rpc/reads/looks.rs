@@ -40,10 +40,17 @@ impl Read for v1::ListTalkRequest {
         let (after, before, as_written) = (self.after_seq, self.before_seq, self.as_written);
         fields::one_way(after, before)?;
         let request = TalkRequest { after, before, limit, at_us: audit_fields::time_us("at", self.at)?, as_written };
-        let (page, presence) = look(cx, self.look)?.talk(room, request, self.with_people).await?;
+        let (page, presence, later) = look(cx, self.look)?.talk(room, request, self.with_people).await?;
         let people = presence
             .members()
             .map(|(person, role)| v1::Participant { person: named(person), role: role.number().into() });
+        let later = later.into_iter().map(|reader| v1::LaterReader {
+            person: named(reader.person),
+            role: reader.role.number().into(),
+            joined_seq: reader.joined_seq,
+            joined: Some(timestamp(reader.joined_us)),
+            reads_from_seq: reader.reads_from_seq,
+        });
         Ok(v1::ListTalkResponse {
             entries: entries(room, &page.entries),
             gaps: page.gaps.into_iter().map(|gap| (room, gap).into()).collect(),
@@ -52,6 +59,7 @@ impl Read for v1::ListTalkRequest {
             head_seq: page.head,
             people: people.take(MAX_PAGE).collect(),
             people_count: presence.members().count() as u64,
+            later_readers: later.collect(),
         })
     }
 }

@@ -51,6 +51,7 @@ pub(super) async fn talk(
         head_seq: page.head_seq,
         people: page.people.iter().map(participant).collect(),
         people_count: page.people_count,
+        later_readers: Vec::new(),
     })
 }
 
