@@ -16932,6 +16932,9 @@ pub struct ListTalkResponse {
     /// The total number of members at that point.
     #[prost(uint64, tag = "7")]
     pub people_count: u64,
+    /// If `with_people` and `at` were set, at most 1,000 in-scope joins after `head_seq` by users who can read that entry.
+    #[prost(message, repeated, tag = "8")]
+    pub later_readers: ::prost::alloc::vec::Vec<LaterReader>,
 }
 impl ::prost::Name for ListTalkResponse {
     const NAME: &'static str = "ListTalkResponse";
@@ -16941,6 +16944,35 @@ impl ::prost::Name for ListTalkResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.ListTalkResponse".into()
+    }
+}
+/// A user who joined a room and could read its earlier entries.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LaterReader {
+    /// The user's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// The role with which the user joined.
+    #[prost(enumeration = "Role", tag = "2")]
+    pub role: i32,
+    /// The seq of the entry by which the user joined.
+    #[prost(uint64, tag = "3")]
+    pub joined_seq: u64,
+    /// The time of that entry.
+    #[prost(message, optional, tag = "4")]
+    pub joined: ::core::option::Option<::prost_types::Timestamp>,
+    /// The user could read all entries from this seq up to `joined_seq`.
+    #[prost(uint64, tag = "5")]
+    pub reads_from_seq: u64,
+}
+impl ::prost::Name for LaterReader {
+    const NAME: &'static str = "LaterReader";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.LaterReader".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.LaterReader".into()
     }
 }
 /// See ListVersions.
