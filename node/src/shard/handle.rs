@@ -140,6 +140,9 @@ impl ShardHandle {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
         let action = self.without_lost_thread(request.action)?;
+        if content.mentions.is_some() || content.groups.is_some() {
+            return Box::pin(self.submit_with_mentions(ProposeRequest { action, ..request }, content)).await;
+        }
         self.submit_admitted(ProposeRequest { action, ..request }, content).await
     }
 

@@ -8,7 +8,7 @@ use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
 use super::people::{self, account, is_known};
 use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_owner};
-use super::{Checked, Cx, acts, audit, directory, push, two_person};
+use super::{Checked, Cx, acts, audit, directory, push, social, two_person};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
@@ -361,6 +361,11 @@ pub(super) fn accept(
             let account = account.with(Attribute::Ends, said(Attribute::Ends));
             if let Err(refusal) = people::make(cx, person, OWN_ISSUER, &invitation.to_string(), &account)? {
                 return Ok(Err(refusal));
+            }
+            if cx.level >= GOVERNED_CONTENT && account.get(Attribute::Name) != said(Attribute::Name) {
+                // The invitation has the name that the company assigned.
+                let made = people::account(cx.stage, person)?;
+                directory::amend(cx, person, made, &social::name_origin(&found.attributes, true));
             }
             if cx.level >= GOVERNED_CONTENT && account.has(Attribute::Email) {
                 // The inviter chose the address, and must not be able to send a reset link to it.
