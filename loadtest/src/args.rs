@@ -24,10 +24,12 @@ pub enum LoadCommand {
     /// Measure the CPU and memory cost of idle sessions.
     Connect(ConnectArgs),
     /// Kill nodes one at a time under load, and measure how long rooms are unavailable. Requires --dev.
+    #[command(mut_args(hide_existing_cluster_option))]
     Failover(FailoverArgs),
     /// Measure history reads in both directions, and verify every page.
     History(HistoryArgs),
     /// Wipe a node under load, and measure catch-up time and its effect on latency. Requires --dev.
+    #[command(mut_args(hide_existing_cluster_option))]
     Recovery(RecoveryArgs),
     /// Measure search latency and index size.
     Search(SearchArgs),
@@ -39,6 +41,11 @@ pub enum LoadCommand {
     Worker(crate::users::WorkerArgs),
     /// Generate an HTML report from the JSON results of `load users`.
     Report(crate::results::ReportArgs),
+}
+
+/// Hides the options that select an existing cluster, for tests that require `--dev`.
+fn hide_existing_cluster_option(arg: clap::Arg) -> clap::Arg {
+    if matches!(arg.get_id().as_str(), "ready_file" | "router" | "token" | "ca") { arg.hide(true) } else { arg }
 }
 
 /// What every load test takes.

@@ -169,7 +169,7 @@ pub(crate) struct ExtentArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Scope {
-    /// Request a scope (read access) for an auditor.
+    /// Request a scope (read access) for an auditor. It takes effect after approval.
     ///
     /// Another records officer or operator must approve the request with `hansard audit confirm`. The auditor cannot
     /// approve it.

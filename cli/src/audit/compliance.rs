@@ -18,7 +18,7 @@ use super::{collect, confirmations, cuts, exports, forget, quarantine, queue, re
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_of_unreached;
-use crate::lookup::people::person_id;
+use crate::lookup::people::{person_id, person_id_to_restrict};
 
 /// What a page asks for.
 pub(super) const PAGE: i32 = 1_000;
@@ -50,7 +50,7 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 Officer::Add { person } => (person, true),
                 Officer::Remove { person } => (person, false),
             };
-            let act = client.ask_officer(&person_id(&client, &person).await?, officer).await?;
+            let act = client.ask_officer(&person_id_to_restrict(&client, &person).await?, officer).await?;
             Show::new(&client, &with.options).act(Some(act))?;
         }
         ComplianceCommand::Confirm(with) => {

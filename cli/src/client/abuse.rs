@@ -9,7 +9,7 @@ use hansard_client::v1::SentInRoom;
 use super::busiest::{self, BusiestArgs};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::offices::warn_of_unreached;
-use crate::lookup::people::{NameCache, person_id};
+use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
@@ -110,7 +110,7 @@ impl SinceArgs {
 impl WhoArgs {
     async fn find(&self) -> anyhow::Result<(Client, String)> {
         let client = self.repeat.with(self.options.connect().await?);
-        let person = person_id(&client, &self.person).await?;
+        let person = person_id_to_restrict(&client, &self.person).await?;
         Ok((client, person))
     }
 }
@@ -157,11 +157,15 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
         AbuseCommand::Stopped { options } => stopped(&options).await,
         AbuseCommand::Release(who) => {
             let (client, person) = who.find().await?;
-            Ok(client.release_sending(&person).await?)
+            client.release_sending(&person).await?;
+            eprintln!("{} is no longer throttled.", who.person);
+            Ok(())
         }
         AbuseCommand::Reach { who, talks } => {
             let (client, person) = who.find().await?;
             client.set_reach(&person, talks).await?;
+            let limit = if talks == 0 { "the default".to_owned() } else { talks.to_string() };
+            eprintln!("The limit for {} is now {limit}.", who.person);
             warn_of_unreached(&client).await;
             Ok(())
         }

@@ -13,7 +13,7 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::local_node::requests;
 use crate::lookup::offices::warn_of_unreached;
-use crate::lookup::people::{NameCache, person_id};
+use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
 
 /// `operator …`
@@ -27,7 +27,7 @@ pub(crate) struct OperatorArgs {
 /// operator's yes; where there is none, for a day.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OperatorCommand {
-    /// Print an invitation link for an operator account. Run this on a node's machine.
+    /// Print an invitation link for an operator account. Run this on the machine of a running node.
     ///
     /// Use it to create the first operator, or when no operator can sign in. It needs write access to the node's data
     /// directory instead of a token, and is recorded in the audit log.
@@ -118,7 +118,7 @@ pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
         OperatorCommand::Acts(args) => return acts(args).await,
         OperatorCommand::Add(args) | OperatorCommand::Remove(args) => {
             let client = args.repeat.with(args.options.connect().await?);
-            let person = person_id(&client, &args.person).await?;
+            let person = person_id_to_restrict(&client, &args.person).await?;
             let act = client.ask_operator(&person, matches!(command, OperatorCommand::Add(_))).await?;
             (&args.options, client, act)
         }
@@ -152,6 +152,7 @@ async fn invite(data: Option<&Path>, url: &str) -> anyhow::Result<()> {
     rand::fill(&mut secret)?;
     let hash = digest::digest(&digest::SHA256, &secret);
     requests::invite_operator(&data, &HEXLOWER.encode(hash.as_ref())).await?;
+    render::warn_of_local_link(url);
     let url = url.trim_end_matches('/');
     print::line(&format!("{url}/join#hansard_{}", BASE64URL_NOPAD.encode(&secret)))
 }

@@ -11,7 +11,7 @@ use prost_types::Timestamp;
 
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::offices::warn_of_unreached;
-use crate::lookup::people::person_id;
+use crate::lookup::people::{person_id, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::parse::timestamp::time;
 
@@ -54,8 +54,8 @@ pub(crate) enum PeopleCommand {
     },
     /// Create a password reset link, valid for one day (operators).
     ///
-    /// The link is either e-mailed to the user or requires approval by a second operator. After approval, run the
-    /// command again to print the link.
+    /// The link is e-mailed to the user if the cluster sends e-mail, their address is at least a week old, and you did
+    /// not set it. Otherwise, a second operator must approve. Then run the command again to print the link.
     Reset {
         /// The user: an id, a user name or a token subject.
         person: String,
@@ -196,21 +196,21 @@ pub(crate) async fn run(
             return Ok(());
         }
         Some(PeopleCommand::Reset { person, url }) => {
-            let person = person_id(&client, &person).await?;
+            let person = person_id_to_restrict(&client, &person).await?;
             let guest = CreateInvitationRequest { person, ..CreateInvitationRequest::default() };
             return invite(&client, options, (guest, None), DAY, &url).await;
         }
         Some(PeopleCommand::Lock { person }) => {
-            client.set_person_active(&person_id(&client, &person).await?, false).await?
+            client.set_person_active(&person_id_to_restrict(&client, &person).await?, false).await?
         }
         Some(PeopleCommand::Unlock { person }) => {
             client.set_person_active(&person_id(&client, &person).await?, true).await?
         }
         Some(PeopleCommand::Until { person, time, .. }) => {
-            client.set_account_end(&person_id(&client, &person).await?, time).await?
+            client.set_account_end(&person_id_to_restrict(&client, &person).await?, time).await?
         }
         Some(PeopleCommand::Zone { person, zone }) => {
-            let moved = client.move_person(&person_id(&client, &person).await?, zone.into()).await?;
+            let moved = client.move_person(&person_id_to_restrict(&client, &person).await?, zone.into()).await?;
             for (rules, what) in [(&moved.ended_rules, "no longer"), (&moved.new_rules, "now")] {
                 if !rules.is_empty() {
                     let rules = rules.iter().map(|rule| format!("{rule:?}")).collect::<Vec<_>>().join(", ");
@@ -265,6 +265,7 @@ async fn invite(
         Some(ends) => client.invite_guest(guest, life, ends).await?,
         None => client.create_invitation(guest, life).await?,
     };
+    render::warn_of_local_link(url);
     let link = format!("{}/join#{}", url.trim_end_matches('/'), issued.secret);
     match options.output {
         Output::Table => print::line(&link),

@@ -51,6 +51,8 @@ pub(crate) enum RoomCommand {
         room: String,
     },
     /// Open a branch: a local room for use while a room's home office is unreachable. Prints its id.
+    ///
+    /// When the offices reconnect, the original room links to the branch. The branch stays open and keeps its messages.
     Branch {
         /// The room's id, or its name if that is unique among your rooms.
         room: String,
@@ -141,6 +143,8 @@ pub(crate) enum RoomCommand {
         confirmed: bool,
     },
     /// Archive a room. It remains readable and searchable, but accepts no messages, changes or new members.
+    ///
+    /// Room owners can archive a room, and undo that with `hansard room unarchive`.
     Archive {
         /// The room's id, or its name if that is unique among your rooms.
         room: String,

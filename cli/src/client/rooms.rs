@@ -14,7 +14,7 @@ use super::args::DmArgs;
 use super::room_args::{NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::offices::warn_of_unreached;
-use crate::lookup::people::{NameCache, new_person_id, person_id, person_ids};
+use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_restrict, person_ids};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
 
@@ -98,11 +98,11 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
             client.invite(&room, &person, role.into()).await
         }
         RoomCommand::Remove { room, person, reason } => {
-            let (room, person) = (room_id(&client, &room).await?, person_id(&client, &person).await?);
+            let (room, person) = (room_id(&client, &room).await?, person_id_to_restrict(&client, &person).await?);
             client.remove(&room, &person, &reason).await
         }
         RoomCommand::Role { room, person, role } => {
-            let (room, person) = (room_id(&client, &room).await?, person_id(&client, &person).await?);
+            let (room, person) = (room_id(&client, &room).await?, person_id_to_restrict(&client, &person).await?);
             client.set_role(&room, &person, role.into()).await
         }
         // Operators need not be in the room, so that a name says nothing to them.

@@ -98,7 +98,10 @@ impl Printer {
                 GapReason::BeforeMembership => "before you were a member",
                 GapReason::Retention => "expired",
                 GapReason::Erased => "erased",
-                GapReason::Lost => "skipped by a restore or a failover",
+                GapReason::Lost => {
+                    // The range is mostly numbers that were never used, so it does not measure the loss.
+                    return print::line("-- event numbers jump here because of a restore or a failover");
+                }
                 GapReason::Unspecified => "not shown",
             };
             return print::line(&format!("-- {} to {}: {why}", gap.from_seq, gap.to_seq));

@@ -97,6 +97,42 @@ pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
     })
 }
 
+/// Like [`person_id`], for commands that take access away. Warns if the name may select the wrong account.
+///
+/// Inviting a mistyped name to a room creates a user with only a subject. The API cannot distinguish that user from one
+/// who signs in with tokens, so the warning appears only if another user has a similar name.
+pub(crate) async fn person_id_to_restrict(client: &Client, person: &str) -> Result<String> {
+    let id = person_id(client, person).await?;
+    // The warning is advisory: a slow or failed lookup must not prevent a suspension.
+    if !is_id(person)
+        && let Ok(Ok(Some(warning))) = tokio::time::timeout(PATIENCE / 3, check_account(client, person, &id)).await
+    {
+        eprintln!("{warning}");
+    }
+    Ok(id)
+}
+
+async fn check_account(client: &Client, name: &str, id: &str) -> Result<Option<String>> {
+    let found = client.get_people(&[id.to_owned()]).await?;
+    if !found.iter().any(|user| user.name.is_empty() && user.user_name.is_empty()) {
+        return Ok(None);
+    }
+    // The search finds prefixes in a company of any size. The first page of all users adds misspellings.
+    let mut candidates = client.find_people(name, 100, "").await?.people;
+    candidates.extend(client.people(BATCH as i32, "").await?.people);
+    Ok(wrong_account_warning(name, id, &candidates))
+}
+
+fn wrong_account_warning(name: &str, id: &str, candidates: &[Person]) -> Option<String> {
+    let mut near = Suggestions::to(name);
+    for other in candidates.iter().filter(|other| other.id != id) {
+        near.consider(&other.subject);
+        near.consider(&other.user_name);
+    }
+    let question = near.question();
+    (!question.is_empty()).then(|| format!("warning: {name:?} has no profile and may never have signed in{question}"))
+}
+
 /// The ids of several people, in their order.
 pub(crate) async fn person_ids(client: &Client, people: &[String]) -> Result<Vec<String>> {
     let mut ids = Vec::with_capacity(people.len());
@@ -136,6 +172,7 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestion
         let page = client.people(BATCH as i32, &token).await?;
         for known in page.people {
             near.consider(&known.subject);
+            near.consider(&known.user_name);
             if normalized(&known.subject) == wanted {
                 same.push(known.id);
             }
@@ -160,6 +197,17 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestion
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn wrong_account_warning_names_similar_users() {
+        let users = [
+            Person { id: "1".into(), subject: "dana".into(), ..Person::default() },
+            Person { id: "2".into(), user_name: "dana@example.com".into(), ..Person::default() },
+        ];
+        let warning = wrong_account_warning("dana", "1", &users).unwrap();
+        assert!(warning.ends_with("did you mean \"dana@example.com\"?"), "{warning}");
+        assert_eq!(wrong_account_warning("dana", "1", &users[..1]), None);
+    }
 
     #[test]
     fn tells_ids_from_subjects() {

@@ -136,6 +136,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
             "failover: {}. Owners: check the members, and repeat removals and deletions from that period",
             may_be_lost(&event.lost_office, &lost_since, &time)
         ),
+        "room_restored" => format!("the room was restored; any events after {} were lost", event.target_seq),
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),
         "invited" => format!("invited {person}"),
@@ -257,6 +258,13 @@ fn bold(text: &str) -> String {
 pub(crate) fn note_incomplete(incomplete: bool) {
     if incomplete {
         eprintln!("note: the results are incomplete, because an office is unreachable");
+    }
+}
+
+/// Warns that an invitation or reset link to this URL cannot be opened on another machine.
+pub(crate) fn warn_of_local_link(url: &str) {
+    if url.starts_with("http://localhost:") {
+        eprintln!("warning: this link points to localhost; set the web client's public address with --url");
     }
 }
 

@@ -14,7 +14,7 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_of_unreached;
-use crate::lookup::people::{new_person_id, person_id};
+use crate::lookup::people::{new_person_id, person_id_to_restrict};
 use crate::output::{Output, print};
 use crate::parse::duration;
 use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
@@ -165,7 +165,7 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
         (None, Some(person)) => {
             let id = match args.unseen {
                 true => new_person_id(&client, &person).await?,
-                false => person_id(&client, &person).await?,
+                false => person_id_to_restrict(&client, &person).await?,
             };
             (Target::Person(id), format!("all tokens issued to {person} so far"))
         }

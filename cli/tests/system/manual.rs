@@ -128,7 +128,7 @@ async fn every_command_of_the_operations_manual_works() {
         found
     });
     // The user that a guide suspends must exist.
-    cluster.run("ann", 0, &["room", "list"]);
+    cluster.run("ann@example.com", 0, &["room", "list"]);
     for typed in commands {
         if let Some(words) = typed.strip_prefix("hansard cluster move ") {
             place_on_the_first(&cluster, words.split(' ').next().unwrap()).await;
