@@ -110,6 +110,7 @@ async fn every_command_of_the_operations_manual_works() {
     std::fs::write(place("node.toml"), "name = \"node1\"\ndata = \"new\"\n").unwrap();
     symlink(cluster.data(), place("old")).unwrap();
     std::fs::create_dir_all(place("hansard/files")).unwrap();
+    std::fs::create_dir_all(place("backup")).unwrap();
     let folder = format!("{}/", dir.path().display());
     let data = cluster.ready.nodes[0].data.display().to_string();
     let left = place("left-node1").display().to_string();
