@@ -94,6 +94,7 @@ pub fn answer_kib(call: &Call) -> u32 {
         | Call::FollowHolds(_)
         | Call::EraseContents(_)
         | Call::FindNextRoom(_)
+        | Call::FindMembership(_)
         | Call::ReadFile(_)
         | Call::ReadRecordCheckpoint(_)
         | Call::TakeTurn(_)

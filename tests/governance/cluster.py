@@ -84,7 +84,7 @@ class Cluster(Dev):
         """Calls any method of the .proto files."""
         (service, request), (address, headers) = self._methods[method], self._access(who)
         if "request_id" in self._schema.messages[request]:
-            body["requestId"] = self.request_id()
+            body.setdefault("requestId", self.request_id())
         status, answer = self.ask("POST", address, f"/v1/call/{service}/{method}", body, headers)
         if status != 200:
             raise Refused(f"{method} by {who}", status, answer)

@@ -29,10 +29,15 @@ class AccountNames:
         self.chosen = name, user_name
         self.authors = {subject: cluster.id(COLLEAGUE), self.assigned: cluster.id(operator)}
         self.authors |= dict.fromkeys(self.chosen, self.invited)
+        # A closed group DM keeps its members when a barrier separates them.
+        self.group = cluster.call(COLLEAGUE, "OpenGroupTalk", people=[self.invited, cluster.id(TRADER)])["room"]["id"]
+        cluster.call(operator, "CloseRoom", room=self.group, reason="test")
 
     def check_barrier(self) -> None:
         near, far = (str(self.cluster.call(who, "GetPeople", ids=[self.invited])) for who in (COLLEAGUE, TRADER))
         assert all(name in near and name not in far for name in self.chosen) and self.assigned in far, (near, far)
+        near, far = (self.cluster.call(who, "GetRoom", room=self.group)["room"]["name"] for who in (COLLEAGUE, TRADER))
+        assert self.chosen[0] in near and self.chosen[0] not in far and self.assigned in far, (near, far)
 
 
 def check_mentions(cluster: Cluster) -> None:

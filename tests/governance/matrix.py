@@ -19,8 +19,9 @@ from typing import Any
 
 import fields
 from cluster import FORMATS, GUEST, PATIENCE, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
-from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample
+from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
 from identifiers import AccountNames, check_mentions
+from profiles import HELD_USER, Pictures
 
 OFFICER, APPROVER, AUDITOR = "alice", "approver", "auditor"
 LOOK = {"case": "matrix", "reason": "test"}
@@ -145,10 +146,11 @@ class Matrix:
         ends = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
         everything = {"from": "2000-01-01T00:00:00Z"}
         self.approve("AskScope", case=LOOK["case"], auditor=cluster.id(AUDITOR), extent=everything, ends=ends)
-        cluster.call(OFFICER, "PlaceHold", **LOOK, extent={"people": self.ids("held")})
+        cluster.call(OFFICER, "PlaceHold", **LOOK, extent={"people": [*self.ids("held"), cluster.id(HELD_USER)]})
         cluster.settle()
 
     def write_records(self) -> None:
+        self.pictures = Pictures(self.cluster, OFFICER)
         # Expiry proceeds from the oldest entry, so it passes the held values before those that must expire.
         self.prepare("legal hold", "held", replace=True)
         self.prepare("retention", "writer", replace=True)
@@ -189,6 +191,7 @@ class Matrix:
         self.wait_for_index()
         self.expect("audit search", self.is_found, "not found")
         export = self.export(ALL_FORMATS)
+        self.pictures.check(export)
         for name in FORMATS:
             self.expect_exported(name, export, name)
         for guard in (*ERASURES, "retention"):
@@ -300,12 +303,16 @@ class Matrix:
     def retention(self) -> None:
         """Runs last, because the rule applies to everything."""
         self.expect_searchable("retention")
+        # The title is older than the replaced office, so expiry has passed it once the office is gone.
+        title, office = unique(), unique()
+        for change in ({"title": title}, {"office": office}, {"office": "Denver"}):
+            self.cluster.call(COLLEAGUE, "SetProfile", **change)
         self.approve("SetRetention", retention={"everything": True, "keep": "1s"})
         samples = [sample for (guard, _), sample in self.samples.items() if guard == "retention"]
 
         def have_expired() -> bool:
             data = self.cluster.export().everything
-            return not any(sample.has_trace_in(data) for sample in samples)
+            return office.encode() not in data and not any(sample.has_trace_in(data) for sample in samples)
 
         # The checks below name the fields that did not expire.
         with contextlib.suppress(TimeoutError):
@@ -313,6 +320,8 @@ class Matrix:
         self.wait_for_index()
         export = self.export(ALL_FORMATS)
         self.expect_gone("retention", export)
+        assert self.search(title).get("hits"), "search misses a profile value that is in use"
+        assert not self.search(office).get("hits"), "a replaced profile value did not expire"
         self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by expiry")
 
     def run(self) -> None:

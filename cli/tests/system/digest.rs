@@ -225,6 +225,7 @@ fn come_by(site: &str, link: &str) -> Browser {
     let (browser, url) = (Browser::new(), format!("{site}/v1/invitation"));
     let (bearer, origin) = (format!("authorization: Bearer {secret}"), format!("origin: {site}"));
     let invited = browser.ask(&["-H", &bearer, &url]).json();
+    assert_eq!(invited["name"], "Display Name");
     let (name, password) = (invited["email"].as_str().expect("as whom one signs in"), "a sentence to remember");
     let body = json!({"user_name": name, "name": invited["name"], "password": password}).to_string();
     let come = || browser.ask(&["-H", &bearer, "-H", &origin, "-d", &body, &url]);
@@ -247,7 +248,7 @@ async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operat
         Cluster::start_by(eight_days_ago(), &["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let directory = provisioner(&cluster);
     for (name, emails) in [("ann", json!([{"value": "ann@example.com"}])), ("ben", json!([]))] {
-        let user = json!({"userName": name, "externalId": name, "displayName": name, "emails": emails});
+        let user = json!({"userName": name, "externalId": name, "displayName": "Display Name", "emails": emails});
         assert_eq!(http(&cluster, "POST", "/scim/v2/Users", &directory, &user).0, 201);
     }
     cluster.restart();
@@ -296,6 +297,8 @@ async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operat
     let confirmed = confirm.env("HANSARD_TOKEN", olga).output().unwrap();
     assert!(confirmed.status.success(), "{}", String::from_utf8_lossy(&confirmed.stderr));
     let link = String::from_utf8(reset("ben").stdout).unwrap();
+    let links = otto.ok("AccountService/ListCredentials", json!({})).to_string();
+    assert!(links.contains("ben") && !links.contains("Display Name"), "the link copies the name: {links}");
     come_by(&site, link.trim());
     refused("ben");
 }

@@ -229,7 +229,7 @@ fn redirecting_an_account_with_rooms_needs_approval_before_its_first_sign_in() {
     let scim = |method: &str, path: &str, body: Value| {
         http(cluster, method, &format!("/scim/v2/Users{path}"), token.trim(), &body)
     };
-    let [member, recipient] = ["member", "recipient"].map(|name| {
+    let [member, recipient, former] = ["member", "recipient", "former"].map(|name| {
         let name = format!("{name}-{mark}");
         scim("POST", "", json!({"userName": name, "externalId": name})).1["id"].as_str().unwrap().to_owned()
     });
@@ -240,9 +240,12 @@ fn redirecting_an_account_with_rooms_needs_approval_before_its_first_sign_in() {
     let room = writer.room(&format!("plans-{mark}"), "PRIVATE", &[]);
     writer.ok("RoomService/InviteMember", json!({"room": room, "person": member}));
     writer.ok("RoomService/OpenDirectRoom", json!({"person": recipient}));
+    for method in ["RoomService/InviteMember", "RoomService/RemoveMember"] {
+        writer.ok(method, json!({"room": room, "person": former}));
+    }
 
     let other = format!("other-{mark}");
-    for id in [&member, &recipient] {
+    for id in [&member, &recipient, &former] {
         assert_eq!(patch(id, json!({"externalId": other})).0, 503);
     }
     let (status, deactivated) = patch(&recipient, json!({"externalId": other, "active": false}));

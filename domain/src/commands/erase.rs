@@ -13,7 +13,7 @@ use crate::level::GOVERNED_CONTENT;
 use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
 use crate::model::content::{Content, seqs};
 use crate::proposal::outcome::Outcome;
-use crate::read::first_level;
+use crate::read::{first_level, labels};
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
@@ -43,6 +43,14 @@ pub(super) fn apply(
             Some(row) if row.changed_by > changed => return Ok(Done::Refused(Refusal::PolicyChanged)),
             Some(_) => {}
         }
+    }
+    // Retention may have copied the room's first name or topic since the proposer read it.
+    if kind == Kind::Erased
+        && seqs.contains(&1)
+        && labels::find_copy(stage.room(room), |seq| stage.event(room, seq))?
+            .is_some_and(|(seq, _)| !seqs.contains(&seq))
+    {
+        return Ok(Done::Refused(Refusal::PolicyChanged));
     }
     let done = add_entry(stage, allowed, kind, room, Draft::default());
     let by = stage.room(room).expect("authorisation found the room").head;

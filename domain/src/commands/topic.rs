@@ -124,4 +124,45 @@ mod tests {
         world.run_at(4, PersonId::SYSTEM, expire, &gone("2")).unwrap();
         assert_eq!(due(&world, 0).done, 4, "the next scan starts after the new mark");
     }
+
+    fn erasable(world: &World, seq: u64) -> Vec<u64> {
+        keeping::erasable(&world.rows, ROOM, &[], |_, _| keeping::Least::Over, &[seq]).unwrap().seqs
+    }
+
+    fn erase(world: &mut World, seqs: &str) -> Result<u64, Refusal> {
+        let gone = Content { gone: Some(seqs.into()), reason: Some("GDPR 17".into()), ..Content::default() };
+        world.run_at(4, BOB, Action::Erase { room: ROOM, holds: 0, changed: u64::MAX }, &gone)
+    }
+
+    fn with_copied_name() -> World {
+        let mut world = World::with_room(Visibility::Public);
+        assert_eq!(
+            world.run_at(4, PersonId::SYSTEM, Action::Restate { room: ROOM, person: ANN }, &named("room")),
+            Ok(2)
+        );
+        world
+    }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn an_erasure_that_misses_the_copy_of_a_name_must_be_retried() {
+        let mut world = with_copied_name();
+        assert_eq!(world.run_at(4, ANN, Action::Rename { room: ROOM }, &named("newer")), Ok(3));
+        assert_eq!(erase(&mut world, "1"), Err(Refusal::PolicyChanged));
+        assert_eq!(erasable(&world, 1), [1, 2]);
+        assert_eq!(keeping::contents(&world.rows, ROOM, &[1]).unwrap(), [1, 2]);
+        assert_eq!(erase(&mut world, "1-2"), Ok(4));
+        assert_eq!(keeping::contents(&world.rows, ROOM, &[1, 2, 3]).unwrap(), [3]);
+    }
+
+    // Promise erased-is-gone.
+    #[test]
+    fn erasing_a_copied_name_also_erases_its_expired_original_in_a_restore() {
+        let (restored, mut world) = (World::with_room(Visibility::Public), with_copied_name());
+        let (expire, gone) = (Action::Expire { room: ROOM, holds: 0, changed: 0 }, Some("1".into()));
+        world.run_at(4, PersonId::SYSTEM, expire, &Content { gone, ..Content::default() }).unwrap();
+        assert_eq!(keeping::contents(&restored.rows, ROOM, &erasable(&world, 2)).unwrap(), [1]);
+        assert_eq!(erase(&mut world, "1-2"), Ok(4));
+        assert!(erasable(&world, 2).is_empty());
+    }
 }

@@ -50,7 +50,16 @@ pub fn contents<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<Vec<u64
         let row = events::event(rows, room, *seq)?;
         found.extend(row.filter(|row| row.kind.is_erasable() && matches!(row.body, Body::Kept { .. })).map(|_| *seq));
     }
+    if found.contains(&1) {
+        found.extend(copy_of_first(rows, room)?.map(|(seq, _)| seq).filter(|seq| !seqs.contains(seq)));
+        found.sort_unstable();
+    }
     Ok(found)
+}
+
+/// The copy of a room's first name or topic. The two entries are always erased together.
+fn copy_of_first<R: Rows>(rows: &R, room: RoomId) -> Result<Option<(u64, EventRow)>, R::Error> {
+    labels::find_copy(super::room(rows, room)?.as_ref(), |seq| events::event(rows, room, seq))
 }
 
 /// What can be erased now, ascending, and what can't.
@@ -114,9 +123,16 @@ impl Erasable {
             return Ok(());
         }
         let mut versions = versions(rows, room, seq, &row)?;
-        let scheduled =
-            super::scheduled::first_version(rows, room, &row)?.filter(|(_, row)| matches!(row.body, Body::Kept { .. }));
-        versions.extend(scheduled.clone());
+        // Another entry with the same text.
+        let twin = if seq == 1 {
+            copy_of_first(rows, room)?
+        } else if labels::is_copy(&row) {
+            events::event(rows, room, 1)?.map(|first| (1, first))
+        } else {
+            super::scheduled::first_version(rows, room, &row)?
+        };
+        let twin = twin.filter(|(_, row)| matches!(row.body, Body::Kept { .. }));
+        versions.extend(twin.clone());
         for (at, version) in &versions {
             if is_held(rows, room, holds, *at, version)? {
                 self.held.push(seq);
@@ -137,7 +153,9 @@ impl Erasable {
         }
         self.gone += 1;
         self.changed = self.changed.max(row.changed_by);
-        self.seqs.extend(scheduled.map(|(seq, _)| seq));
+        self.seqs.extend(twin.map(|(seq, _)| seq));
+        // The original is listed even if it has expired, because a restore repeats erasures but not expiries.
+        self.seqs.extend((labels::is_copy(&row) && matches!(row.body, Body::Kept { .. })).then_some(1));
         // Its edits go with it.
         self.seqs.extend(versions.iter().any(|(_, row)| matches!(row.body, Body::Kept { .. })).then_some(seq));
         Ok(())

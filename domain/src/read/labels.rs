@@ -85,3 +85,27 @@ pub(super) fn replaced<R: Rows>(
     found.retain(|(seq, row)| texts(content(row)) > texts(in_use(room, *seq, row)));
     Ok(found)
 }
+
+/// Whether an entry is the copy that retention made of the room's first name or topic.
+pub(super) fn is_copy(row: &EventRow) -> bool {
+    matches!(row.kind, Kind::Renamed | Kind::Topic) && row.actor == PersonId::SYSTEM && row.target == Some(1)
+}
+
+/// Finds that copy, unless it is erased. A room has at most one. `get` reads an entry by its seq.
+pub(crate) fn find_copy<E>(
+    room: Option<&Room>,
+    get: impl Fn(u64) -> Result<Option<EventRow>, E>,
+) -> Result<Option<(u64, EventRow)>, E> {
+    let Some(room) = room else { return Ok(None) };
+    for mut seq in [room.settings.name_seq.unwrap_or(1), room.topic_seq] {
+        while seq > 1
+            && let Some(row) = get(seq)?
+        {
+            if is_copy(&row) && matches!(row.body, Body::Kept { .. }) {
+                return Ok(Some((seq, row)));
+            }
+            seq = row.target.filter(|before| *before < seq).unwrap_or(1);
+        }
+    }
+    Ok(None)
+}

@@ -21,6 +21,7 @@ mod newest_first;
 pub mod notifications;
 pub mod office;
 pub mod pins;
+pub mod profile;
 pub mod quarantine;
 pub mod reactions;
 pub mod reactors;

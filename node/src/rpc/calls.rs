@@ -314,6 +314,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         }
         Call::EraseContents(wanted) => erasure::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
         Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
+        Call::FindMembership(_) => people::find_membership(shard, principal.person).await.map(Outcome::NextRoom),
         Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
         _ => Err(crate::error::invalid("a room shard cannot serve this call")),
     }

@@ -122,7 +122,9 @@ pub(super) async fn waiting(
             for room in &mut found.rooms {
                 let labels = [std::mem::take(&mut room.name), String::new()];
                 let [name, _] = shard.labels_for(rows, person, (room.room, u64::MAX), labels)?;
-                room.name = shard.people().title(name, room.group.as_deref())?;
+                // The worker would look up a peer's name without regard to information barriers.
+                let others = room.peer.take().map(|peer| vec![peer]).or_else(|| room.group.take());
+                room.name = shard.title_for(person, name, others.as_deref())?;
             }
             Ok(of(person, found))
         };

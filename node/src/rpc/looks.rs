@@ -76,7 +76,7 @@ impl<'a> PendingLook<'a> {
         let look = move |rows: &ShardRows| {
             let (mut found, next) = read::audit::rooms(rows, &reaches, after, limit)?;
             for (view, _) in &mut found {
-                view.name = people.title(std::mem::take(&mut view.name), view.group.as_deref())?;
+                view.name = people.title(std::mem::take(&mut view.name), view.group.as_deref(), |_| Ok(false))?;
             }
             Ok(Ok((found, next)))
         };

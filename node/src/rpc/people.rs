@@ -12,7 +12,7 @@ use hansard_domain::{
         accounts::{self, AccountAction, Attribute},
     },
     placement::Births,
-    read::Listing,
+    read::{Listing, room_ids, sights},
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -28,7 +28,12 @@ use super::{
     profile, reply,
     visibility::Visibility,
 };
-use crate::{error::invalid, meta, shard::MetaShard, state::Node};
+use crate::{
+    error::invalid,
+    meta,
+    shard::{MetaShard, ShardHandle},
+    state::Node,
+};
 
 /// Resolves an issuer and subject to a person, creating one unless the request asks only for known people. Any replica
 /// can answer for a known person. `by` is the caller, or `None` for a person who is signing in.
@@ -228,5 +233,22 @@ pub(super) fn view(person: domain::PersonView) -> wire::PersonView {
         not_before_s: person.epoch.not_before_s,
         account: if person.account.revision == 0 { Bytes::new() } else { person.account.encode().into() },
         notice: person.notice,
+    }
+}
+
+/// Finds a room of which a user is or was a member. Former memberships have no index, so this checks every room.
+pub(super) async fn find_membership(shard: &ShardHandle, person: PersonId) -> Result<wire::NextRoom, Status> {
+    let mut after = None;
+    loop {
+        let find = move |rows: &ShardRows| {
+            let page = room_ids(rows, None, after, MAX_PAGE)?;
+            let found = sights(rows, person, Some(page.items.as_slice()), None, MAX_PAGE)?;
+            Ok((found.items.first().map(|found| found.room), page.items.last().copied().filter(|_| page.more)))
+        };
+        let (room, next) = shard.read(find).await.map_err(reply::reading)?;
+        if room.is_some() || next.is_none() {
+            return Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes) });
+        }
+        after = next;
     }
 }

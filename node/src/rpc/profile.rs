@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use hansard_domain::level::GOVERNED_CONTENT;
-use hansard_domain::meta::accounts::social::{ProfileItem, is_answered, profile_items, replaced_picture};
+use hansard_domain::meta::accounts::social::{
+    ProfileItem, history_request, is_answered, profile_items, replaced_picture,
+};
 use hansard_domain::meta::accounts::{AccountAction, Attribute, audit, credential};
 use hansard_domain::meta::book::{ContentAction, Segments, Zone};
-use hansard_domain::meta::{MetaAction, MetaCommand};
+use hansard_domain::meta::{MetaAction, MetaCommand, deferred::dry_run};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status, status};
 use hansard_storage::{ShardRows, StoreError};
@@ -24,10 +26,16 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
         return Ok(false);
     }
     let (rules, checked) = (node.member.host.rules().clone(), command.clone());
-    let check = move |rows: &ShardRows| match is_answered(rows, checked.actor, checked.request)? {
-        true => Ok(None),
-        false if ignores_names(rows, &checked.action)? => Ok(None),
-        false => Ok(Some((objection(&rules, &checked)?, held_picture(rows, &checked)?))),
+    let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
+    let stores_picture = command.level >= GOVERNED_CONTENT && items.iter().any(|item| item.picture.is_some());
+    let check = move |rows: &ShardRows| {
+        // Pictures are large, so the limits of `meta` must apply before the history stores one.
+        let refusal = if stores_picture { dry_run(rows, &view, &checked)? } else { None };
+        if is_answered(rows, checked.actor, checked.request)? || ignores_names(rows, &checked.action)? {
+            return Ok(None);
+        }
+        let refusal = refusal.map(|refusal| (refusal, String::new()));
+        Ok(Some((objection(&rules, &checked)?.or(refusal), held_picture(rows, &checked)?)))
     };
     // A retry gets its first outcome, whatever the policy says now.
     let Some((objection, held)) = meta::read(&node.member, check).await.map_err(reply::reading)? else {
@@ -41,6 +49,15 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
         // There is no history yet in which a held picture could be kept.
         return if held.is_some() { Err(status::from_refusal(Refusal::Held)) } else { Ok(false) };
     }
+    if !items.is_empty() {
+        // One message holds the whole change, so that a content rule accepts or refuses all of it.
+        let messages: Vec<Content> = items.iter().map(ProfileItem::message).collect();
+        let text = messages.iter().filter_map(|message| message.text.as_deref()).collect::<Vec<_>>().join("\n");
+        let picture = messages.into_iter().find_map(|message| message.picture);
+        log(node, command.actor, command.request, &Content { picture, ..Content::text(text) }, &screened(&items))
+            .await?;
+    }
+    // This comes last, so that a change that the history refuses stores no copy.
     if let Some((author, item)) = held {
         // The picture may be older than the history, or its message may have expired.
         let Content { text, picture, .. } = item.message();
@@ -51,15 +68,7 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
             log(node, author, RequestId::from_bytes(node.member.random_bytes()), &note, "").await?;
         }
     }
-    if items.is_empty() {
-        return Ok(false);
-    }
-    // One message holds the whole change, so that a content rule accepts or refuses all of it.
-    let messages: Vec<Content> = items.iter().map(ProfileItem::message).collect();
-    let text = messages.iter().filter_map(|message| message.text.as_deref()).collect::<Vec<_>>().join("\n");
-    let picture = messages.into_iter().find_map(|message| message.picture);
-    log(node, command.actor, command.request, &Content { picture, ..Content::text(text) }, &screened(&items)).await?;
-    Ok(true)
+    Ok(!items.is_empty())
 }
 
 /// Notes in a history that `meta` refused the change that it recorded. `meta` has an entry for the refusal in any case.
@@ -127,12 +136,10 @@ async fn log(
     screened: &str,
 ) -> Result<bool, Status> {
     let member = &node.member;
-    // The id is public, so it must not depend on the user's text.
-    let note = content.automatic.as_ref().map_or([0; 2], |_| [1, u8::from(content.picture.is_some())]);
     let request = &wire::LogProfileRequest {
         cluster: member.binding.to_wire(),
         person: bytes(author),
-        request_id: bytes(RequestId::derive_answer(&[b"profile history", request.as_bytes(), &note])),
+        request_id: bytes(history_request(request, content)),
         content: content.encode(),
         screened: screened.to_owned(),
     };

@@ -10,6 +10,7 @@ use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
 use hansard_domain::meta::accounts::audit::{Reach, RetentionTarget, holds, retention};
 use hansard_domain::read::QueuePlace;
 use hansard_domain::read::keeping::{self, Due, Erasable};
+use hansard_domain::read::profile::ProfileChanges;
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, limits::MAX_GONE};
 use hansard_storage::ShardRows;
 use tokio::time::Instant;
@@ -225,8 +226,21 @@ impl ShardHandle {
         let from = before.at.unwrap_or(before.done);
         let mut keep = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
         let shortest_us = keep.shortest_us(room);
+        let meta = self.people().meta().ok()?;
         let look = move |rows: &ShardRows| {
-            let keep_us = |person, time_us| keep.of(room, person, time_us);
+            let profile = meta.as_ref().map(|meta| ProfileChanges::load(rows, meta, room, from)).transpose()?;
+            let keep_us = |person, time_us: i64| {
+                let (keep_us, age_us) = (keep.of(room, person, time_us), now_us.saturating_sub(time_us));
+                match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
+                    Ok(false) => keep_us,
+                    // A value that is in use stays until the next check.
+                    Ok(true) => keep_us.max(age_us.saturating_add((shortest_us / LATE).clamp(1, DAY_US))),
+                    Err(error) => {
+                        keep.failed = Some(error);
+                        i64::MAX
+                    }
+                }
+            };
             let due = keeping::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
             keep.failed.map_or(Ok(due), Err)
         };

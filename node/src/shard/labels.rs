@@ -23,6 +23,16 @@ impl Rules {
 }
 
 impl ShardHandle {
+    /// Like `People::title`, but without the names that users chose if the policy separates them from `reader`.
+    pub(crate) fn title_for(
+        &self,
+        reader: PersonId,
+        name: String,
+        group: Option<&[PersonId]>,
+    ) -> Result<String, StoreError> {
+        self.people().title(name, group, |user| Ok(self.rules.may_meet([reader, user], self.now_us())?.bars()))
+    }
+
     /// Returns a room's name and topic as `reader` may see them. `head` is the newest seq that the reader knows.
     pub(crate) fn labels_for(
         &self,

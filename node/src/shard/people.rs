@@ -121,13 +121,24 @@ impl People {
     }
 
     /// What a room is called: a group talk by its people, any other by its `name`.
-    pub(crate) fn title(&self, name: String, group: Option<&[PersonId]>) -> Result<String, StoreError> {
+    /// Users for whom `is_hidden` is true do not appear under a name that they chose.
+    pub(crate) fn title(
+        &self,
+        name: String,
+        group: Option<&[PersonId]>,
+        is_hidden: impl Fn(PersonId) -> Result<bool, StoreError>,
+    ) -> Result<String, StoreError> {
         let Some(group) = group else { return Ok(name) };
         let Some(meta) = self.meta()? else { return Ok(name) };
         let mut names = Vec::new();
         for somebody in group {
             let Some(view) = person(&meta, *somebody)? else { continue };
-            let known = [Attribute::Name, Attribute::UserName].map(|it| view.account.attributes.text(it));
+            let attributes = &view.account.attributes;
+            let known = match is_hidden(view.person)? {
+                true if attributes.has(Attribute::Owner) => [""; 2],
+                true => [attributes.assigned_name(), ""],
+                false => [Attribute::Name, Attribute::UserName].map(|it| attributes.text(it)),
+            };
             names.push(known.into_iter().find(|name| !name.is_empty()).unwrap_or(&view.subject).to_owned());
         }
         names.sort_by_key(|name| name.to_lowercase());

@@ -192,7 +192,8 @@ async fn invite(
         let known = cx.read(Target::Meta, &v1::GetPeopleRequest { ids: vec![asked.person] }).await?;
         attributes.set(Attribute::Guest, guest.as_bytes());
         let known = known.people.first();
-        attributes.set(Attribute::Name, known.map_or("", |person| &person.name));
+        // An invitation cannot be erased, so it must not copy a name that the user may have chosen.
+        attributes.set(Attribute::Name, "");
         // The link's page asks for the sign-in name and suggests this attribute's value.
         let signs_in_as = known.map_or("", |person| &person.user_name);
         attributes.set(Attribute::Email, Some(signs_in_as).filter(|name| name.len() <= MAX_EMAIL).unwrap_or_default());

@@ -56,10 +56,12 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
         return Ok(Err(refusal));
     }
     let ends_s = (cx.time_us + RESET_LIFE_US).div_euclid(1_000_000);
+    // Erasing a profile would miss a copy of the name.
+    let name = if cx.level < GOVERNED_CONTENT { known.attributes.get(Attribute::Name) } else { &[] };
     let mut attributes = Attributes::default()
         .with(Attribute::SecretHash, hash)
         .with(Attribute::Guest, guest.as_bytes())
-        .with(Attribute::Name, known.attributes.get(Attribute::Name));
+        .with(Attribute::Name, name);
     // The link's page asks as whom one signs in, and offers what stands here.
     let signs_in_as = known.attributes.get(Attribute::UserName);
     if Attribute::Email.takes(signs_in_as) {

@@ -191,4 +191,10 @@ fn such_a_link_goes_by_itself_to_an_address_that_is_settled() {
         data: "$argon2id$".into(),
     };
     world.ok(ANN, RuleId::InvitedEnter, accept);
+
+    world.level = crate::level::GOVERNED_CONTENT;
+    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
+    world.ok(PersonId::SYSTEM, system, mail(3, 3));
+    let link = super::credential(&world.rows, id_of_hash(&[3; 32])).unwrap().unwrap();
+    assert!(!link.attributes.has(Attribute::Name), "erasure would miss a copy of the name");
 }

@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 pub use rows::{Deferred, DeferredHead, all, head};
 pub(crate) use rows::{key, read_content};
-pub use trial::{Trial, is_deferrable, trial};
+pub use trial::{Trial, dry_run, is_deferrable, trial};
 
 use super::accounts::{AccountAction, Attribute, Credential, CredentialKind, credentials_of};
 use super::command::MetaAction;

@@ -83,6 +83,15 @@ pub fn trial<R: Rows>(
     Ok(Trial::Defer(defer, Box::new(content_of(&command.action))))
 }
 
+/// Returns the reason for which `meta` would refuse a new command. Commits nothing.
+pub fn dry_run<R: Rows>(meta: &R, view: &MetaView, command: &MetaCommand) -> Result<Option<Refusal>, R::Error> {
+    let head = meta.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
+    let guard = ErrorTrap::new(meta);
+    let tried = try_after(DynRows::new(&guard), head.unwrap_or_default(), view.clone(), &[], command);
+    let Some(Trial::Refused(refusal)) = guard.release(tried)? else { return Ok(None) };
+    Ok(Some(refusal))
+}
+
 /// The answer to a request that has come before, to the office or to `meta`.
 fn first_answer<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
     let reused = Trial::Refused(Refusal::RequestReused);

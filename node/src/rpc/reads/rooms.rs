@@ -22,7 +22,7 @@ fn room(
     let [name, topic] = shard.labels_for(rows, reader, (view.room, view.head), [view.name, view.topic])?;
     Ok(v1::Room {
         id: view.room.to_string(),
-        name: shard.people().title(name, view.group.as_deref())?,
+        name: shard.title_for(reader, name, view.group.as_deref())?,
         topic: if is_ownerless { String::new() } else { topic },
         visibility: view.visibility.number().into(),
         head_seq: view.head,

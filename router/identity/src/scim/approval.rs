@@ -5,9 +5,8 @@ use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, Deed}
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::cluster::v1::{self as wire, node_call::Call, node_reply::Outcome};
 use hansard_proto::convert::bytes;
-use hansard_proto::methods::Unary;
 use hansard_proto::rpc::Status;
-use hansard_proto::{any, status, v1};
+use hansard_proto::status;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::wrong_answer;
 use tonic::Code;
@@ -65,19 +64,13 @@ impl Scim<'_> {
         }
     }
 
-    /// Returns false only if every shard confirms that the user has no room or direct message there.
+    /// Returns false only if every shard confirms that the user has never had a room or direct message there.
     async fn may_have_rooms(&self, user: &Holder) -> bool {
         let who = user.principal();
-        let list = v1::ListRoomsRequest { page_size: 1, ..Default::default() };
         for shard in 0..self.identity.directory.shards() {
-            let read = wire::Read {
-                method: v1::ListRoomsRequest::PATH.to_owned(),
-                request: any::pack(&list).value.into(),
-                request_id: self.identity.entropy.id().to_vec().into(),
-            };
-            let answer = self.identity.upstream.call(Some(&who), Target::Ordinal(shard), Call::Read(read)).await;
-            // A complete list without rooms is encoded as zero bytes.
-            if !matches!(answer, Ok(Outcome::Response(page)) if page.is_empty()) {
+            let call = Call::FindMembership(wire::Done::default());
+            let answer = self.identity.upstream.call(Some(&who), Target::Ordinal(shard), call).await;
+            if !matches!(answer, Ok(Outcome::NextRoom(found)) if found.room.is_empty()) {
                 return true;
             }
         }

@@ -40,9 +40,15 @@ pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request
     let _place = sign_in.place(&peer(request.extensions())?).await?;
     let (_, held) = find(&sign_in, request.headers()).await?;
     let said = &held.credential.attributes;
+    // A password reset link stores only the user name, so the display name comes from the account.
+    let mut user = None;
+    if let Some(person) = said.id(Attribute::Guest).filter(|_| said.has(Attribute::Email)) {
+        let found = sign_in.identity.accounts().by_user_name(said.text(Attribute::Email)).await?;
+        user = found.filter(|found| found.person == person);
+    }
     let told = json!({
         "company": sign_in.config.company,
-        "name": said.text(Attribute::Name),
+        "name": user.as_ref().map_or(said, |user| &user.account.attributes).text(Attribute::Name),
         "email": said.text(Attribute::Email),
         "by": held.holder.as_ref().map(|holder| holder.name()),
         "expires": convert::timestamp_s(held.credential.expires_s()).to_string(),

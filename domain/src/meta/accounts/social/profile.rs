@@ -5,7 +5,7 @@
 
 use super::read::{emoji, emoji_picture, face};
 use super::{Picture, SocialAction};
-use crate::base::ids::PersonId;
+use crate::base::ids::{PersonId, RequestId};
 use crate::meta::MetaAction;
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind};
 use crate::meta::book::BookAction;
@@ -158,4 +158,11 @@ pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option
         }
         _ => None,
     })
+}
+
+/// The request id of the message that records a request in a profile history. It is public, so it must not depend on
+/// the user's text.
+pub fn history_request(request: RequestId, message: &Content) -> RequestId {
+    let note = message.automatic.as_ref().map_or([0; 2], |_| [1, u8::from(message.picture.is_some())]);
+    RequestId::derive_answer(&[b"profile history", request.as_bytes(), &note])
 }
