@@ -187,6 +187,7 @@ async fn invite(
     attributes.set_flag(Attribute::Operator, asked.operator);
     attributes.set_number(Attribute::Zone, zone(asked.zone)?);
     let expires_s = fields::end("expires", asked.expires)?.unwrap_or(0);
+    let mut display_name = None;
     if !asked.person.is_empty() {
         let guest = fields::person("person", &asked.person)?;
         let known = cx.read(Target::Meta, &v1::GetPeopleRequest { ids: vec![asked.person] }).await?;
@@ -194,14 +195,22 @@ async fn invite(
         let known = known.people.first();
         // An invitation cannot be erased, so it must not copy a name that the user may have chosen.
         attributes.set(Attribute::Name, "");
+        display_name = known.map(|person| person.name.clone());
         // The link's page asks for the sign-in name and suggests this attribute's value.
         let signs_in_as = known.map_or("", |person| &person.user_name);
         attributes.set(Attribute::Email, Some(signs_in_as).filter(|name| name.len() <= MAX_EMAIL).unwrap_or_default());
     }
     let guest = attributes.id(Attribute::Guest);
     let (kind, person) = (CredentialKind::Invitation, cx.who.person);
-    let credential = secret(cx, request, kind, person, attributes, &asked.secret_hash, expires_s);
-    match (credential.await, guest) {
+    let create = |attributes| secret(cx, request, kind, person, attributes, &asked.secret_hash, expires_s);
+    let credential = match (create(attributes.clone()).await, display_name) {
+        // The first attempt may have gone through a router of 0.3.0 or earlier, which included the name.
+        (Err(fault), Some(name)) if fault.has_reason(Refusal::RequestReused.reason()) => {
+            create(attributes.with(Attribute::Name, name)).await
+        }
+        (credential, _) => credential,
+    };
+    match (credential, guest) {
         (Err(fault), Some(guest)) if fault.has_reason(Refusal::SecondPerson.reason()) => {
             Err(ask_reset(cx, request, guest).await?)
         }
