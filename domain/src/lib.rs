@@ -27,7 +27,7 @@ mod store;
 
 // Public modules are named without their folders, so that other crates do not depend on how this one is laid out.
 pub use audit_log::{record, restored};
-pub use base::{bug, ids, kind, refusal, stored_text};
+pub use base::{bug, ids, kind, matching, refusal, stored_text};
 pub use crypto::{sealed, tree};
 pub use model::{content, entry, file, room};
 pub use proposal::{command, outcome};

@@ -1,30 +1,7 @@
 //! Detects invisible characters. Two names that differ only in such characters look the same to people, but are
 //! different to programs.
 
-use std::ops::RangeInclusive;
-
-/// Characters beyond blanks and control characters that show nothing by themselves: Unicode's `Default_Ignorable_Code_Point`, and the
-/// empty pattern of Braille.
-const INVISIBLE: [RangeInclusive<char>; 18] = [
-    '\u{ad}'..='\u{ad}',
-    '\u{34f}'..='\u{34f}',
-    '\u{61c}'..='\u{61c}',
-    '\u{115f}'..='\u{1160}',
-    '\u{17b4}'..='\u{17b5}',
-    '\u{180b}'..='\u{180f}',
-    '\u{200b}'..='\u{200f}',
-    '\u{202a}'..='\u{202e}',
-    '\u{2060}'..='\u{206f}',
-    '\u{2800}'..='\u{2800}',
-    '\u{3164}'..='\u{3164}',
-    '\u{fe00}'..='\u{fe0f}',
-    '\u{feff}'..='\u{feff}',
-    '\u{ffa0}'..='\u{ffa0}',
-    '\u{fff0}'..='\u{fff8}',
-    '\u{1bca0}'..='\u{1bca3}',
-    '\u{1d173}'..='\u{1d17a}',
-    '\u{e0000}'..='\u{e0fff}',
-];
+use hansard_domain::matching::is_invisible;
 
 /// Invisible characters that may end an emoji: the variation selector, and the tag that terminates a flag sequence.
 const ENDS_OF_EMOJI: [char; 2] = ['\u{fe0f}', '\u{e007f}'];
@@ -37,8 +14,7 @@ pub fn is_visible(text: &str) -> bool {
 }
 
 fn is_seen(character: char) -> bool {
-    let hidden = INVISIBLE.iter().any(|range| range.contains(&character));
-    !hidden && !character.is_whitespace() && !character.is_control()
+    !is_invisible(character) && !character.is_whitespace()
 }
 
 #[cfg(test)]

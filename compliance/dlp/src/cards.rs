@@ -26,7 +26,7 @@ fn card(text: &[u8], at: usize, digits: usize) -> Option<usize> {
     if (14..=MAX_DIGITS).contains(&digits) {
         return (ends(text, at + digits) && is_card(&text[at..at + digits])).then_some(at + digits);
     }
-    let between = *text.get(at + digits).filter(|byte| digits == 4 && matches!(byte, b' ' | b'-'))?;
+    let between = *text.get(at + digits).filter(|byte| digits == 4 && matches!(byte, b' ' | b'-' | b'.'))?;
     GROUPS.iter().find_map(|groups| {
         let (mut number, mut len, mut end) = ([0; MAX_DIGITS], 0, at);
         for group in *groups {

@@ -1,10 +1,13 @@
 //! Compiles the criteria of all rules once, and matches them together against a text.
 
+use std::collections::BTreeSet;
+
 use aho_corasick::{AhoCorasick, MatchKind};
 use regex::bytes::{Regex, RegexBuilder, RegexSet, RegexSetBuilder};
 
 use crate::fold::fold;
-use crate::numbers::Number;
+use crate::latin::to_latin;
+use crate::numbers::{Number, count_digits};
 
 /// Bytes of a pattern.
 pub const MAX_PATTERN_BYTES: usize = 1_000;
@@ -126,12 +129,21 @@ impl Finder {
         let (mut patterns, mut counted) = (Vec::new(), Vec::new());
         for (rule, of) in sought.iter().enumerate() {
             let words = of.words.iter().map(|word| (word, false)).chain(of.near.iter().map(|word| (word, true)));
+            let mut spellings = BTreeSet::new();
             for (word, near) in words {
                 let (word, begins) = word.trim().strip_suffix('*').map_or((word.trim(), false), |word| (word, true));
                 if word.is_empty() {
                     return Err(SoughtError("a word is empty".to_owned()));
                 }
-                texts.push(fold(word).into_owned());
+                spellings.insert((fold(word).into_owned(), begins, near));
+                // File and room names often join the words of a phrase with hyphens.
+                let parts: Vec<&str> = word.split_whitespace().collect();
+                if parts.len() > 1 {
+                    spellings.extend([" ", "-"].map(|gap| (fold(&parts.join(gap)).into_owned(), begins, near)));
+                }
+            }
+            for (text, begins, near) in spellings {
+                texts.push(text);
                 listed.push(ListedWord { rule, begins, near });
             }
             for pattern in &of.patterns {
@@ -164,7 +176,16 @@ impl Finder {
 
     /// The rules that find what they look for, by their places.
     pub fn find(&self, text: &str) -> Vec<usize> {
-        let text = &*fold(text);
+        let mut found = self.find_folded(&fold(text));
+        if let Some(latin) = to_latin(text) {
+            found.extend(self.find_folded(&fold(&latin)));
+            found.sort_unstable();
+            found.dedup();
+        }
+        found
+    }
+
+    fn find_folded(&self, text: &[u8]) -> Vec<usize> {
         let mut found = Vec::new();
         // Most texts have nothing, and cost no allocation.
         let mut note = |rule: usize, times: usize, near: bool| {
@@ -174,7 +195,8 @@ impl Finder {
             found[rule].times += times;
             found[rule].near |= near;
         };
-        for kind in &self.numbers {
+        let digits = count_digits(text);
+        for kind in self.numbers.iter().filter(|kind| digits >= kind.min_digits()) {
             let times = kind.count(text);
             if times > 0 {
                 let rules = self.rules.iter().enumerate().filter(|(_, rule)| rule.numbers.contains(kind));
@@ -207,7 +229,12 @@ fn continues(text: &[u8], before: bool) -> bool {
     // A letter may be cut by the four bytes; not the one that counts.
     let mut letters = near.utf8_chunks().flat_map(|chunk| chunk.valid().chars());
     let letter = if before { letters.last() } else { letters.next() };
-    letter.is_some_and(|letter| letter.is_alphanumeric() || letter == '_')
+    letter.is_some_and(|letter| (letter.is_alphabetic() && !is_unspaced(letter)) || matches!(letter, '0'..='9' | '_'))
+}
+
+/// Whether a letter is Thai, Lao, Japanese or Chinese. These scripts have no spaces, so a word can end at any letter.
+fn is_unspaced(letter: char) -> bool {
+    matches!(letter, '\u{e00}'..='\u{eff}' | '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}')
 }
 
 #[cfg(test)]
@@ -272,5 +299,35 @@ mod tests {
             assert_eq!(check_pattern(good), Ok(()), "{good}");
         }
         assert!(Finder::new(&[words(&["fine", " "])]).is_err());
+    }
+
+    #[test]
+    fn other_spellings_match_but_other_words_do_not() {
+        let listed = words(&["falcon", "project  heron", "can't lose", "schön", "cop"]);
+        let finder = Finder::new(&[Sought { numbers: Number::ALL.to_vec(), ..listed }]).expect("rules");
+        for text in [
+            "fálcon™",
+            "fa\u{301}lcon",
+            "f\u{430}lcon",
+            "FALCO\u{39d}",
+            "𝐟𝐚𝐥𝐜𝐨𝐧",
+            "ꜰᴀʟᴄᴏɴ",
+            "falcon¹",
+            "关于falcon的",
+            "project heron",
+            "project-heron.pdf",
+            "can\u{2019}t lose",
+            "scho\u{308}n",
+            "4111.1111.1111.1111",
+            "30569309025904",
+            "536-22-1234",
+        ] {
+            assert_eq!(finder.find(text), [0], "{text:?}");
+        }
+        for text in ["fálconry", "schon", "a \u{441}\u{43e}\u{440}", "project - heron", "project, heron"] {
+            assert!(finder.find(text).is_empty(), "{text:?}");
+        }
+        let twice = Finder::new(&[Sought { times: 2, ..words(&["project heron", "project-heron"]) }]).expect("rules");
+        assert!(twice.find("é project-heron").is_empty());
     }
 }

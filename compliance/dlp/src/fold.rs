@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use unicode_normalization::UnicodeNormalization;
+
 /// Small letters; digits, blanks and dashes of one kind; nothing that can't be seen.
 pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
     if text.is_ascii() {
@@ -11,7 +13,7 @@ pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
         };
     }
     let mut out = String::with_capacity(text.len() + 8);
-    for letter in text.chars() {
+    for letter in text.nfc() {
         match letter {
             '\0'..='\x7f' => out.push(letter.to_ascii_lowercase()),
             // Full-width forms of ASCII.
@@ -21,6 +23,7 @@ pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
             '\u{966}'..='\u{96f}' => out.extend(moved(letter, 0x966, '0')),
             '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{205f}' | '\u{3000}' => out.push(' '),
             '\u{2010}'..='\u{2015}' | '\u{2212}' => out.push('-'),
+            '\u{2018}' | '\u{2019}' => out.push('\''),
             '\u{ad}'
             | '\u{200b}'..='\u{200f}'
             | '\u{202a}'..='\u{202e}'

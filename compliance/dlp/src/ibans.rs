@@ -119,7 +119,7 @@ fn iban(text: &[u8], start: usize) -> Option<usize> {
     let country = text.get(start..start + 2)?;
     let place = LENGTHS.binary_search_by(|(known, _)| known.as_slice().cmp(country)).ok()?;
     let len = LENGTHS[place].1;
-    let between = text.get(start + 4).copied().filter(|byte| matches!(byte, b' ' | b'-'));
+    let between = text.get(start + 4).copied().filter(|byte| matches!(byte, b' ' | b'-' | b'.'));
     let (mut number, mut at) = ([0; MAX_LEN], start);
     for (count, place) in number[..len].iter_mut().enumerate() {
         if let Some(between) = between.filter(|_| count > 0 && count % 4 == 0) {

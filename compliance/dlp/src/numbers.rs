@@ -33,6 +33,15 @@ impl Number {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
+    /// A text with fewer digits cannot contain such a number, and is not searched for it.
+    pub(crate) const fn min_digits(self) -> usize {
+        match self {
+            Self::Card => 14,
+            Self::Iban => 2,
+            Self::UsSsn => 9,
+        }
+    }
+
     /// How many there are in a folded text.
     pub(crate) fn count(self, text: &[u8]) -> usize {
         match self {
@@ -62,6 +71,12 @@ pub(crate) fn ends(text: &[u8], at: usize) -> bool {
     }
 }
 
+/// Counts the digits of a text. Summing chunks in single bytes lets the compiler use vector instructions.
+pub(crate) fn count_digits(text: &[u8]) -> usize {
+    let count = |chunk: &[u8]| chunk.iter().fold(0_u8, |sum, byte| sum.wrapping_add(u8::from(byte.is_ascii_digit())));
+    text.chunks(128).map(|chunk| usize::from(count(chunk))).sum()
+}
+
 /// How many digits there are from a place on.
 pub(crate) fn run(text: &[u8], at: usize) -> usize {
     text[at..].iter().take_while(|byte| byte.is_ascii_digit()).count()
@@ -83,6 +98,8 @@ mod tests {
             (Number::Card, "4012888888881881"),
             (Number::Card, "4012-8888-8888-1881"),
             (Number::Card, "4012 8888 8888 1881"),
+            (Number::Card, "4012.8888.8888.1881"),
+            (Number::Iban, "NO93.8601.1117.947"),
             (Number::Card, "5555555555554444"),
             (Number::Card, "3714 496353 98431"),
             (Number::Card, "30569309025904"),
@@ -116,7 +133,7 @@ mod tests {
 
     #[test]
     fn social_security_numbers_were_given_out() {
-        for good in ["536-22-1234", "my ssn is 536 22 1234."] {
+        for good in ["536-22-1234", "536.22.1234", "my ssn is 536 22 1234."] {
             assert_eq!(finds(Number::UsSsn, good), 1, "{good}");
         }
         for bad in
@@ -142,6 +159,7 @@ mod tests {
             "UPS 1Z999AA10123456784",
             "a b c d e f 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6",
             "4012 8888-8888 1881",
+            "version 1.4012.8888.8888.1881, phone 617.555.0143",
             "4012 88888888 1881",
             "",
             "é4",

@@ -18,11 +18,11 @@ pub(crate) fn ssns(text: &[u8]) -> usize {
     found
 }
 
-/// `536-22-1234`, or with blanks.
+/// `536-22-1234`, or with spaces or dots.
 fn is_ssn(text: &[u8]) -> bool {
     let Some(&[a, b, c, one, d, e, two, f, g, h, i]) = text.first_chunk::<11>() else { return false };
     let digits = [a, b, c, d, e, f, g, h, i];
-    let written = matches!(one, b' ' | b'-') && one == two && digits.iter().all(u8::is_ascii_digit);
+    let written = matches!(one, b' ' | b'-' | b'.') && one == two && digits.iter().all(u8::is_ascii_digit);
     let (area, group, serial) = (&digits[..3], &digits[3..5], &digits[5..]);
     let given = area != b"000" && area != b"666" && a != b'9' && group != b"00" && serial != b"0000";
     written && given && digits != *OF_A_PURSE

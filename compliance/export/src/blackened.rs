@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use hansard_domain::file::{files_text, is_name};
+use hansard_domain::matching::{forms, is_invisible, variants};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, File, FileKey, Header, Kind, RoomId};
 use unicode_normalization::char::{canonical_combining_class, decompose_canonical};
@@ -106,7 +107,8 @@ impl Blackened {
             Extent::Text(text) | Extent::File(_, text) => Some(fold(text)),
             Extent::All => None,
         });
-        let texts: BTreeSet<String> = texts.collect();
+        let texts: Vec<String> = texts.collect();
+        let texts: BTreeSet<_> = texts.iter().flat_map(|text| forms(text)).collect();
         // An entirely masked text may be as short as "ok", so only exact copies of it count.
         let mut entire = BTreeSet::<String>::new();
         for entry in entries {
@@ -116,7 +118,7 @@ impl Blackened {
         }
         let has = |said: &str| {
             let said = fold(said);
-            entire.contains(&said) || texts.iter().any(|text| said.contains(text.as_str()))
+            forms(&said).any(|form| entire.contains(&*form) || texts.iter().any(|text| form.contains(&**text)))
         };
         let mut places = Vec::new();
         for entry in entries {
@@ -241,15 +243,26 @@ fn normalised(text: &str) -> Vec<(char, Range<usize>)> {
     chars
 }
 
-/// The byte ranges at which a passage occurs, regardless of Unicode normalisation and line endings.
+/// The byte ranges at which a passage occurs in a text or its variants, regardless of Unicode normalisation and line endings.
 fn occurrences(text: &str, passage: &str) -> Vec<Range<usize>> {
-    let (text, passage) = (normalised(text), normalised(passage));
+    let (text, mut passage) = (normalised(text), normalised(passage));
+    let mut found = exact_occurrences(&text, &passage);
+    passage.retain(|(c, _)| !is_invisible(*c));
+    for variant in variants(&text) {
+        found.extend(exact_occurrences(&variant, &passage));
+    }
+    found.sort_unstable_by_key(|range| (range.start, range.end));
+    found.dedup();
+    found
+}
+
+fn exact_occurrences(text: &[(char, Range<usize>)], passage: &[(char, Range<usize>)]) -> Vec<Range<usize>> {
     let match_at = |start: usize| {
         let end = start + passage.len();
-        let found = text.get(start..end).filter(|found| found.iter().zip(&passage).all(|(a, b)| a.0 == b.0))?;
+        let found = text.get(start..end).filter(|found| found.iter().zip(passage).all(|(a, b)| a.0 == b.0))?;
         let range = found.iter().map(|(_, at)| at.start).min()?..found.iter().map(|(_, at)| at.end).max()?;
         // A match must not end inside a composed character.
-        text.get(end).is_none_or(|(_, next)| next.start >= range.end).then_some(range)
+        text.get(end).is_none_or(|(_, next)| !range.contains(&next.start)).then_some(range)
     };
     (0..text.len()).filter_map(match_at).collect()
 }

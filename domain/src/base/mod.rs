@@ -3,6 +3,7 @@
 pub mod bug;
 pub mod ids;
 pub mod kind;
+pub mod matching;
 pub mod refusal;
 pub mod stored_text;
 pub(crate) mod wire;

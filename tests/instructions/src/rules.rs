@@ -2,6 +2,7 @@
 //! groups makes a message dearer.
 
 use hansard_dlp::{Finder, Number, Sought};
+use hansard_domain::matching::forms;
 use hansard_domain::{Content, PersonId};
 use hansard_policy::brake::{BrakeDecision, Watch};
 
@@ -32,7 +33,7 @@ fn content() -> u64 {
     sought.push(Sought { numbers: Number::ALL.to_vec(), ..Sought::default() });
     let finder = Finder::new(&sought).expect("they can be looked for");
     assert!(TEXT.len() == 200 && finder.find(TEXT).is_empty());
-    repeat(TIMES, || finder.find(TEXT));
+    repeat(TIMES, || forms(std::hint::black_box(TEXT)).flat_map(|form| finder.find(&form)).count());
     TIMES
 }
 

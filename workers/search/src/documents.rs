@@ -1,16 +1,19 @@
 //! Maps an entry to a document of the index: its words and its position. Each version of a message has its own
 //! document; the record decides which one is current.
 
+use hansard_domain::matching::forms;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, content};
 use tantivy::TantivyDocument;
 use tantivy::schema::{BytesOptions, Field, IndexRecordOption, NumericOptions, Schema, TextFieldIndexing, TextOptions};
 
+use crate::tokenizer::have_same_words;
+
 /// The name by which the index finds how texts are cut.
 pub(crate) const CUTTER: &str = "hansard";
 
 /// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
-pub(crate) const COVERAGE: u32 = 2;
+pub(crate) const COVERAGE: u32 = 3;
 
 /// Names of the fields that are read by column.
 pub(crate) const ROOM: &str = "room";
@@ -143,10 +146,10 @@ impl TextVersion {
     pub(crate) fn document(&self, fields: &Fields, original: Original) -> TantivyDocument {
         let mut document = TantivyDocument::new();
         for text in self.content.typed() {
-            document.add_text(fields.text, text);
+            add_forms(&mut document, fields.text, text);
         }
         for file in self.content.attached() {
-            document.add_text(fields.text, &file.name);
+            add_forms(&mut document, fields.text, &file.name);
         }
         document.add_bytes(fields.room, self.room.as_bytes());
         document.add_bytes(fields.sender, self.sender.as_bytes());
@@ -168,5 +171,13 @@ impl TextVersion {
             document.add_bool(fields.has_file, true);
         }
         document
+    }
+}
+
+/// Indexes a text as typed, and each other form that has different words.
+fn add_forms(document: &mut TantivyDocument, field: Field, text: &str) {
+    document.add_text(field, text);
+    for form in forms(text).skip(1).filter(|form| !have_same_words(text, form)) {
+        document.add_text(field, &*form);
     }
 }

@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use hansard_domain::PersonId;
 use hansard_domain::limits::{DEFAULT_FOUND, MAX_FOUND};
+use hansard_domain::matching::without_invisible;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::id_of_bytes;
 use hansard_proto::rpc::Status;
@@ -65,7 +66,7 @@ impl SearchQuery {
             })?),
         };
         let mut phrases: Vec<Vec<Part>> = Vec::new();
-        for phrase in search.phrases.iter().map(|phrase| parts(phrase)) {
+        for phrase in search.phrases.iter().map(|phrase| parts(&without_invisible(phrase))) {
             // Saying it again asks for nothing more.
             if !phrases.contains(&phrase) {
                 phrases.push(phrase);

@@ -223,6 +223,19 @@ pub(crate) fn parts(phrase: &str) -> Vec<Part> {
     parts
 }
 
+/// Whether two texts yield the same search terms.
+pub(crate) fn have_same_words(left: &str, right: &str) -> bool {
+    let (mut left, mut right) = (WordIter::of(left), WordIter::of(right));
+    let (mut left_word, mut right_word) = (String::new(), String::new());
+    loop {
+        match (left.next(&mut left_word), right.next(&mut right_word)) {
+            (None, None) => return true,
+            (Some(_), Some(_)) if left_word == right_word => {}
+            _ => return false,
+        }
+    }
+}
+
 /// Where a text has what was looked for: ranges of bytes, ascending, apart from each other.
 pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
     let (mut words, mut word, mut all) = (WordIter::of(text), String::new(), Vec::new());

@@ -161,3 +161,13 @@ fn passages_match_with_typographic_quotes_and_spaces() {
     let content = masked(&Content::text("it's so, it\u{2019}s\u{a0}so"), "it's so");
     assert_eq!(content.text.as_deref(), Some("[masked: x], [masked: x]"));
 }
+
+#[test]
+fn passages_match_despite_invisible_characters_and_markdown() {
+    for copy in ["A\u{200b}nn Lee", "A**nn** Lee", "Ann \n Lee", "Ann_Lee"] {
+        let content = masked(&Content::text(format!("Ann Lee, {copy}!")), "Ann Lee");
+        assert_eq!(content.text.as_deref(), Some("[masked: x], [masked: x]!"), "{copy:?}");
+        let masks = read(&format!("room,seq,passage,ground\n{ROOM},4,Ann Lee,x")).unwrap();
+        assert!(masks.elsewhere(&[], [copy].into_iter()).is_some(), "{copy:?}");
+    }
+}

@@ -3,6 +3,7 @@
 
 use hansard_dlp::{Finder, Number, Sought, SoughtError};
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
+use hansard_domain::matching::forms;
 use hansard_domain::meta::book::{Book, ContentAction, ContentRule, Segments, Share};
 use hansard_domain::{Action, Content};
 
@@ -109,7 +110,7 @@ impl Screen {
         let files = content.attached();
         for text in content.typed().chain(files.iter().map(|file| file.name.as_str())) {
             let Some(finder) = &self.finder else { return (0..self.rules.len()).collect() };
-            for rule in finder.find(text) {
+            for rule in forms(text).flat_map(|form| finder.find(&form)) {
                 if !found.contains(&rule) {
                     found.push(rule);
                 }
@@ -215,5 +216,31 @@ mod tests {
         assert_eq!(drawn(Segments::of(0)), ["5 % of traders"; 50]);
         assert!(drawn(INSIDE).is_empty());
         assert!(Screen::new(&Book::default()).expect("no rules").is_none());
+    }
+
+    #[test]
+    fn rules_match_formatted_and_disguised_text() {
+        let words = vec!["falcon".to_owned(), "project heron".to_owned()];
+        let finder = Finder::new(&[Sought { words, numbers: vec![Number::Card], ..Sought::default() }]).ok();
+        let screen = Screen { finder, shares: Vec::new(), rules: Vec::new() };
+        for text in [
+            "project  heron",
+            "project\nheron",
+            "project **heron**",
+            "project_heron",
+            "_falcon_",
+            "fal**con**",
+            "falcon_plan.xlsx",
+            "fal\u{e0020}con",
+            "f\u{430}l**cón**",
+            "\u{202e}noclaf",
+            "4111  1111  1111  1111",
+            "4111 **1111** 1111 1111",
+        ] {
+            assert_eq!(screen.find(&Content::text(text)), [0], "{text:?}");
+        }
+        for text in ["**falconry**", "falcon\u{ad}ry", "fal\ncon", "noclaf", "my project.\nHeron is next"] {
+            assert!(screen.find(&Content::text(text)).is_empty(), "{text:?}");
+        }
     }
 }

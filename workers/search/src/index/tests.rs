@@ -311,3 +311,20 @@ fn only_auditors_find_names_topics_reactions_and_reasons_until_they_are_erased_o
         assert_eq!(find(&index, &whole(), &wanted), []);
     }
 }
+
+#[test]
+fn invisible_characters_and_markdown_do_not_hide_a_word() {
+    let folder = tempfile::tempdir().unwrap();
+    let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
+    let texts =
+        ["kes\u{200b}trel", "kes\u{2060}trel", "kes\u{e0020}trel", "kes**trel**", "kestrel_plan", "a\u{200b}kestrel"];
+    for text in texts {
+        record.say(OPS, ANN, text);
+    }
+    record.say(OPS, ANN, "kes trel");
+    index.take(SHARD, &record.entries).unwrap();
+    index.commit().unwrap();
+    for word in ["kestrel", "ke\u{200b}strel"] {
+        assert_eq!(find(&index, &whole(), &search(&[word])).len(), texts.len());
+    }
+}

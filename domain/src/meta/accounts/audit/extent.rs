@@ -2,6 +2,7 @@
 
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{GroupId, PersonId, RoomId};
+use crate::base::matching::{forms, without_invisible};
 use crate::base::wire::{CodecError, Reader};
 use crate::limits::{MAX_EXTENT_GROUPS, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
 use crate::model::content::Content;
@@ -88,12 +89,17 @@ impl Reach {
         self.has_room(RoomId::of_profile(person)) && self.people.as_ref().is_none_or(|people| people.contains(&person))
     }
 
-    /// Whether a text has one of its words, if it has any.
+    /// Whether any form of a text has one of its words, if it has any. Leaders check this before they propose an
+    /// erasure, so replicas need not agree on it.
     pub fn has_word(&self, text: &str) -> bool {
-        self.words.is_empty() || {
-            let text = text.to_lowercase();
-            self.words.iter().any(|word| text.contains(word))
-        }
+        let contains = |form: &str, word: &str| {
+            let visible = without_invisible(word);
+            form.contains(word) || (!visible.trim().is_empty() && form.contains(&visible))
+        };
+        self.words.is_empty()
+            || forms(text)
+                .map(|form| form.to_lowercase())
+                .any(|form| self.words.iter().any(|word| contains(&form, word)))
     }
 }
 
@@ -106,4 +112,19 @@ pub fn in_scope(views: &[(Vec<Sight>, Reach)], seq: u64, row: &EventRow) -> bool
     let is_theirs =
         |reach: &Reach| !row.kind.is_concealed() || reach.people.as_ref().is_none_or(|people| people.contains(&author));
     views.iter().any(|(sights, reach)| reach.has_time(row.time_us) && seen(sights) && is_theirs(reach))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn word_holds_ignore_invisible_characters_and_markdown() {
+        let words = ["falcon", "project her\u{ad}on", "a_b", "\u{2060}"].map(str::to_owned).to_vec();
+        let hold = Reach { words, ..Reach::default() };
+        for text in ["FAL\u{200b}CON", "fal\u{e0020}con", "fal**con**", "project\n_heron_", "a_\u{200b}b"] {
+            assert!(hold.has_word(text), "{text:?}");
+        }
+        assert!(!hold.has_word("fal con, **about** heron"));
+    }
 }

@@ -1,0 +1,146 @@
+//! The forms in which content rules, legal holds, search and masks match a text.
+//!
+//! No single normal form suffices: `_` separates words in `falcon_plan`, but not in `fal_con_`. Callers therefore try
+//! the text as typed and each of its variants. The variants may change between releases, so `apply` must not use them.
+//! After a change, raise `COVERAGE` in `workers/search`.
+
+use std::borrow::Cow;
+
+const RIGHT_TO_LEFT_OVERRIDE: char = '\u{202e}';
+
+/// For each variant without Markdown, the characters that count as spaces instead of being removed.
+const SEPARATORS: [&[char]; 3] =
+    [&[], &['_'], &['_', '\u{115f}', '\u{1160}', '\u{200b}', '\u{2800}', '\u{3164}', '\u{ffa0}']];
+
+/// Whether a character is default-ignorable in Unicode, the blank Braille pattern, or a control other than whitespace.
+pub fn is_invisible(c: char) -> bool {
+    let is_listed = matches!(c,
+        '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}'..='\u{1160}'
+        | '\u{17b4}'..='\u{17b5}' | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}'
+        | '\u{2060}'..='\u{206f}' | '\u{2800}' | '\u{3164}' | '\u{fe00}'..='\u{fe0f}'
+        | '\u{feff}' | '\u{ffa0}' | '\u{fff0}'..='\u{fff8}' | '\u{1bca0}'..='\u{1bca3}'
+        | '\u{1d173}'..='\u{1d17a}' | '\u{e0000}'..='\u{e0fff}');
+    is_listed || (c.is_control() && !c.is_whitespace())
+}
+
+/// Removes the invisible characters from a search term.
+pub fn without_invisible(text: &str) -> String {
+    text.replace(is_invisible, "")
+}
+
+/// The text as typed, followed by its distinct, non-blank variants. Plain text has none, and needs no allocation.
+pub fn forms(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    let mut others: Vec<String> = Vec::new();
+    if !is_plain(text) {
+        let chars: Vec<(char, ())> = text.chars().map(|c| (c, ())).collect();
+        for variant in variants(&chars) {
+            let variant: String = variant.into_iter().map(|(c, ())| c).collect();
+            if variant != text && !variant.trim().is_empty() && !others.contains(&variant) {
+                others.push(variant);
+            }
+        }
+    }
+    std::iter::once(Cow::Borrowed(text)).chain(others.into_iter().map(Cow::Owned))
+}
+
+/// Up to eight variants of a text: without invisible characters, also without Markdown and repeated whitespace, and the
+/// same in display order. Each character keeps its tag, such as its position in the original.
+pub fn variants<T: Clone>(chars: &[(char, T)]) -> Vec<Vec<(char, T)>> {
+    let displayed = chars.iter().any(|(c, _)| *c == RIGHT_TO_LEFT_OVERRIDE).then(|| in_display_order(chars));
+    let mut all = Vec::new();
+    for chars in std::iter::once(chars).chain(displayed.as_deref()) {
+        all.push(chars.iter().filter(|(c, _)| !is_invisible(*c)).cloned().collect());
+        for separators in SEPARATORS {
+            if separators.is_empty() || chars.iter().any(|(c, _)| separators.contains(c)) {
+                all.push(without_markdown(chars, separators));
+            }
+        }
+    }
+    all
+}
+
+const fn is_markdown(c: char) -> bool {
+    matches!(c, '*' | '_' | '~' | '`' | '[' | ']' | '\\')
+}
+
+/// The fast path, which runs for every message that content rules check.
+fn is_plain(text: &str) -> bool {
+    const SPECIAL: [bool; 256] = {
+        let (mut table, mut byte) = ([false; 256], 0_u8);
+        while byte.is_ascii() {
+            table[byte as usize] = byte.is_ascii_control() || is_markdown(byte as char);
+            byte += 1;
+        }
+        table
+    };
+    !text.bytes().fold(false, |found, byte| found | SPECIAL[usize::from(byte)])
+        && !text.contains("  ")
+        && (text.is_ascii() || !text.chars().any(|c| !c.is_ascii() && (is_invisible(c) || c.is_whitespace())))
+}
+
+/// Reverses the characters from each right-to-left override to its end.
+fn in_display_order<T: Clone>(chars: &[(char, T)]) -> Vec<(char, T)> {
+    let mut chars = chars.to_vec();
+    for run in chars.split_mut(|(c, _)| matches!(c, '\n' | '\r' | '\u{2029}' | '\u{202c}' | '\u{2069}')) {
+        if let Some(start) = run.iter().position(|(c, _)| *c == RIGHT_TO_LEFT_OVERRIDE) {
+            run[start..].reverse();
+        }
+    }
+    chars
+}
+
+fn without_markdown<T: Clone>(chars: &[(char, T)], separators: &[char]) -> Vec<(char, T)> {
+    let mut out: Vec<(char, T)> = Vec::with_capacity(chars.len());
+    let (mut previous, mut in_link_target, mut at_line_start) = (' ', false, true);
+    for (c, tag) in chars.iter().cloned() {
+        let is_quote = at_line_start && c == '>';
+        if !c.is_whitespace() && (in_link_target || (previous, c) == (']', '(')) {
+            in_link_target = c != ')';
+        } else if c.is_whitespace() || is_quote || separators.contains(&c) {
+            in_link_target = false;
+            at_line_start |= c == '\n';
+            if out.last().is_none_or(|(last, _)| *last != ' ') {
+                out.push((' ', tag));
+            }
+        } else if !is_markdown(c) && !is_invisible(c) {
+            at_line_start = false;
+            out.push((c, tag));
+        }
+        previous = c;
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_form_is_what_a_reader_sees() {
+        for (typed, seen) in [
+            ("project  heron", "project heron"),
+            ("project\u{a0}heron", "project heron"),
+            ("project\u{3164}heron", "project heron"),
+            ("project\r\n> **heron**", "project heron"),
+            ("project [heron](https://example.com/a_b) now", "project heron now"),
+            ("f`a`~~l~~_con_", "falcon"),
+            ("fal\u{200b}con_plan", "falcon plan"),
+            ("api_\u{e0020}key", "api_key"),
+            ("a fal\u{202e}noc\u{202c} flies", "a falcon flies"),
+        ] {
+            assert_eq!(forms(typed).next().as_deref(), Some(typed));
+            assert!(forms(typed).any(|form| form == seen), "{typed:?}");
+        }
+        for c in ('\0'..=char::MAX).filter(|c| is_invisible(*c)) {
+            assert!(forms(&format!("fal{c}con")).any(|form| form == "falcon"), "{c:?}");
+        }
+    }
+
+    #[test]
+    fn plain_and_blank_texts_have_no_variants() {
+        assert!(is_plain("Lunch (at 12:30)?") && is_plain("Grüße, 東京"));
+        for text in ["Lunch?", "", "**", "\u{200b}"] {
+            assert_eq!(forms(text).count(), 1, "{text:?}");
+        }
+    }
+}
