@@ -20,6 +20,7 @@ from typing import Any
 import fields
 from cluster import FORMATS, GUEST, PATIENCE, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
 from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
+from forget import BotOwner, withhold_room
 from identifiers import AccountNames, check_mentions
 from profiles import HELD_USER, Pictures
 
@@ -224,7 +225,14 @@ class Matrix:
         self.expect(guard, lambda sample: not self.search(sample.marker).get("hits"), "still found by search")
         self.expect(guard, lambda sample: not sample.has_trace_in(export.everything), "still in a new export")
 
+    def is_queued(self, text: str) -> bool:
+        return text in str(self.cluster.pages(AUDITOR, "ListReviews", "items", look=LOOK))
+
     def erasure(self) -> None:
+        owner = BotOwner(self.cluster)
+        assert self.is_queued(owner.room_name), "control: the room is not in the review queue"
+        owner.forget(OFFICER)
+        assert not self.is_queued(owner.room_name), "an erased user's room is still in the review queue"
         for guard in ERASURES:
             self.expect_searchable(guard)
         self.expect("erasure", self.forget, "`audit forget` reports that it kept content")
@@ -233,6 +241,7 @@ class Matrix:
         export = self.export(ALL_FORMATS)
         for guard in ERASURES:
             self.expect_gone(guard, export)
+        assert owner.marker.encode() not in export.everything, "a bot's name or a private text is still exported"
         self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by erasure")
 
     def separated(self, guard: str, reader: str) -> None:
@@ -303,6 +312,7 @@ class Matrix:
     def retention(self) -> None:
         """Runs last, because the rule applies to everything."""
         self.expect_searchable("retention")
+        withheld = withhold_room(self.cluster, COLLEAGUE)
         # The title is older than the replaced office, so expiry has passed it once the office is gone.
         title, office = unique(), unique()
         for change in ({"title": title}, {"office": office}, {"office": "Denver"}):
@@ -320,6 +330,7 @@ class Matrix:
         self.wait_for_index()
         export = self.export(ALL_FORMATS)
         self.expect_gone("retention", export)
+        wait("the expiry of a withheld room", lambda: not self.is_queued(withheld), self.expiry_seconds, pause=1)
         assert self.search(title).get("hits"), "search misses a profile value that is in use"
         assert not self.search(office).get("hits"), "a replaced profile value did not expire"
         self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by expiry")

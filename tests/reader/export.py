@@ -32,7 +32,8 @@ FIELDS = {"shard", "index", "time", "kind", "actor", "request_id", "level", "rul
           "subject_shard", "epoch", "state", "changed_by_seq", "blackened", "content", "content_hex", "content_text", "leaf", "kind_number", "salt", "commitment"}
 MASKABLE_KINDS = {"message", "edit", "redaction", "scheduled", "room_created", "renamed", "topic", "branch_linked", "reaction", "reaction_ended", "removed", "erased",
                   "closed", "owner_named"}
-PROFILE_KINDS = {"account_created", "account_changed", "face_set", "emoji_added", "emoji_removed", "custom_group_created", "custom_group_renamed", "contact_asked"}
+PROFILE_KINDS = {"account_created", "account_changed", "face_set", "emoji_added", "emoji_removed", "custom_group_created", "custom_group_renamed", "contact_asked",
+                 "notes_kept", "credential_created"}
 
 Line = dict[str, Any]
 

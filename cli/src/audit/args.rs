@@ -65,10 +65,10 @@ pub(crate) enum ComplianceCommand {
     Erase(With<EraseArgs>),
     /// Permanently erase all of a user's messages, in all rooms, on a legal ground.
     ///
-    /// WARNING: the content of the messages and the user's avatar are destroyed and cannot be recovered.
+    /// WARNING: the messages, the user's other content and their bots' profiles are destroyed and cannot be recovered.
     ///
-    /// The account and existing exports are not changed. If a legal hold or a minimum retention period protects some
-    /// messages, the command lists them and exits with status 3.
+    /// The command lists what it keeps by design, such as the account and the messages of the user's bots. If a legal
+    /// hold or a minimum retention period protects some messages, it lists them and exits with status 3.
     Forget(With<ForgetArgs>),
     /// List files that are blocked because they are infected or cannot be scanned.
     Quarantine(With<QuarantineArgs>),

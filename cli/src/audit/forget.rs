@@ -1,6 +1,6 @@
 //! `hansard audit forget`: erases all that somebody has said, in all rooms.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use clap::Args;
@@ -14,6 +14,15 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Exit;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print};
+
+/// What erasure never removes: the JSON value and its description. These do not affect the exit code.
+const KEPT_BY_DESIGN: [(&str, &str); 5] = [
+    ("accountNames", "the account, and the names with which it was created"),
+    ("directoryData", "data from an invitation, the identity provider or the directory, such as the e-mail address"),
+    ("metadata", "the author, room and time of each entry, memberships, sign-ins and notification preferences"),
+    ("administrativeTexts", "reasons and notes written as an operator, records officer, auditor or reviewer"),
+    ("copies", "other users' quotes and forwards, and existing exports and backups"),
+];
 
 /// `audit forget PERSON`
 #[derive(Debug, Args)]
@@ -37,10 +46,14 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
     let client = client.with_request_id(repeat.request_id.unwrap_or_else(RequestId::fresh));
     let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
     let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
+    let mut bots = BTreeSet::new();
     let face_held = loop {
         let step = client.erase_person(request.clone()).await?;
-        if let Some(done) = step.done {
+        if let Some(done) = step.done.filter(|done| step.bot.is_empty() || done.erased > 0 || has_remainder(done)) {
             add(rooms.entry(step.room).or_default(), done);
+        }
+        if !step.bot.is_empty() {
+            bots.insert(step.bot);
         }
         request.page_token = step.next_page_token;
         if request.page_token.is_empty() {
@@ -72,13 +85,36 @@ pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: Forget
         let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
         print::line(&format!("erased {} messages in {} rooms", erased().sum::<u64>(), erased().count()))?;
         print::line(
-            "Unless listed above, the user's reactions, topics, room names and profile are erased too. The account remains.",
+            "Unless listed above, the user's reactions, topics, room names, profile, client settings and token labels \
+             are erased too, and so are the profiles of their bots.",
         )?;
     }
-    let stays = |done: &EraseMessagesResponse| {
-        [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
-    };
-    Ok(if face_held || rooms.values().any(stays) { Exit::Refused } else { Exit::Ok })
+    print_kept(options.output, &bots)?;
+    Ok(if face_held || rooms.values().any(has_remainder) { Exit::Refused } else { Exit::Ok })
+}
+
+fn has_remainder(done: &EraseMessagesResponse) -> bool {
+    [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
+}
+
+/// Prints what is kept by design, which includes the messages of the user's bots.
+fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
+    if output == Output::Json {
+        let mut kept = KEPT_BY_DESIGN.map(|(key, _)| key).to_vec();
+        kept.extend((!bots.is_empty()).then_some("botMessages"));
+        print::line(&json!({ "keptByDesign": kept, "bots": bots }).to_string())?;
+        return Ok(());
+    }
+    print::line("Kept by design:")?;
+    for (_, description) in KEPT_BY_DESIGN {
+        print::line(&format!("  {description}"))?;
+    }
+    for bot in bots {
+        print::line(&format!(
+            "  anything that the user's bot {bot} wrote in rooms; to erase it, run this command with that id"
+        ))?;
+    }
+    Ok(())
 }
 
 /// Adds a step to what was done in its room before.

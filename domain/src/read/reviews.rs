@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 
+use super::keeping::{Erasable, Least};
 use super::rooms;
-use crate::base::ids::PersonId;
+use crate::base::ids::{PersonId, RoomId};
 use crate::crypto::sealed::Body;
-use crate::limits::MAX_PAGE;
+use crate::limits::{ENTRY_BASE, MAX_PAGE};
 use crate::lookup::events;
 use crate::lookup::listing::Listing;
 use crate::meta::accounts::audit::Reach;
@@ -16,6 +17,8 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one read looks at.
 const LOOKED_AT: usize = 5_000;
+/// The most withheld texts that an erasure lists for one room and reason. The list must fit into an audit event.
+const LISTED: usize = 32;
 
 /// Something in the queue, with its number.
 pub type Reviewed = (u64, ReviewItem);
@@ -74,6 +77,60 @@ pub fn unsaid<R: Rows>(
     Ok((found, next.map(|next| (decided, next)).or((!decided).then_some((true, 0)))))
 }
 
+/// Visits a user's texts that were held for review and never posted, whether pending or rejected.
+fn visit_withheld<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    mut visit: impl FnMut(u64, &ReviewItem) -> Result<(), R::Error>,
+) -> Result<(), R::Error> {
+    let mut place = Some((false, 0));
+    while let Some(at) = place {
+        let (page, next) = unsaid(rows, at, MAX_PAGE, |item| item.writer == person)?;
+        page.iter().try_for_each(|(number, item)| visit(*number, item))?;
+        place = next;
+    }
+    Ok(())
+}
+
+/// The next room above `after` for which a user has a withheld text. The room does not exist if its creation was held.
+pub fn next_withheld_room<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    after: Option<RoomId>,
+) -> Result<Option<RoomId>, R::Error> {
+    let mut next: Option<RoomId> = None;
+    visit_withheld(rows, person, |_, item| {
+        next = item.action.place().filter(|room| Some(*room) > after).into_iter().chain(next).min();
+        Ok(())
+    })?;
+    Ok(next)
+}
+
+/// Adds a user's withheld texts in a room to `found` if a legal hold or a minimum retention period protects them.
+pub fn list_protected<R: Rows>(
+    rows: &R,
+    (room, person): (RoomId, PersonId),
+    holds: &[Reach],
+    mut least: impl FnMut(PersonId, i64) -> Least,
+    found: &mut Erasable,
+) -> Result<(), R::Error> {
+    visit_withheld(rows, person, |number, item| {
+        if item.action.place() != Some(room) {
+            return Ok(());
+        }
+        let list = match least(person, item.written_us) {
+            _ if is_about(rows, holds, item)? => &mut found.held,
+            Least::ByTwo => &mut found.early,
+            Least::Locked => &mut found.locked,
+            Least::Over => return Ok(()),
+        };
+        if list.iter().filter(|listed| **listed >= ENTRY_BASE).count() < LISTED {
+            list.push(ENTRY_BASE + number);
+        }
+        Ok(())
+    })
+}
+
 /// Whether one of the reaches speaks of something in the queue: by who wrote it, where and when, and of what was held
 /// by its words. Nobody else could see that.
 pub fn is_about<R: Rows>(rows: &R, reaches: &[Reach], item: &ReviewItem) -> Result<bool, R::Error> {
@@ -111,4 +168,36 @@ pub fn reviewed_content<R: Rows>(rows: &R, item: &ReviewItem) -> Result<Option<B
         Body::Kept { content, .. } => Some(content.open()),
         Body::Erased(_) => None,
     }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::review::Review;
+    use crate::rules::rule_id::RuleId;
+    use crate::testkit::{ANN, BOB, ROOM, World, command, named};
+
+    // Promise erased-is-gone.
+    #[test]
+    fn erasure_finds_a_withheld_room_and_reports_why_it_is_kept() {
+        let mut world = World::empty();
+        let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
+        let (rule, review) = (RuleId::ContentIsHeld.number(), Some(Box::new(Review::Found("projects".into()))));
+        world.apply(vec![Command { level: 2, rule, review, ..command(90, BOB, create, &named("falcon")) }]);
+        let next = |person, after| next_withheld_room(&world.rows, person, after).unwrap();
+        assert_eq!([next(BOB, None), next(BOB, Some(ROOM)), next(ANN, None)], [Some(ROOM), None, None]);
+
+        let kept = |holds: &[Reach], least: Least| {
+            let mut found = Erasable::default();
+            list_protected(&world.rows, (ROOM, BOB), holds, |_, _| least, &mut found).unwrap();
+            [found.held.len(), found.early.len(), found.locked.len()]
+        };
+        let hold = Reach { people: Some(vec![BOB]), until_us: i64::MAX, ..Reach::default() };
+        assert_eq!(kept(&[hold], Least::ByTwo), [1, 0, 0]);
+        assert_eq!(kept(&[], Least::ByTwo), [0, 1, 0]);
+        assert_eq!(kept(&[], Least::Locked), [0, 0, 1]);
+        assert_eq!(kept(&[], Least::Over), [0, 0, 0]);
+    }
 }

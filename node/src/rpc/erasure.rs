@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use hansard_domain::meta::accounts::{audit, social::has_acted};
+use hansard_domain::meta::accounts::{audit, owned_bots, social::has_acted};
 use hansard_domain::meta::{MetaCommand, MetaOutcome};
 use hansard_domain::read::{self, keeping::Erasable};
 use hansard_domain::{PersonId, Refusal, RequestId, RoomId, RuleId, level::SECOND_PEOPLE, limits::ENTRY_BASE};
@@ -29,7 +29,7 @@ use crate::{
     state::Node,
 };
 
-/// The next such room of a shard.
+/// The next room of a shard that the erasure of a user must visit.
 pub(super) async fn next_room(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -42,6 +42,8 @@ pub(super) async fn next_room(
     let (view, id) = (node.member.view().ok_or_else(|| reply::not_leader(None))?, shard.id());
     let is_here = |room: &RoomId| view.shard_of(*room).is_some_and(|place| place.shard == id);
     let is_next = |other: RoomId, room: Option<RoomId>| after < Some(other) && room.is_none_or(|room| other < room);
+    let withheld = move |rows: &ShardRows| read::reviews::next_withheld_room(rows, person, after);
+    room = shard.read_applied(withheld).await.map_err(reply::reading)?.filter(|other| is_next(*other, room)).or(room);
     // A profile that was last changed before feature level 4 has no history, but has entries in meta.
     let profile = RoomId::of_profile(person);
     if is_here(&profile)
@@ -54,7 +56,11 @@ pub(super) async fn next_room(
         let address = (0..).take(view.slots.len()).map(|slot| RoomId::of_first_level(person, slot)).find(is_here);
         room = address.filter(|address| is_next(*address, room)).or(room);
     }
-    Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes) })
+    let bots = replica(node)?.read_applied(move |rows| owned_bots(rows, person)).await.map_err(reply::reading)?;
+    let histories = bots.iter().map(|bot| RoomId::of_profile(*bot));
+    room = histories.filter(|history| is_here(history) && is_next(*history, room)).min().or(room);
+    let bot = bots.into_iter().find(|bot| room == Some(RoomId::of_profile(*bot)));
+    Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: bot.map_or_else(Bytes::new, bytes) })
 }
 
 /// Erases contents on a legal ground, for a records officer.

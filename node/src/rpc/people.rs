@@ -247,7 +247,7 @@ pub(super) async fn find_membership(shard: &ShardHandle, person: PersonId) -> Re
         };
         let (room, next) = shard.read(find).await.map_err(reply::reading)?;
         if room.is_some() || next.is_none() {
-            return Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes) });
+            return Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: Bytes::new() });
         }
         after = next;
     }

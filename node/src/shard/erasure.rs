@@ -8,9 +8,9 @@ use hansard_domain::bug::{self, Bug};
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
 use hansard_domain::meta::accounts::audit::{Reach, RetentionTarget, holds, retention};
-use hansard_domain::read::QueuePlace;
 use hansard_domain::read::keeping::{self, Due, Erasable};
 use hansard_domain::read::profile::ProfileChanges;
+use hansard_domain::read::{QueuePlace, reviews};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, limits::MAX_GONE};
 use hansard_storage::ShardRows;
 use tokio::time::Instant;
@@ -139,11 +139,15 @@ impl ShardHandle {
             let mut early = self.early(room, &wanted)?;
             let (wanted, none_held) = (wanted.clone(), held.is_empty() && early.has_no_rules());
             let look = move |rows: &ShardRows| {
-                let least = |person, time_us| early.judge(person, time_us);
+                let mut least = |person, time_us| early.judge(person, time_us);
                 let found = match wanted {
                     ErasureTarget::Messages(seqs) => keeping::erasable(rows, room, &held, least, &seqs),
                     ErasureTarget::Of(person, after) => {
-                        keeping::erasable_of(rows, room, &held, least, (person, after), step)
+                        let mut found = keeping::erasable_of(rows, room, &held, &mut least, (person, after), step)?;
+                        if after == 0 {
+                            reviews::list_protected(rows, (room, person), &held, least, &mut found)?;
+                        }
+                        Ok(found)
                     }
                 };
                 early.failed.map_or(found, Err)

@@ -7832,6 +7832,9 @@ pub struct NextRoom {
     /// The room's id. Empty if there is none.
     #[prost(bytes = "bytes", tag = "1")]
     pub room: ::prost::bytes::Bytes,
+    /// If the room is the profile history of one of the user's bots, that bot's id.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub bot: ::prost::bytes::Bytes,
 }
 impl ::prost::Name for NextRoom {
     const NAME: &'static str = "NextRoom";

@@ -18669,6 +18669,10 @@ pub struct ErasePersonResponse {
     /// Set in the last step, which erases the user's avatar: true if a legal hold preserved the avatar.
     #[prost(bool, tag = "4")]
     pub face_held: bool,
+    /// If this step processed the profile of a bot that the user owns, that bot's id. Its messages are kept. To erase
+    /// them, call ErasePerson for the bot.
+    #[prost(string, tag = "5")]
+    pub bot: ::prost::alloc::string::String,
 }
 impl ::prost::Name for ErasePersonResponse {
     const NAME: &'static str = "ErasePersonResponse";

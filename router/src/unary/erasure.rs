@@ -28,7 +28,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
     let (place, after_seq) = asked.page_token.split_once('/').unwrap_or((&asked.page_token, "0"));
     let wrong = |_| Fault::from(fields::bad_page_token());
     let (place, after_seq) = (PageCursor::read(place)?, after_seq.parse().map_err(wrong)?);
-    let Some((place, room)) = next_room(cx, person, place).await? else {
+    let Some((place, room, bot)) = next_room(cx, person, place).await? else {
         let erase = SocialAction::EraseFace { person, case: asked.case, ground: asked.ground };
         let request = RequestId::derive_answer(&[stored_text::AVATAR_ERASURE_DOMAIN, request.as_bytes()]);
         let face_held = match social::change(cx, request, erase).await {
@@ -40,12 +40,13 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
         };
         return Ok(v1::ErasePersonResponse { face_held, ..v1::ErasePersonResponse::default() });
     };
+    let bot = bot.map(|bot| bot.to_string());
     let in_room = v1::EraseMessagesRequest {
         // Derive a separate request id for each room, which stays the same across retries.
         request_id: RequestId::derive_answer(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
         room: room.to_string(),
         seqs: Vec::new(),
-        person: asked.person,
+        person: bot.clone().unwrap_or(asked.person),
         ground: asked.ground,
         case: asked.case,
         after_seq,
@@ -55,7 +56,13 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
         0 => PageCursor { after: Some(room), ..place }.write(),
         next_seq => format!("{}/{next_seq}", place.write()),
     };
-    Ok(v1::ErasePersonResponse { room: room.to_string(), done: Some(done), next_page_token, face_held: false })
+    Ok(v1::ErasePersonResponse {
+        room: room.to_string(),
+        done: Some(done),
+        next_page_token,
+        face_held: false,
+        bot: bot.unwrap_or_default(),
+    })
 }
 
 /// Serves `EraseMessages`. Programs written for 0.2.0 take an empty `held_seqs` to mean that everything was erased, so
@@ -70,19 +77,19 @@ pub(super) async fn erase_messages(
     Ok(done)
 }
 
-/// The next room in which the person has done something, and the place just before it.
+/// The next room to erase in, and the place just before it. For the profile history of a bot, also returns the bot.
 async fn next_room(
     cx: &Cx<'_>,
     person: PersonId,
     mut place: PageCursor,
-) -> Result<Option<(PageCursor, RoomId)>, Fault> {
+) -> Result<Option<(PageCursor, RoomId, Option<PersonId>)>, Fault> {
     while place.shard < cx.edge.directory.shards() {
         let wanted = FindNextRoom { person: bytes(person), after: place.after_bytes() };
         let Outcome::NextRoom(found) = cx.ask(Target::Ordinal(place.shard), Call::FindNextRoom(wanted)).await? else {
             return Err(wrong_answer());
         };
         if let Some(room) = convert::room(&found.room) {
-            return Ok(Some((place, room)));
+            return Ok(Some((place, room, convert::person(&found.bot))));
         }
         place = PageCursor { shard: place.shard + 1, after: None };
     }

@@ -41,7 +41,7 @@ pub use directory::arrival;
 pub use expiry::overdue_accounts;
 pub use read::{
     Group, SearchPage, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of,
-    find_group, find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts,
+    find_group, find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts, owned_bots,
     person_by_external_id, person_by_user_name,
 };
 pub use roster::{Roster, RosterQuery, roster};

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::NotesKind;
 use super::acts::Act;
 use super::credentials::Credential;
 use super::names::{Unique, WORD_BYTES, word_key, words, words_of};
 use super::people::notes_key;
 use super::rows::{Account, Board, decode_keyring, decode_notes, decode_owner};
+use super::{Attribute, NotesKind};
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
@@ -17,6 +17,18 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Index rows that one search looks at: it ends in milliseconds, whatever is searched for.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
+
+/// The bots that a user owns, including deactivated ones. This reads all accounts.
+pub fn owned_bots<R: Rows>(rows: &R, owner: PersonId) -> Result<Vec<PersonId>, R::Error> {
+    let mut bots = Vec::new();
+    rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
+        if expect_intact(Account::decode(row), Table::Account).attributes.id(Attribute::Owner) == Some(owner) {
+            bots.extend(PersonId::from_slice(key).ok());
+        }
+        true
+    })?;
+    Ok(bots)
+}
 
 /// The person with this user name, whatever its case.
 pub fn person_by_user_name<R: Rows>(rows: &R, name: &str) -> Result<Option<PersonView>, R::Error> {

@@ -7,7 +7,7 @@ use super::profile::{ATTRIBUTES, name_origin, profile_items};
 use super::rows::name_key;
 use super::{CustomEmoji, CustomGroup, SocialAction, emoji, faces, groups};
 use crate::audit_log::record::Header;
-use crate::base::ids::{GroupId, PersonId, RequestId};
+use crate::base::ids::{CredentialId, GroupId, PersonId, RequestId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Body;
@@ -15,7 +15,10 @@ use crate::level::GOVERNED_CONTENT;
 use crate::meta::MetaAction;
 use crate::meta::accounts::audit::{self, Reach, decode};
 use crate::meta::accounts::names::{word_key, words};
-use crate::meta::accounts::{Account, AccountAction, Attribute, Attributes, Checked, Cx, people};
+use crate::meta::accounts::rows::{decode_notes, encode_notes};
+use crate::meta::accounts::{
+    Account, AccountAction, Attribute, Attributes, Checked, Credential, CredentialKind, Cx, NotesKind, people,
+};
 use crate::meta::book::{Ask, AskState, BookAction};
 use crate::model::book_head::{BookHead, HEAD};
 use crate::store::dyn_rows::ReadFailed;
@@ -37,7 +40,23 @@ pub const fn is_profile_kind(kind: Kind) -> bool {
             | Kind::CustomGroupCreated
             | Kind::CustomGroupRenamed
             | Kind::ContactAsked
+            | Kind::NotesKept
+            | Kind::CredentialCreated
     )
+}
+
+/// The text of an action that other users cannot read: client settings, or the label of a token or passkey. It is in no
+/// profile history and never expires, but is erased with the profile.
+fn private_text(action: &MetaAction) -> Option<&str> {
+    let MetaAction::Account(action) = action else { return None };
+    let text = match action {
+        AccountAction::KeepNotes { kind: NotesKind::Settings, text, .. } => text.as_str(),
+        AccountAction::MakeCredential { kind: CredentialKind::Token | CredentialKind::Passkey, attributes, .. } => {
+            attributes.text(Attribute::Label)
+        }
+        _ => return None,
+    };
+    (!text.is_empty()).then_some(text)
 }
 
 /// Whether a user has ever sent a command to `meta`.
@@ -72,6 +91,9 @@ enum Published {
     Emoji(CustomEmoji),
     Group(GroupId, CustomGroup),
     ContactRequest(u64, Ask),
+    /// The owner of client settings, and their revision.
+    Settings(PersonId, u64),
+    Label(CredentialId, Credential),
 }
 
 impl ProfileEntry {
@@ -82,6 +104,10 @@ impl ProfileEntry {
         let action = MetaAction::of_entry(kind.filter(|kind| is_profile_kind(*kind))?, &content.open()).ok()?;
         let texts = match &action {
             MetaAction::Account(AccountAction::Social(SocialAction::RemoveEmoji { name })) => vec![name.clone()],
+            // This excludes invitations, because accounts are created from them.
+            MetaAction::Account(AccountAction::KeepNotes { .. } | AccountAction::MakeCredential { .. }) => {
+                vec![private_text(&action)?.to_owned()]
+            }
             action => profile_items(header.actor, action).into_iter().map(|item| item.text).collect(),
         };
         (!texts.is_empty()).then_some(Self { header: *header, action, texts })
@@ -103,8 +129,11 @@ impl ProfileEntry {
         hold.has_profile(self.header.actor) && self.texts.iter().any(|text| hold.has_word(text))
     }
 
-    /// Whether other users can still read its content. Such an entry does not expire.
+    /// Whether other users can still read its content, or the content is private. Such an entry does not expire.
     pub fn is_in_use<R: Rows>(&self, rows: &R, now_us: i64) -> Result<bool, R::Error> {
+        if private_text(&self.action).is_some() {
+            return Ok(true);
+        }
         Ok(self.published(&|table, key| rows.get(table, key))?.is_some_and(|row| row.is_in_use(now_us)))
     }
 
@@ -150,6 +179,16 @@ impl ProfileEntry {
                     .map(|row| expect_intact(decode(&row), Table::CustomGroup));
                 row.filter(|row: &CustomGroup| row.name == *name).map(|row| Published::Group(*group, row))
             }
+            AccountAction::KeepNotes { person, kind, text, .. } => {
+                get(Table::Notes, &people::notes_key(*person, *kind))?
+                    .map(|row| expect_intact(decode_notes(&row), Table::Notes))
+                    .filter(|(_, current)| current == text)
+                    .map(|(revision, _)| Published::Settings(*person, revision))
+            }
+            AccountAction::MakeCredential { id, attributes, .. } => get(Table::Credential, id.as_bytes())?
+                .map(|row| expect_intact(Credential::decode(&row), Table::Credential))
+                .filter(|row| row.attributes.get(Attribute::Label) == attributes.get(Attribute::Label))
+                .map(|row| Published::Label(*id, row)),
             _ => None,
         })
     }
@@ -177,6 +216,10 @@ impl ProfileEntry {
             ) => {
                 cx.stage.erased(Table::CustomGroup, group.as_bytes());
             }
+            AccountAction::KeepNotes { person, kind, .. } => {
+                cx.stage.erased(Table::Notes, &people::notes_key(*person, *kind));
+            }
+            AccountAction::MakeCredential { id, .. } => cx.stage.erased(Table::Credential, id.as_bytes()),
             _ => {}
         }
     }
@@ -202,6 +245,18 @@ impl Published {
             Self::Avatar(person) => faces::remove(cx, person),
             Self::Emoji(emoji) => emoji::delete(cx, &emoji),
             Self::Group(id, group) => groups::delete(cx, id, &group),
+            Self::Settings(person, revision) => {
+                // The new revision makes clients read the settings again before they write.
+                let key = people::notes_key(person, NotesKind::Settings);
+                cx.stage.put(Table::Notes, &key, Some(encode_notes(revision + 1, "")));
+                Ok(())
+            }
+            Self::Label(id, mut credential) => {
+                credential.attributes =
+                    credential.attributes.changed(&Attributes::default().with(Attribute::Label, ""));
+                cx.stage.put(Table::Credential, id.as_bytes(), Some(credential.encode()));
+                Ok(())
+            }
             Self::ContactRequest(number, ask) => {
                 let blank = Ask { name: String::new(), reason: String::new(), ..ask };
                 cx.stage.put(Table::ContactAsk, &number.to_be_bytes(), Some(blank.encode()));

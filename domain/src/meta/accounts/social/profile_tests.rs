@@ -6,8 +6,8 @@ use crate::base::refusal::Refusal;
 use crate::level::{GOVERNED_CONTENT, SOCIAL};
 use crate::lookup::leaf::leaf;
 use crate::meta::accounts::audit::Reach;
-use crate::meta::accounts::tests::{ANN, World};
-use crate::meta::accounts::{AccountAction, Attribute, Attributes};
+use crate::meta::accounts::tests::{ANN, OLGA, World, token};
+use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, NotesKind, credential, passkey_id};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome};
 use crate::rules::rule_id::RuleId;
 
@@ -56,6 +56,54 @@ fn an_erased_value_of_either_level_is_in_no_row() {
             assert_eq!(erase(&mut world, &entry, 0, "GDPR 17"), Ok(()));
             assert_eq!((has_secret(&world), hash(&world)), (false, before), "{action:?}");
         }
+    }
+}
+
+fn credential_with(person: PersonId, kind: CredentialKind, attribute: Attribute) -> AccountAction {
+    let mut action = token([3; 32], person, kind);
+    if let AccountAction::MakeCredential { attributes, .. } = &mut action {
+        attributes.set(attribute, SECRET);
+    }
+    action
+}
+
+// Promise erased-is-gone.
+#[test]
+fn settings_and_labels_are_erased_but_do_not_expire() {
+    let mut world = World::with_operator();
+    let settings = |revision| AccountAction::KeepNotes {
+        person: ANN,
+        kind: NotesKind::Settings,
+        revision,
+        text: format!("{SECRET} {revision}"),
+    };
+    let (id, attributes) = (passkey_id(b"key"), Attributes::default().with(Attribute::Label, SECRET));
+    let passkey = AccountAction::MakeCredential {
+        id,
+        kind: CredentialKind::Passkey,
+        person: ANN,
+        attributes,
+        data: "key".into(),
+    };
+    let actions = [settings(0), settings(1), credential_with(ANN, CredentialKind::Token, Attribute::Label), passkey];
+    for entry in actions.map(|action| write(&mut world, SOCIAL, action)) {
+        assert!(has_secret(&world) && entry.is_in_use(&world.rows, i64::MAX).unwrap());
+        assert_eq!(erase(&mut world, &entry, 0, "GDPR 17"), Ok(()));
+    }
+    assert!(!has_secret(&world));
+    assert_eq!(credential(&world.rows, id).unwrap().unwrap().data, "key");
+    assert_eq!(world.refused(ANN, RuleId::PeopleKeepAccounts, settings(2)), Refusal::RevisionStale);
+}
+
+#[test]
+fn invitations_and_sign_ins_cannot_be_erased() {
+    for (kind, attribute) in
+        [(CredentialKind::Invitation, Attribute::Name), (CredentialKind::Browser, Attribute::Label)]
+    {
+        let mut world = World::with_operator();
+        world.ok(OLGA, RuleId::OperatorsOperate, credential_with(OLGA, kind, attribute));
+        let leaf = leaf(&world.rows, ShardId::META, world.meta.record_size() - 1).unwrap().unwrap();
+        assert!(ProfileEntry::of(&leaf.header, &leaf.body).is_none());
     }
 }
 

@@ -1,0 +1,45 @@
+"""Tests that `audit forget` covers withheld rooms, bots and private texts."""
+
+import json
+import re
+
+from cluster import Cluster, Refused
+from drivers import unique
+
+USER, BOT = "erasedowner", "erasedbot"
+
+
+def withhold_room(cluster: Cluster, who: str) -> str:
+    """Requests a room that a content rule holds for review, and returns its name."""
+    name = unique("withhold")
+    try:
+        cluster.call(who, "CreateRoom", name=name, visibility="VISIBILITY_PUBLIC")
+    except Refused as refused:
+        assert refused.reason == "HELD_FOR_REVIEW", refused
+        return name
+    raise AssertionError("the room was not held for review")
+
+
+class BotOwner:
+    """A user with content outside their own rooms and profile."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.marker = cluster, unique()
+        self.room_name = withhold_room(cluster, USER)
+        self.bot = cluster.call(USER, "CreateBot", name=self.marker)["person"]["id"]
+        output = cluster.command("token", "create", self.marker, "--for", self.bot, who=USER)
+        cluster.keep(BOT, re.findall(r"hansard_[\w-]+", output)[0])
+        cluster.call(BOT, "SetProfile", name=f"{self.marker} renamed")
+        for who in (USER, BOT):
+            cluster.call(who, "SetSettings", settings=json.dumps({"note": self.marker}))
+
+    def forget(self, officer: str) -> None:
+        cluster = self.cluster
+        command = "audit", "forget", cluster.id(USER), "--ground=GDPR 17"
+        kept = json.loads(cluster.command(*command, "--output=json", who=officer).splitlines()[-1])
+        assert kept["bots"] == [self.bot] and {"accountNames", "botMessages"} <= set(kept["keptByDesign"]), kept
+        served = [cluster.call(who, "GetAccount") for who in (USER, BOT)]
+        served.append(cluster.call(officer, "ListCredentials", person=self.bot))
+        assert self.marker not in str(served), served
+        text = cluster.command(*command, who=officer)
+        assert "the names with which it was created" in text and self.bot in text, text
