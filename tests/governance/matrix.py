@@ -22,6 +22,7 @@ from cluster import FORMATS, GUEST, PATIENCE, VIRUS, Cluster, Export, Json, Refu
 from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
 from forget import BotOwner, withhold_room
 from identifiers import AccountNames, check_mentions
+from indirect import IndirectContent
 from profiles import HELD_USER, Pictures
 
 OFFICER, APPROVER, AUDITOR = "alice", "approver", "auditor"
@@ -147,13 +148,19 @@ class Matrix:
         ends = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
         everything = {"from": "2000-01-01T00:00:00Z"}
         self.approve("AskScope", case=LOOK["case"], auditor=cluster.id(AUDITOR), extent=everything, ends=ends)
-        cluster.call(OFFICER, "PlaceHold", **LOOK, extent={"people": [*self.ids("held"), cluster.id(HELD_USER)]})
+        held = {"people": [*self.ids("held"), cluster.id(HELD_USER)]}
+        self.hold = cluster.call(OFFICER, "PlaceHold", **LOOK, extent=held)["hold"]
         cluster.settle()
 
     def write_records(self) -> None:
         self.pictures = Pictures(self.cluster, OFFICER)
+        self.indirect = IndirectContent(self.cluster)
         # Expiry proceeds from the oldest entry, so it passes the held values before those that must expire.
         self.prepare("legal hold", "held", replace=True)
+        # A hold keeps every emoji of its period, so the period must end before the erasable values are written.
+        until = datetime.datetime.now(datetime.UTC).isoformat()
+        self.cluster.call(OFFICER, "PlaceHold", **LOOK, extent=self.hold["extent"] | {"until": until})
+        self.approve("LiftHold", id=self.hold["id"])
         self.prepare("retention", "writer", replace=True)
         self.prepare("erasure after replacement", "erased", replace=True)
         self.prepare("erasure", "erased")
@@ -334,6 +341,7 @@ class Matrix:
         assert self.search(title).get("hits"), "search misses a profile value that is in use"
         assert not self.search(office).get("hits"), "a replaced profile value did not expire"
         self.expect("legal hold", lambda sample: sample.is_readable_in(export.formats["jsonl"]), "lost by expiry")
+        self.indirect.check(OFFICER, self.export)
 
     def run(self) -> None:
         steps = self.set_up, self.write_records, self.subject_access, self.records, self.erasure, self.policy

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::{Header, ShardId};
+use hansard_domain::{Body, Header, Kind, ShardId};
 use hansard_export::people::Directory;
 use hansard_record::Record;
 
@@ -25,6 +25,10 @@ async fn read_while(record: &Record, size: u64, counts: impl Fn(&Header) -> bool
                 return Ok(directory);
             }
             next = header.index + 1;
+            // Only a bot's creation can be erased, because it holds a name that the owner chose.
+            if let (Kind::AccountCreated, Body::Erased(_), Some(bot)) = (header.kind, &entry.body, header.person) {
+                directory.add_bot(header.actor, bot);
+            }
             if let Ok(action) = MetaAction::of_entry(header.kind, &entry.content().unwrap_or_default()) {
                 directory.take(action, header.time_us);
             }

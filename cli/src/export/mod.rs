@@ -36,20 +36,20 @@ pub(crate) struct Export {
     folder: PathBuf,
     /// Only these rooms; all that is on the record if there are none.
     rooms: BTreeSet<RoomId>,
-    /// Limits the export to one user's data.
-    subject: Option<Mutex<Subject>>,
+    /// Limits the export to the data of one user and their bots.
+    subjects: Option<Mutex<Vec<Subject>>>,
     files: Mutex<BTreeMap<ShardId, LinesFile>>,
     read: AtomicU64,
 }
 
 impl Export {
     /// An export of this name, into a folder that was made for it.
-    pub(crate) fn new(name: String, folder: &Path, rooms: BTreeSet<RoomId>, person: BTreeSet<PersonId>) -> Self {
+    pub(crate) fn new(name: String, folder: &Path, rooms: BTreeSet<RoomId>, accounts: Vec<BTreeSet<PersonId>>) -> Self {
         Self {
             name,
             folder: folder.to_owned(),
             rooms,
-            subject: (!person.is_empty()).then(|| Mutex::new(Subject::new(person))),
+            subjects: (!accounts.is_empty()).then(|| Mutex::new(accounts.into_iter().map(Subject::new).collect())),
             files: Mutex::default(),
             read: AtomicU64::new(0),
         }
@@ -67,8 +67,15 @@ impl Export {
             return true;
         }
         let in_room = self.rooms.is_empty() || header.room.is_some_and(|room| self.rooms.contains(&room));
-        let selects = |subject: &Mutex<Subject>| subject.lock().unwrap_or_else(PoisonError::into_inner).selects(header);
-        in_room && self.subject.as_ref().is_none_or(selects)
+        let selects = |subjects: &Mutex<Vec<Subject>>| {
+            // Each account has its own memberships, so each must see every entry.
+            let mut is_selected = false;
+            for subject in subjects.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
+                is_selected |= subject.selects(header);
+            }
+            is_selected
+        };
+        in_room && self.subjects.as_ref().is_none_or(selects)
     }
 }
 
@@ -82,7 +89,7 @@ impl Worker for Export {
         let lines =
             block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
         // A user's conversations follow from entries that the file may lack, so the shard is read from its start.
-        let next = if self.subject.is_some() { 0 } else { lines.next };
+        let next = if self.subjects.is_some() { 0 } else { lines.next };
         self.read.fetch_add(next, Ordering::Relaxed);
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, lines);
         Ok(Some(next))

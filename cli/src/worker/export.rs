@@ -41,7 +41,7 @@ pub(crate) struct ExportArgs {
     #[arg(long, value_delimiter = ',', value_name = "ROOM,...")]
     rooms: Vec<RoomId>,
     /// Export the data of the user with this id, for a data subject access request: their actions, actions affecting
-    /// them, and their direct messages and group DMs.
+    /// them, and their direct messages and group DMs. Includes the same data for their bots.
     #[arg(long, value_name = "PERSON", conflicts_with = "live")]
     person: Option<PersonId>,
     /// Comma-separated formats to write in addition to JSON Lines. Each gets its own subdirectory.
@@ -73,10 +73,11 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     let rooms: BTreeSet<RoomId> = args.rooms.into_iter().collect();
     let mut manifest = Manifest::begin(&args.folder, &record.cluster().await?, &rooms, args.person)?;
     let partly = !manifest.is_whole();
-    let person = match args.person {
-        Some(person) => directory::read(&record, record.size(ShardId::META).await?).await?.ids_of(person),
-        None => BTreeSet::new(),
+    let accounts = match args.person {
+        Some(person) => directory::read(&record, record.size(ShardId::META).await?).await?.accounts_of(person),
+        None => Vec::new(),
     };
+    let person: BTreeSet<PersonId> = accounts.iter().flatten().copied().collect();
     let what = match (args.person, rooms.len()) {
         (Some(person), _) => format!("export of the data of {person}"),
         (None, 0) => "export of the entire audit log".to_owned(),
@@ -88,7 +89,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     // The entry has the worker by an id, which says nothing to people.
     let what = format!("{what} by the worker {}", args.name);
     manifest.noted = note(&record, &args.name, (args.case, args.reason, what)).await?;
-    let worker = Arc::new(Export::new(args.name, &args.folder, rooms, person.clone()));
+    let worker = Arc::new(Export::new(args.name, &args.folder, rooms, accounts));
     let work = async {
         if args.live {
             // It ends with an error, or with the process.
@@ -141,7 +142,11 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
 
 /// Records the export for records officers, and returns the request id of that entry. On a cluster of an earlier
 /// release it goes on without one.
-async fn note(record: &Record, worker: &str, (case, reason, what): (String, String, String)) -> Result<String> {
+pub(super) async fn note(
+    record: &Record,
+    worker: &str,
+    (case, reason, what): (String, String, String),
+) -> Result<String> {
     let mut request = [0; 16];
     rand::fill(&mut request)?;
     match record.note_export(&ExportNote { request, worker: worker.to_owned(), case, reason, what }).await {
@@ -230,7 +235,7 @@ pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
         let once = async {
             Manifest::begin(&folder, &record.cluster().await?, &BTreeSet::new(), None)?;
-            let worker = Arc::new(Export::new(name.clone(), &folder, BTreeSet::new(), BTreeSet::new()));
+            let worker = Arc::new(Export::new(name.clone(), &folder, BTreeSet::new(), Vec::new()));
             anyhow::Ok(hansard_record::run(&record, worker, Until::Stopped).await?)
         };
         if let Err(error) = once.await {

@@ -1,6 +1,7 @@
 //! `hansard worker`: the processes that follow the whole record. A node can host several of them in its own process.
 
 pub(crate) mod digest;
+mod emoji;
 pub(crate) mod export;
 mod figures;
 pub(crate) mod files;
@@ -19,6 +20,7 @@ use clap::{Args, Subcommand};
 use hansard_record::Record;
 
 use self::digest::DigestArgs;
+use self::emoji::EmojiArgs;
 use self::export::ExportArgs;
 use self::figures::FiguresArgs;
 use self::push::PushArgs;
@@ -38,6 +40,11 @@ pub(crate) enum WorkerCommand {
     /// manifest.json. Otherwise, the command reports what is missing. Run it again with the same --folder to resume or
     /// to add newer entries.
     Export(Box<ExportArgs>),
+    /// Export every picture that custom emoji have had, including removed ones.
+    ///
+    /// Messages and reactions contain only an emoji's name. This command reads the entire audit log, and lists when and
+    /// where each picture was recorded. See docs/comply/exports.md.
+    Emoji(Box<EmojiArgs>),
     /// Copy the audit log's hashes and checkpoints to storage that the cluster's administrators cannot change.
     ///
     /// The copy uses the public C2SP formats and contains no message text. Pass it to `hansard audit verify --known` to
@@ -116,6 +123,7 @@ pub(crate) struct FilesArgs {
 pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
     match command {
         WorkerCommand::Export(args) => export::run(*args).await,
+        WorkerCommand::Emoji(args) => emoji::run(*args).await,
         WorkerCommand::Witness(args) => witness::run(*args).await,
         WorkerCommand::Backup(args) => schedule::run(*args).await,
         WorkerCommand::Digest(args) => digest::run(*args).await,

@@ -111,6 +111,8 @@ pub struct Directory {
     invited: HashMap<CredentialId, PersonId>,
     /// Ids of which the record speaks, and who that is.
     others: BTreeMap<PersonId, PersonId>,
+    /// The bots that each user owns or has owned.
+    bots: HashMap<PersonId, Vec<PersonId>>,
 }
 
 impl Directory {
@@ -163,6 +165,9 @@ impl Directory {
     }
 
     fn change(&mut self, person: PersonId, subject: Option<&str>, changes: &Attributes, time_us: i64) {
+        if let Some(owner) = changes.id(Attribute::Owner) {
+            self.add_bot(owner, person);
+        }
         let (signs_in, account) = self.accounts.entry(person).or_default();
         if let Some(subject) = subject {
             subject.clone_into(signs_in);
@@ -175,6 +180,18 @@ impl Directory {
         if all.last().is_none_or(|last| Called { from: now.from.clone(), ..last.clone() } != now) {
             all.push(now);
         }
+    }
+
+    /// Records that a user owns a bot.
+    pub fn add_bot(&mut self, owner: PersonId, bot: PersonId) {
+        self.bots.entry(owner).or_default().push(bot);
+    }
+
+    /// The ids of a user's account, followed by those of each bot that the user owns or has owned.
+    pub fn accounts_of(&self, person: PersonId) -> Vec<BTreeSet<PersonId>> {
+        let ids = self.ids_of(person);
+        let bots: BTreeSet<PersonId> = ids.iter().filter_map(|id| self.bots.get(id)).flatten().copied().collect();
+        std::iter::once(ids).chain(bots.into_iter().map(|bot| self.ids_of(bot))).collect()
     }
 
     /// A person by all ids by which the record speaks of them.

@@ -16,7 +16,9 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Sealed;
 use crate::dedup::{DedupRow, Fingerprint};
-use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, LOAD_TESTS, OFFICES, SCHEDULE_TOKENS, SECOND_PEOPLE};
+use crate::level::{
+    ACCOUNTS_NAME_HOLDERS, FIRST, GOVERNED_CONTENT, LOAD_TESTS, OFFICES, SCHEDULE_TOKENS, SECOND_PEOPLE,
+};
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
 use crate::stage::Stage;
@@ -70,6 +72,7 @@ pub(super) fn effect(
     if view.cluster.is_none() && !found {
         return Ok(Err(Refusal::NotFounded));
     }
+    let level_before = view.level();
     let result = match &command.action {
         MetaAction::Found { for_load_tests: true, .. } if command.level < LOAD_TESTS => Err(Refusal::LevelTooLow),
         MetaAction::Found { cluster, nodes, meta, shards, for_load_tests } => {
@@ -137,6 +140,9 @@ pub(super) fn effect(
         MetaAction::Rescue(action) => rescue::apply(stage, view, action),
         MetaAction::NoteTime(_) => unreachable!("this action creates no entry"),
     };
+    if level_before < GOVERNED_CONTENT && view.level() >= GOVERNED_CONTENT {
+        accounts::audit::bots::index_all(stage)?;
+    }
     if result.is_ok()
         && command.level >= SCHEDULE_TOKENS
         && let Some(token) = revocation::revoked_token(command.request, &command.action)

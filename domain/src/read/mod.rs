@@ -22,6 +22,7 @@ pub mod notifications;
 pub mod office;
 pub mod pins;
 pub mod profile;
+pub mod profile_emoji;
 pub mod quarantine;
 pub mod reactions;
 pub mod reactors;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::meta::accounts::social::{
-    ProfileItem, history_request, is_answered, profile_items, replaced_picture,
+    ProfileItem, emoji_in, history_request, is_answered, profile_items, replaced_picture,
 };
 use hansard_domain::meta::accounts::{AccountAction, Attribute, audit, credential};
 use hansard_domain::meta::book::{ContentAction, Segments, Zone};
@@ -119,11 +119,18 @@ fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, St
     Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
 }
 
-/// The picture that a command replaces or removes, if a legal hold covers its author.
+/// The picture that a command replaces or removes, if a legal hold covers its author, or if it is an emoji that is older
+/// than the history.
 fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(PersonId, ProfileItem)>, StoreError> {
     let Some((author, item)) = replaced_picture(rows, &command.action)? else { return Ok(None) };
     let may_remove = author == command.actor || command.rule == RuleId::OperatorsOperate.number();
-    Ok((may_remove && audit::holds(rows)?.1.iter().any(|hold| hold.has_profile(author))).then_some((author, item)))
+    let message = item.message();
+    let is_only_copy = match emoji_in(&message).filter(|_| command.level >= GOVERNED_CONTENT) {
+        Some((name, digest)) => audit::emoji_period(rows, (author, name, digest))?.is_none(),
+        None => false,
+    };
+    let is_needed = is_only_copy || audit::holds(rows)?.1.iter().any(|hold| hold.has_profile(author));
+    Ok((may_remove && is_needed).then_some((author, item)))
 }
 
 /// Has the leader of the author's home shard add a message. A retry of `request` adds it only once. Returns false if

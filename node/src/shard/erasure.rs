@@ -10,6 +10,7 @@ use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH, GOVERNED_CONTENT};
 use hansard_domain::meta::accounts::audit::{Reach, RetentionTarget, holds, retention};
 use hansard_domain::read::keeping::{self, Due, Erasable};
 use hansard_domain::read::profile::ProfileChanges;
+use hansard_domain::read::profile_emoji::ProfileEmoji;
 use hansard_domain::read::{QueuePlace, reviews};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, limits::MAX_GONE};
 use hansard_storage::ShardRows;
@@ -138,8 +139,12 @@ impl ShardHandle {
             // Read after the holds, whose revision grows with these rules.
             let mut early = self.early(room, &wanted)?;
             let (wanted, none_held) = (wanted.clone(), held.is_empty() && early.has_no_rules());
+            let meta = self.people().meta().map_err(unreadable)?;
+            let after = if let ErasureTarget::Of(_, after) = wanted { after } else { 0 };
             let look = move |rows: &ShardRows| {
-                let mut least = |person, time_us| early.judge(person, time_us);
+                let emoji = ProfileEmoji::load(rows, meta.as_ref(), room, after)?;
+                let held = emoji.extend_holds(held);
+                let mut least = |person, time_us| early.judge_with_emoji(person, time_us, emoji.last_use_us(time_us));
                 let found = match wanted {
                     ErasureTarget::Messages(seqs) => keeping::erasable(rows, room, &held, least, &seqs),
                     ErasureTarget::Of(person, after) => {
@@ -233,8 +238,11 @@ impl ShardHandle {
         let meta = self.people().meta().ok()?;
         let look = move |rows: &ShardRows| {
             let profile = meta.as_ref().map(|meta| ProfileChanges::load(rows, meta, room, from)).transpose()?;
+            let emoji = ProfileEmoji::load(rows, meta.as_ref(), room, from)?;
+            let (held, longest_us) = (emoji.extend_holds(held), keep.longest_us());
             let keep_us = |person, time_us: i64| {
                 let (keep_us, age_us) = (keep.of(room, person, time_us), now_us.saturating_sub(time_us));
+                let keep_us = keep_us.max(emoji.keep_us(time_us, now_us, longest_us));
                 match profile.as_ref().map_or(Ok(false), |profile| profile.is_in_use(time_us, now_us)) {
                     Ok(false) => keep_us,
                     // A value that is in use stays until the next check.

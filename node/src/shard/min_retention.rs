@@ -1,11 +1,11 @@
 //! Minimum retention: the longest of the room's rule, the rules of the writer's groups, and those of groups that the
-//! writer was in at the time of writing. In a branch its origin's rule counts too.
+//! writer was in at the time of writing. In a branch its origin's rule counts too, and for a bot its owners' rules.
 
 use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{
-    LeastTime, LeftGroup, RetentionTarget, erased_early, least_times, left_group,
+    LeastTime, LeftGroup, RetentionTarget, erased_early, least_times, left_group, with_owners,
 };
 use hansard_domain::meta::accounts::groups_of;
 use hansard_domain::read::{branches, keeping::Least};
@@ -34,7 +34,7 @@ pub(super) struct MinRetention {
 #[derive(Clone, Default)]
 struct Writer {
     groups: Vec<LeastTime>,
-    left: Option<LeftGroup>,
+    left: Vec<LeftGroup>,
 }
 
 impl MinRetention {
@@ -73,17 +73,20 @@ impl MinRetention {
         let writer = match self.known.get(&person) {
             Some(known) => known,
             None => {
-                let mut writer = Writer { left: left_group(meta, person)?, ..Writer::default() };
-                if !self.groups.is_empty() {
-                    let groups = groups_of(meta, person, None, MAX_PAGE)?.items;
-                    let rules = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
-                    writer.groups = rules.copied().collect();
+                let mut writer = Writer::default();
+                for id in with_owners(meta, person)? {
+                    writer.left.extend(left_group(meta, id)?);
+                    if !self.groups.is_empty() {
+                        let groups = groups_of(meta, id, None, MAX_PAGE)?.items;
+                        let rules = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
+                        writer.groups.extend(rules);
+                    }
                 }
                 &*self.known.entry(person).or_insert(writer)
             }
         };
         found.extend(&writer.groups);
-        found.extend(writer.left.as_ref().filter(|left| time_us < left.until_us).map(|left| left.least));
+        found.extend(writer.left.iter().filter(|left| time_us < left.until_us).map(|left| left.least));
         Ok(found)
     }
 
@@ -100,11 +103,23 @@ impl MinRetention {
         (person, time_us): (PersonId, i64),
         now_us: i64,
     ) -> Result<Least, StoreError> {
-        let lasting = self.rules(room, person, time_us)?.into_iter();
-        let lasting = lasting.filter(|least| time_us.saturating_add(micros(*least)) > now_us);
-        let weight = |least: LeastTime| if least.strict { Least::Locked } else { Least::ByTwo };
-        Ok(lasting.map(weight).max().unwrap_or(Least::Over))
+        Ok(strictest(self.rules(room, person, time_us)?, time_us, now_us))
     }
+
+    fn all_rules(&self) -> impl Iterator<Item = LeastTime> {
+        self.rooms.values().chain(self.groups.values()).copied()
+    }
+
+    /// The longest minimum of any room or group, in microseconds.
+    pub(super) fn longest_us(&self) -> i64 {
+        self.all_rules().map(micros).max().unwrap_or(0)
+    }
+}
+
+/// Whether these rules allow erasing at `now_us` what was written at `time_us`.
+fn strictest(rules: impl IntoIterator<Item = LeastTime>, time_us: i64, now_us: i64) -> Least {
+    let lasting = rules.into_iter().filter(|least| time_us.saturating_add(micros(*least)) > now_us);
+    lasting.map(|least| if least.strict { Least::Locked } else { Least::ByTwo }).max().unwrap_or(Least::Over)
 }
 
 /// Checks minimum retention for one erasure.
@@ -122,6 +137,13 @@ impl MinRetentionCheck {
     /// Whether no room or group has a minimum retention.
     pub(super) fn has_no_rules(&self) -> bool {
         self.times.rooms.is_empty() && self.times.groups.is_empty()
+    }
+
+    /// Like `judge`, for an entry that may hold an emoji. Every rule applies to an emoji, from its last possible use on.
+    pub(super) fn judge_with_emoji(&mut self, person: PersonId, time_us: i64, last_use_us: Option<i64>) -> Least {
+        let by_use = last_use_us.map(|last_us| strictest(self.times.all_rules(), last_us, self.now_us));
+        let by_use = by_use.filter(|least| *least == Least::Locked || time_us >= self.let_go_us);
+        self.judge(person, time_us).max(by_use.unwrap_or(Least::Over))
     }
 
     pub(super) fn judge(&mut self, person: PersonId, time_us: i64) -> Least {

@@ -98,7 +98,8 @@ impl ShardHandle {
             let mut erasures = Vec::new();
             for entry in entries {
                 let number = ENTRY_BASE + entry.header.index;
-                match early.judge(person, entry.header.time_us) {
+                let last_use_us = entry.shows_emoji(rows)?.then_some(i64::MAX);
+                match early.judge_with_emoji(person, entry.header.time_us, last_use_us) {
                     _ if entry.is_held(&held) || entry.shows_held_picture(rows, &held)? => kept.held.push(number),
                     Least::Over if can_erase => erasures.push(entry.erasure(revision, &ground)),
                     Least::ByTwo => kept.early.push(number),

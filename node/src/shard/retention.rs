@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::RetentionTarget;
+use hansard_domain::meta::accounts::audit::{RetentionTarget, with_owners};
 use hansard_domain::meta::accounts::{Attribute, groups_of};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
@@ -72,6 +72,16 @@ impl Retention {
         self.rooms.values().chain(self.groups.values()).copied().fold(self.else_us, i64::min)
     }
 
+    /// The longest time for which any message is kept.
+    pub(super) fn longest_us(&self) -> i64 {
+        self.rooms
+            .values()
+            .chain(self.groups.values())
+            .copied()
+            .fold(self.else_us, i64::max)
+            .max(self.least.longest_us())
+    }
+
     /// For how long what a person wrote in a room at a time is kept; for ever, if their groups can't be read.
     pub(super) fn of(&mut self, room: RoomId, person: PersonId, time_us: i64) -> i64 {
         let least_us = self.least.of(room, person, time_us).unwrap_or_else(|error| {
@@ -89,12 +99,19 @@ impl Retention {
         if let Some(known) = self.known.get(&person) {
             return *known;
         }
-        let found = self.by_groups(meta, person).unwrap_or_else(|error| {
+        let found = self.by_owners(meta, person).unwrap_or_else(|error| {
             self.failed = Some(error);
             i64::MAX
         });
         self.known.insert(person, found);
         found
+    }
+
+    /// A bot's messages are kept for at least as long as those of its owners.
+    fn by_owners(&self, meta: &ShardRows, person: PersonId) -> Result<i64, StoreError> {
+        with_owners(meta, person)?
+            .into_iter()
+            .try_fold(0, |longest_us, id| Ok(self.by_groups(meta, id)?.max(longest_us)))
     }
 
     fn by_groups(&self, meta: &ShardRows, person: PersonId) -> Result<i64, StoreError> {

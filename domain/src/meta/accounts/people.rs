@@ -3,7 +3,7 @@
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
-use super::{Checked, Cx, NotesKind, acts, directory, expiry, social, two_person};
+use super::{Checked, Cx, NotesKind, acts, audit, directory, expiry, social, two_person};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
@@ -114,6 +114,9 @@ pub(super) fn make(
     }
     if let Err(refusal) = check_unique(cx.stage, id, attributes)? {
         return Ok(Err(refusal));
+    }
+    if own && audit::bots::is_at_limit(cx)? {
+        return Ok(Err(Refusal::TooMany));
     }
     if own && let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Person, cx.stamp_us)? {
         return Ok(Err(refusal));
@@ -394,6 +397,7 @@ pub(super) fn put(
     before: &Account,
     after: &Attributes,
 ) -> Result<(), ReadFailed> {
+    audit::bots::update(cx, person, &before.attributes, after)?;
     let stage = &mut *cx.stage;
     let is_user = |account: &Attributes| account.has(Attribute::UserName) && !account.has(Attribute::Bot);
     if is_user(&before.attributes) != is_user(after) {

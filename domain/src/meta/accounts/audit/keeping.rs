@@ -53,6 +53,11 @@ pub(crate) mod what {
     pub(crate) const LEFT_GROUP: u8 = 15;
     /// By what is to be erased before its time.
     pub(crate) const EARLY_ERASURE: u8 = 16;
+    /// By current or former owner and bot, and by bot and owner.
+    pub(crate) const OWNED_BOT: u8 = 24;
+    pub(crate) const BOT_OWNER: u8 = 25;
+    /// By a hash of an emoji's creator, name and picture: when it was available.
+    pub(crate) const EMOJI_PERIOD: u8 = 26;
 }
 
 pub(crate) fn key(what: u8, id: &[u8; 16]) -> [u8; 17] {

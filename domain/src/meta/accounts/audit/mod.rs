@@ -3,9 +3,11 @@
 //! Every look at the record is authorized here, by a command that makes an entry. So nothing is shown without a trace.
 
 mod action;
+pub(in crate::meta) mod bots;
 mod cases;
 mod collections;
 mod deeds;
+mod emoji_periods;
 mod extent;
 mod keeping;
 mod min_retention;
@@ -17,9 +19,11 @@ mod tests;
 mod time;
 
 pub use action::{AuditAction, RetentionTarget};
+pub use bots::with_owners;
 pub use cases::may_look;
 pub use collections::{Collected, Collection, MessageAt};
 pub use deeds::RecordDeed;
+pub use emoji_periods::emoji_period;
 pub use extent::{Extent, Reach, in_scope};
 pub use min_retention::{EarlyErasure, LeastTime, LeftGroup, erased_early, least_times, left_group, read_least};
 pub use own_scopes::{LookedFor, looked_for};
@@ -33,6 +37,7 @@ pub use time::{BelievedTime, believed};
 pub(super) use action::wanted;
 pub(super) use cases::{get, holds_of_actor, is_about_actor, is_auditor};
 pub(super) use deeds::note;
+pub(super) use emoji_periods::record_emoji;
 pub(super) use keeping::{check_erasure, holds_person};
 pub(crate) use keeping::{count_erasure, holds_row, marks_key, put_expired, put_holds_row};
 pub(super) use min_retention::left;

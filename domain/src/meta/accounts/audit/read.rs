@@ -1,6 +1,7 @@
 //! Looks up and lists cases, scopes, holds, retention and the notice.
 
 use super::action::{AuditAction, RetentionTarget};
+use super::bots::{with_bots, with_owners};
 use super::cases::key;
 use super::collections::{Collection, collected_key, collection_key};
 use super::deeds::RecordDeed;
@@ -260,12 +261,12 @@ pub fn may_count<R: Rows>(rows: &R, case: &str, time_us: Range<i64>, now_us: i64
 /// Whether an auditor has a scope in force that names a person, and by which one reads.
 pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_us: i64) -> Result<bool, R::Error> {
     let own = RecordFilter { person: Some(auditor), ..RecordFilter::default() };
-    let mut after = Vec::new();
+    let (ids, mut after) = (with_owners(rows, person)?, Vec::new());
     loop {
         let (found, next) = list(rows, Listed::Scopes, &own, &after, MAX_PAGE)?;
         let scopes = found.into_iter().map(|(_, row)| expect_intact(decode::<Scope>(&row), Table::Scope));
         let mut scopes = scopes.filter(|scope| scope.is_in_force(now_us) && scope.grant.includes(Grant::Reading));
-        let is_about = scopes.any(|scope| scope.extent.people.contains(&person));
+        let is_about = scopes.any(|scope| ids.iter().any(|id| scope.extent.people.contains(id)));
         if is_about || next.is_empty() {
             return Ok(is_about);
         }
@@ -301,7 +302,8 @@ pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error
             }
         }
     }
-    Ok(Some(Reach::new(extent, members)))
+    // Bots do not count towards the limit, or a user could disable a scope by creating them.
+    with_bots(rows, Reach::new(extent, members)).map(Some)
 }
 
 /// The revision of the holds that a shard heeds; in meta: of those that are in force.
@@ -334,7 +336,7 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
         }
         true
     })?;
-    Ok((revision, found))
+    Ok((revision, found.into_iter().map(|hold| with_bots(rows, hold)).collect::<Result<_, _>>()?))
 }
 
 /// For how long contents are kept, seconds; 0: for ever.

@@ -1,6 +1,7 @@
 //! Auditors see what they were given by two people, for a case and with a reason; records officers keep what must be
 //! kept.
 
+mod owned_content;
 mod single_operator;
 
 use super::*;

@@ -5,7 +5,7 @@ use super::{CustomEmoji, Picture, count, manages, usage};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_EMOJI, MAX_EMOJI_A_PERSON};
-use crate::meta::accounts::audit::{encode, get};
+use crate::meta::accounts::audit::{encode, get, record_emoji};
 use crate::meta::accounts::{Checked, Cx};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
@@ -21,6 +21,7 @@ pub(super) fn add(cx: &mut Cx<'_, '_>, name: &str, picture: &Picture) -> Checked
     let emoji = CustomEmoji { name: name.to_owned(), creator, digest: picture.digest };
     cx.stage.put(Table::Emoji, &key, Some(encode(&emoji)));
     cx.stage.put(Table::EmojiPicture, &key, Some(encode(picture)));
+    record_emoji(cx, (creator, name, picture.digest.to_string().as_str()), true)?;
     count(cx, creator, |usage| usage.emoji += 1).map(Ok)
 }
 
@@ -37,5 +38,6 @@ pub(super) fn delete(cx: &mut Cx<'_, '_>, emoji: &CustomEmoji) -> Result<(), Rea
     let key = name_key(&emoji.name);
     cx.stage.put(Table::Emoji, &key, None);
     cx.stage.put(Table::EmojiPicture, &key, None);
+    record_emoji(cx, (emoji.creator, emoji.name.as_str(), emoji.digest.to_string().as_str()), false)?;
     count(cx, emoji.creator, |usage| usage.emoji -= 1)
 }

@@ -18,7 +18,7 @@ mod rows;
 mod tests;
 
 pub use action::{SocialAction, is_handle};
-pub use profile::{ProfileField, ProfileItem, history_request, profile_items, replaced_picture};
+pub use profile::{ProfileField, ProfileItem, emoji_in, history_request, profile_items, replaced_picture};
 pub use profile_erasure::{ProfileEntry, has_acted, is_answered, is_profile_kind};
 pub use read::{emoji, emoji_picture, face, group, is_reserved, list_emoji, list_groups, may_be_named};
 pub use rows::{CustomEmoji, CustomGroup, Digest, Picture, Usage};

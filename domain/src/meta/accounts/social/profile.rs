@@ -85,6 +85,13 @@ impl ProfileItem {
     }
 }
 
+/// The name and the picture's SHA-256 in a message that records an emoji. Users cannot imitate such a message, because
+/// only profile histories have pictures.
+pub fn emoji_in(message: &Content) -> Option<(&str, &str)> {
+    let text = message.text.as_deref().filter(|_| message.picture.is_some())?;
+    text.split_once("Custom emoji: ")?.1.strip_suffix(')')?.split_once(" (picture with SHA-256 ")
+}
+
 /// Whether users change their own profile. Users cannot set an e-mail address, so a change that has one comes from the
 /// identity provider; and only the company directory's account declares itself a bot.
 pub(in crate::meta::accounts) fn is_own_change(actor: PersonId, person: PersonId, changes: &Attributes) -> bool {

@@ -122,7 +122,16 @@ impl ProfileEntry {
     pub fn shows_held_picture<R: Rows>(&self, rows: &R, holds: &[Reach]) -> Result<bool, R::Error> {
         let published = self.published(&|table, key| rows.get(table, key))?;
         let is_picture = matches!(published, Some(Published::Avatar(_) | Published::Emoji(_)));
-        Ok(is_picture && holds.iter().any(|hold| self.matches(hold)))
+        // Any message since the upload can have used an emoji.
+        let is_emoji = matches!(published, Some(Published::Emoji(_)));
+        let covers = |hold: &Reach| self.matches(hold) || (is_emoji && hold.until_us > self.header.time_us);
+        Ok(is_picture && holds.iter().any(covers))
+    }
+
+    /// Whether it published an emoji that is still available.
+    pub fn shows_emoji<R: Rows>(&self, rows: &R) -> Result<bool, R::Error> {
+        let published = self.published(&|table, key| rows.get(table, key))?;
+        Ok(matches!(published, Some(Published::Emoji(_))))
     }
 
     fn matches(&self, hold: &Reach) -> bool {
