@@ -124,7 +124,7 @@ pub const MAX_ROOMS_A_DAY: u64 = 1_000;
 pub const MAX_INVITATIONS_A_DAY: u64 = 10_000;
 /// Ids that one user can create per day for users who have not signed in yet. Enough for a company's staff.
 pub const MAX_PEOPLE_A_DAY: u64 = 10_000;
-/// Bots at which a user can create no more. A legal hold or scope on the user checks each bot's membership in each room.
+/// Bots per user. A legal hold or scope on the user checks each bot's membership in each room.
 pub const MAX_BOTS_A_PERSON: usize = 1_000;
 /// Credentials (browsers, tokens and passkeys) per user, so that the list stays reviewable.
 pub const MAX_CREDENTIALS: usize = 100;

@@ -119,7 +119,7 @@ fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, St
     Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
 }
 
-/// The picture that a command replaces or removes, if a legal hold covers its author, or if it is an emoji that is older
+/// The picture that a command replaces or removes, if a legal hold covers its author or it is an emoji that is older
 /// than the history.
 fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(PersonId, ProfileItem)>, StoreError> {
     let Some((author, item)) = replaced_picture(rows, &command.action)? else { return Ok(None) };

@@ -139,7 +139,7 @@ impl MinRetentionCheck {
         self.times.rooms.is_empty() && self.times.groups.is_empty()
     }
 
-    /// Like `judge`, for an entry that may hold an emoji. Every rule applies to an emoji, from its last possible use on.
+    /// Like `judge`, for an entry that may hold an emoji. Every rule counts from the last possible use of an emoji.
     pub(super) fn judge_with_emoji(&mut self, person: PersonId, time_us: i64, last_use_us: Option<i64>) -> Least {
         let by_use = last_use_us.map(|last_us| strictest(self.times.all_rules(), last_us, self.now_us));
         let by_use = by_use.filter(|least| *least == Least::Locked || time_us >= self.let_go_us);

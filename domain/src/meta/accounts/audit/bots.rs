@@ -1,4 +1,4 @@
-//! Indexes bots by owner, so that legal holds, scopes and retention rules on a user cover the user's bots. Rows are never
+//! Indexes bots by owner, so that holds, scopes and retention rules on a user cover the user's bots. Rows are never
 //! removed: otherwise one operator could take a bot out of a hold by transferring it.
 
 use std::collections::BTreeSet;
