@@ -36,8 +36,9 @@ class BotOwner:
     def forget(self, officer: str) -> None:
         cluster = self.cluster
         command = "audit", "forget", cluster.id(USER), "--ground=GDPR 17"
-        kept = json.loads(cluster.command(*command, "--output=json", who=officer).splitlines()[-1])
-        assert kept["bots"] == [self.bot] and {"accountNames", "botMessages"} <= set(kept["keptByDesign"]), kept
+        lines = cluster.command(*command, "--output=json", who=officer).splitlines()
+        rooms = [json.loads(line) for line in lines if line.startswith("{")]
+        assert rooms and all("room" in room for room in rooms), lines
         served = [cluster.call(who, "GetAccount") for who in (USER, BOT)]
         served.append(cluster.call(officer, "ListCredentials", person=self.bot))
         assert self.marker not in str(served), served

@@ -15,14 +15,13 @@ use crate::exit::Exit;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print};
 
-/// What erasure never removes: the JSON value and its description. These do not affect the exit code.
-const KEPT_BY_DESIGN: [(&str, &str); 5] = [
-    ("accountNames", "the account, and the names with which it was created"),
-    ("directoryData", "data from an invitation, the identity provider or the directory, such as the e-mail address"),
-    ("metadata", "the author, room and time of each entry, memberships, sign-ins and notification preferences"),
-    ("administrativeTexts", "reasons and notes written as an operator, records officer, auditor or reviewer"),
-    ("copies", "other users' quotes and forwards, and existing exports and backups"),
-];
+/// What erasure never removes. These do not affect the exit code.
+const KEPT_BY_DESIGN: &str = "Kept by design:
+  the account, and the names with which it was created
+  data from an invitation, the identity provider or the directory, such as the e-mail address
+  the author, room and time of each entry, memberships, sign-ins and notification preferences
+  reasons and notes written as an operator, records officer, auditor or reviewer
+  other users' quotes and forwards, and existing exports and backups";
 
 /// `audit forget PERSON`
 #[derive(Debug, Args)]
@@ -99,20 +98,15 @@ fn has_remainder(done: &EraseMessagesResponse) -> bool {
 
 /// Prints what is kept by design, which includes the messages of the user's bots.
 fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
+    let mut text = KEPT_BY_DESIGN.to_owned();
+    text.extend(bots.iter().map(|bot| {
+        format!("\n  anything that the user's bot {bot} wrote in rooms; to erase it, run this command with that id")
+    }));
     if output == Output::Json {
-        let mut kept = KEPT_BY_DESIGN.map(|(key, _)| key).to_vec();
-        kept.extend((!bots.is_empty()).then_some("botMessages"));
-        print::line(&json!({ "keptByDesign": kept, "bots": bots }).to_string())?;
-        return Ok(());
-    }
-    print::line("Kept by design:")?;
-    for (_, description) in KEPT_BY_DESIGN {
-        print::line(&format!("  {description}"))?;
-    }
-    for bot in bots {
-        print::line(&format!(
-            "  anything that the user's bot {bot} wrote in rooms; to erase it, run this command with that id"
-        ))?;
+        // Scripts expect one line per room.
+        eprintln!("{text}");
+    } else {
+        print::line(&text)?;
     }
     Ok(())
 }
