@@ -16,7 +16,7 @@ Exit codes:
   4   outcome unknown: the operation may have succeeded;
       retry with --request-id and the printed id
   5   authentication failed: the token is missing, invalid, expired or revoked
-  6   room, user, node or shard not found
+  6   room, user, node or shard not found (an unknown room name gives 3)
   7   no router is reachable
   99  a load test missed a threshold";
 

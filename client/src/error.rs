@@ -26,7 +26,7 @@ pub enum ClientError {
     #[error("refused ({}): {}", .0.reason, .0.message)]
     Refused(Box<Detail>),
     /// It may or may not have been done. Repeating it with the same request id will tell.
-    #[error("the outcome is unknown ({}): {}; try again with request id {}", .detail.reason, .detail.message, .request_id.as_deref().unwrap_or("unchanged"))]
+    #[error("the outcome is unknown ({}): {}", .detail.reason, describe_unknown(&.detail.message, .request_id.as_deref()))]
     Unknown {
         /// The newest cause.
         detail: Box<Detail>,
@@ -93,6 +93,17 @@ impl Detail {
     }
 }
 
+/// The cause of an unknown outcome, and the request id. Omits the server's own verdict and advice: they cover only the
+/// last attempt, and an earlier one may have succeeded.
+fn describe_unknown(message: &str, request_id: Option<&str>) -> String {
+    const OMITTED: [&str; 5] =
+        ["nothing was done", "this attempt had no effect", "the outcome is unknown", "try again", "retry with"];
+    let is_cause = |clause: &&str| !OMITTED.iter().any(|start| clause.trim_start().starts_with(start));
+    let cause: String = message.split_inclusive([':', ';']).filter(is_cause).collect();
+    let cause = cause.trim_matches([':', ';', ' ']);
+    request_id.map_or_else(|| cause.to_owned(), |id| format!("{cause}; request id {id}"))
+}
+
 fn code_name(code: Code) -> &'static str {
     match code {
         Code::Ok => "OK",
@@ -130,9 +141,17 @@ mod tests {
         assert!(matches!(&refused, ClientError::Refused(_)));
         assert_eq!(refused.reason(), Some("ROOM_UNKNOWN"));
         let unknown = ClientError::from_status(&status::unknown_outcome("leader gone"), Some("ab".into()));
-        assert!(unknown.to_string().ends_with("try again with request id ab"), "{unknown}");
+        assert!(unknown.to_string().ends_with("; request id ab"), "{unknown}");
         let forged = ClientError::from_status(&status::new(Code::Unauthenticated, "TOKEN_INVALID", "forged"), None);
         assert!(matches!(forged, ClientError::Unauthenticated(_)));
+    }
+
+    #[test]
+    fn an_unknown_outcome_omits_the_verdict_on_the_last_attempt() {
+        let nested = "goa is unreachable: nothing was done, try again: no quorum; try again on this or another node";
+        assert_eq!(describe_unknown(nested, Some("ab")), "goa is unreachable: no quorum; request id ab");
+        let isolated = describe_unknown(&status::office_alone("goa").message, None);
+        assert_eq!(isolated, "the office goa is isolated, and this request needs another office");
     }
 
     #[test]

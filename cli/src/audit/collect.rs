@@ -47,7 +47,7 @@ pub(super) async fn search(client: &Client, show: Show<'_>, args: SearchArgs) ->
         }
     };
     if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
-        eprintln!("note: messages sent after {} are not indexed yet", render::local_time(until.seconds));
+        eprintln!("note: some messages sent after {} are not indexed yet", render::local_time(until.seconds));
     }
     show.hits(hits).await?;
     if !search.page_token.is_empty() {

@@ -34,6 +34,7 @@ pub(super) async fn list(options: &ConnectArgs, args: CutsArgs) -> Result<()> {
     }
     let row = |cut: &Cut, _: &NameCache| {
         let back = if cut.back.is_some() { time(cut.back.as_ref()) } else { "not yet".to_owned() };
+        let back = if cut.failover { format!("never (failover at {back})") } else { back };
         let entries = format!("{}-{}", cut.alone_index, cut.back_index);
         vec![cut.shard_name.clone(), time(cut.since.as_ref()), back, entries, cut.reason.clone()]
     };

@@ -41,7 +41,8 @@ pub(crate) async fn run(args: RecoverOfficeArgs) -> Result<Exit> {
         }
     };
     let shards = OfficeRecovery::new(args.node.transport()?, tls, nodes).run(&remains, &mut report).await;
-    let advice = "the recovery stopped; check that --config names a running node's settings, and run it again";
+    let advice = "the recovery stopped; the failover may not have finished. Run this command again when `hansard \
+         cluster status` shows no failover and this node is running";
     if shards.context(advice)? == 0 {
         let why = "these nodes were not lost in a failover at feature level 4 or later; pass the data directories of the \
              office that `hansard cluster failover` removed";

@@ -4,13 +4,22 @@ use hansard_client::ClientError;
 use hansard_domain::Refusal;
 use hansard_proto::reason;
 
+/// The context of an error from `people lock`.
+#[derive(Debug, thiserror::Error)]
+#[error("deactivating the account")]
+pub(super) struct Deactivation;
+
 /// Advice for the person at the keyboard, where there is some.
 pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
+    let is_deactivation = error.is::<Deactivation>();
     let error = error.downcast_ref::<ClientError>()?;
     Some(match error {
+        _ if is_deactivation && error.reason() == Some(reason::OFFICE_ALONE) => {
+            "to block the user in this office now, use `hansard operator cut` or `hansard token revoke`"
+        }
         ClientError::Unreachable(_) => "check --router (or HANSARD_ROUTER), and that the router is running",
         ClientError::Unknown { request_id: Some(_), detail } if detail.reason == reason::OFFICE_ALONE => {
-            "your office is isolated: retry with --request-id and this id when the WAN link is restored, or continue \
+            "retry with --request-id and this id when the WAN link is restored, or continue \
              in a local room with `hansard room branch ROOM`"
         }
         ClientError::Unknown { request_id: Some(_), .. } => {
@@ -76,6 +85,7 @@ mod tests {
         assert!(advice(&refused("NOT_MEMBER")).unwrap().contains("room join"));
         assert!(advice(&refused("NOT_OPERATOR")).unwrap().contains("role \"operator\""));
         assert!(advice(&refused("STORAGE_FULL")).unwrap().contains("contact an operator"));
+        assert!(advice(&refused("OFFICE_ALONE").context(Deactivation)).unwrap().contains("operator cut"));
         assert!(advice(&refused("SOMETHING_NEW")).is_none());
         let unknown = |request_id| ClientError::Unknown { detail: Box::default(), request_id };
         assert!(advice(&unknown(Some("ab".into())).into()).unwrap().contains("--request-id"));

@@ -8,7 +8,8 @@ use crate::output::render;
 pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
     let old =
         "UNCONFIRMED: the meta shard has no reachable leader; this status comes from one node and may be out of date";
-    status.unconfirmed.then(|| old.to_owned()).into_iter().chain(status.cut_off.iter().map(line)).collect()
+    let offices = status.cut_off.iter().map(|office| line(office, status.strict_offices.contains(&office.site)));
+    status.unconfirmed.then(|| old.to_owned()).into_iter().chain(offices).collect()
 }
 
 /// What an operator must know who changes the settings of an office that does not answer.
@@ -20,11 +21,16 @@ pub(super) fn warning(status: &GetClusterStatusResponse, site: &str) -> Option<S
 }
 
 /// One line for an office.
-fn line(office: &CutOffice) -> String {
+fn line(office: &CutOffice, strict: bool) -> String {
     let site = render::printable(&office.site);
     let since = office.since.map(|at| format!(" since {}", render::zoned_time(at.seconds))).unwrap_or_default();
     let left = office.lease_left.map(|left| left.seconds);
     match (office.alone, left) {
+        (true, Some(left @ 1..)) if strict => format!(
+            "ISOLATED: {site} has had no contact with the meta shard{since}. In strict mode, its rooms are read-only \
+             without an off-site replica. Its lease expires in {}",
+            span(left)
+        ),
         (true, Some(left @ 1..)) => {
             format!(
                 "ISOLATED: {site} has had no contact with the meta shard{since}. Its rooms accept messages for \
@@ -67,7 +73,7 @@ mod tests {
     fn alone_is_told_from_unheard_and_from_a_lease_that_is_over() {
         let said = |alone, seconds| {
             let lease_left = Some(prost_types::Duration { seconds, nanos: 0 });
-            line(&CutOffice { site: "bangalore".into(), alone, since: None, lease_left })
+            line(&CutOffice { site: "bangalore".into(), alone, since: None, lease_left }, false)
         };
         assert_eq!(
             said(true, 28_500),

@@ -75,27 +75,24 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeC
         eprintln!("warning: {warning}");
     }
     let known = status.offices.into_iter().find(|office| office.site == args.site);
-    let (strict, was_strict) = (args.strict, status.strict_offices.contains(&args.site));
+    let strict = args.strict;
     let office = changed(known.unwrap_or_default(), args);
     if office.ack_at_home && strict == Some(true) {
         return Err(
             Failure::usage("strict mode needs acks that wait for an off-site copy: use --offsite-ack true").into()
         );
     }
-    let risks = (office.shards > 0).then(|| risks(&office, strict.unwrap_or(was_strict)));
     let act = client.set_office_with(office, strict).await?.act;
-    operator::show(client, options, act.as_slice()).await?;
-    risks.inspect(|risks| eprintln!("{risks}"));
-    Ok(())
+    operator::show(client, options, act.as_slice()).await
 }
 
 /// Says what each mode puts at risk, and marks the chosen one.
-fn risks(office: &Office, strict: bool) -> String {
+pub(super) fn risks(office: &Office, strict: bool) -> String {
     let [strict, standard, local] = [strict && !office.ack_at_home, !strict && !office.ack_at_home, office.ack_at_home]
         .map(|is_chosen| if is_chosen { '*' } else { ' ' });
     let lease = span(office.alone);
     format!(
-        "Data at risk if this office is destroyed (* is your choice):\n\
+        "Data at risk if this office is destroyed (* is the requested mode):\n\
          {strict} --strict true        No acknowledged message. Its rooms are read-only while it is isolated.\n\
          {standard} --strict false       Messages acknowledged while it is isolated, for up to {lease}.\n\
          {local} --offsite-ack false  The same, plus the latest messages even while its link is up.\n\
@@ -152,7 +149,7 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         ]
     });
     render::table(
-        &["office", "shards", "form", "at home", "lease", "sign-in", "off-site ack", "copies", "strict"],
+        &["office", "shard ids", "form", "at home", "lease", "sign-in", "off-site ack", "copies", "strict"],
         rows,
     )
 }

@@ -201,7 +201,8 @@ pub(crate) async fn run(
             return invite(&client, options, (guest, None), DAY, &url).await;
         }
         Some(PeopleCommand::Lock { person }) => {
-            client.set_person_active(&person_id_to_restrict(&client, &person).await?, false).await?
+            let locked = client.set_person_active(&person_id_to_restrict(&client, &person).await?, false).await;
+            locked.map_err(|error| anyhow::Error::new(error).context(super::advice::Deactivation))?
         }
         Some(PeopleCommand::Unlock { person }) => {
             client.set_person_active(&person_id(&client, &person).await?, true).await?

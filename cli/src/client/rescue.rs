@@ -4,7 +4,7 @@ use clap::Args;
 use hansard_client::Client;
 use hansard_client::v1::{Act, ActState, Rescue, RescueStatus};
 
-use super::operator;
+use super::{offices, operator};
 use crate::connect::ConnectArgs;
 use crate::output::render;
 
@@ -27,7 +27,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: RescueArgs
     operator::show(client, options, &[act]).await
 }
 
-/// Tells the operators who request, list or confirm a failover what it may lose.
+/// Tells the operators who request, list or approve a failover or an office's mode what it may lose.
 pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
     let now_s = chrono::Utc::now().timestamp();
     let is_current = |act: &&Act| match act.state() {
@@ -35,14 +35,23 @@ pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
         ActState::Done => act.ended.is_some_and(|ended| now_s - ended.seconds < JUST_CONFIRMED_S),
         _ => false,
     };
-    for rescue in acts.iter().filter(is_current).filter_map(|act| act.rescue.as_ref()) {
+    for act in acts.iter().filter(is_current) {
+        if let Some(office) = act.set_office.as_ref().filter(|office| office.shards > 0) {
+            let strict = match act.strict {
+                Some(strict) => strict,
+                None => client.cluster_status().await.is_ok_and(|status| status.strict_offices.contains(&office.site)),
+            };
+            eprintln!("Request {}: {}", act.id, offices::risks(office, strict));
+        }
+        let Some(rescue) = &act.rescue else { continue };
         let nodes = client.cluster_status().await.map(|status| status.nodes).unwrap_or_default();
         let heard = nodes.iter().filter(|node| node.site == rescue.office).filter_map(|node| node.last_heard);
         let since = heard.map(|at| at.seconds).max().map_or("the failure of its link".to_owned(), render::zoned_time);
         let until = if rescue.gone { render::zoned_time(now_s) } else { "the end of its lease".to_owned() };
         eprintln!(
-            "warning: {}, and so may removals, deletions and revocations. Senders' devices resend what they still \
-             have. If the office's disks survive, run `hansard recover-office` after the failover.",
+            "warning: request {}: {}, and so may removals, deletions and revocations. Senders' devices resend what \
+             they still have. If the office's disks survive, run `hansard recover-office` after the failover.",
+            act.id,
             render::may_be_lost(&rescue.office, &since, &until)
         );
     }
@@ -66,5 +75,5 @@ pub(super) fn line(status: &RescueStatus) -> String {
         }
     };
     let shards = status.shards.join(", ");
-    render::printable(&format!("FAILOVER of {office}: shards {shards} are waiting for {}{left}", status.waits_for))
+    render::printable(&format!("FAILOVER of {office}: waiting for {}{left} (shard ids: {shards})", status.waits_for))
 }

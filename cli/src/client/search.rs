@@ -39,7 +39,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
         eprintln!("note: the results are incomplete, because some rooms are unreachable");
     }
     if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
-        eprintln!("note: messages sent after {} are not indexed yet", render::local_time(until.seconds));
+        eprintln!("note: some messages sent after {} are not indexed yet", render::local_time(until.seconds));
     }
     if args.options.output == Output::Json {
         return hits.iter().try_for_each(render::message);

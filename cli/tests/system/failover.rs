@@ -7,6 +7,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, PATIENCE, eventually, hansard};
+use crate::record::{export, lines};
 
 /// Both output streams of a command.
 fn printed(output: &Output) -> String {
@@ -43,7 +44,9 @@ fn confirm_open_act(cluster: &Cluster) -> String {
 async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation() {
     let cluster = &Cluster::start(&["--offices", "--no-search", "--no-files", "--no-push"]);
     let asked = run(cluster, "operator1", BOSTON, "cluster office set bangalore --strict true");
-    assert!(asked.contains("* --strict true") && confirm_open_act(cluster).contains("strict mode ON"), "{asked}");
+    assert!(asked.contains("* --strict true"), "{asked}");
+    let approved = confirm_open_act(cluster);
+    assert!(approved.contains("* --strict true") && approved.contains("strict mode ON"), "{approved}");
     let (carol, boston) = (connect(cluster, "carol", BANGALORE).await, cluster.room("boston"));
     carol.join(boston).await.unwrap();
 
@@ -56,7 +59,7 @@ async fn one_failed_link_is_relayed_and_a_strict_office_never_acks_in_isolation(
     eventually("the links are direct", || !run(cluster, "operator1", DENVER, "cluster status").contains("LINKS")).await;
 
     cluster.dev(&["cut", "bangalore", "--quiet"]);
-    until_status_shows(cluster, BANGALORE, "ISOLATED").await;
+    until_status_shows(cluster, BANGALORE, "In strict mode, its rooms are read-only").await;
     let (room, id) = (cluster.room("bangalore"), hansard_client::RequestId::fresh());
     let send = |within| carol.send_with(room, "not without a copy", id, tokio::time::Instant::now() + within);
     let refusal = async { while send(PATIENCE / 30).await.unwrap_err().reason() != Some("NO_OFF_SITE_COPY") {} };
@@ -74,6 +77,8 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     let room = carol("room create plans").trim().to_owned();
     carol(&format!("room invite {room} bob"));
     carol(&format!("room invite {room} dave"));
+    carol(&format!("room invite {room} erin"));
+    let erin = connect(cluster, "erin", BANGALORE).await;
     let password = seq(&format!("send {room} hunter2"));
     let [cancelled, wanted] = ["cancelled", "wanted"].map(|text| seq(&format!("send {room} {text} --at 1h")));
     carol(&format!("send {room} heron"));
@@ -88,6 +93,7 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     assert!(dave.is_provisional(&dave.send(&room, "on-a-device").await.unwrap()));
     until_status_shows(cluster, BANGALORE, "ISOLATED").await;
     assert!(carol(&format!("send {room} on-the-disks")).contains("provisional"));
+    run(cluster, "erin", BANGALORE, &format!("send {room} revoked"));
     carol(&format!("redact {room} {password}"));
     assert!(carol(&format!("room remove {room} bob")).contains("the office boston has not received"));
     carol(&format!("scheduled cancel {room} {cancelled}"));
@@ -116,12 +122,19 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     assert_eq!(carol("scheduled").matches("SCHEDULE_UNCONFIRMED").count(), 2);
 
     let (first, second) = (recover(), recover());
-    assert!(first.status.success() && printed(&first).contains("5 recovered, 1 already present"), "{first:?}");
-    assert!(second.status.success() && printed(&second).contains("0 recovered, 6 already present"), "{second:?}");
+    assert!(first.status.success() && printed(&first).contains("6 recovered, 1 already present"), "{first:?}");
+    assert!(second.status.success() && printed(&second).contains("0 recovered, 7 already present"), "{second:?}");
+    let folder = tempfile::tempdir().unwrap();
+    eventually("the revoked author is recorded once", || {
+        export(cluster, folder.path(), &[]);
+        let is_noted = |line: &&Value| line["kind"] == "revoked_spoke" && line["person"] == *erin.person();
+        lines(folder.path()).concat().iter().filter(is_noted).count() == 1
+    })
+    .await;
     let events = dave.history(&room, 0, 0, 100).await.unwrap().events;
     let messages = events.iter().filter(|event| event.kind == "message");
     let shown = |event: &Event| (event.text.clone(), event.recovered);
-    let expected = [("", false), ("heron", false), ("on-a-device", false), ("on-the-disks", true)];
+    let expected = [("", false), ("heron", false), ("on-a-device", false), ("on-the-disks", true), ("revoked", true)];
     assert_eq!(messages.map(shown).collect::<Vec<_>>(), expected.map(|(text, is)| (text.to_owned(), is)));
     assert_eq!(cluster.try_run("bob", BOSTON, &["send", &room, "still here?"]).status.code(), Some(6));
     assert!(!cluster.try_run("frank", BOSTON, &["send", "general", "still here?"]).status.success());

@@ -1,11 +1,14 @@
 //! Answers `ReplayLost`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
 use hansard_domain::{
-    CodecError, Header, RoomId, ShardId,
-    meta::{MetaCommand, MetaOutcome, deferred::Deferred},
+    Action, CodecError, Content, Header, PersonId, RoomId, ShardId,
+    meta::{
+        MetaCommand, MetaOutcome,
+        deferred::{self, Deferred},
+    },
     read::{
         RecordEntry, failover,
         replay::{LostEntry, PAGE, Plan},
@@ -37,14 +40,26 @@ pub(super) async fn replay(
         return Ok(wire::ReplayLostResponse { leader, ..Default::default() });
     };
     let found = shard.read(move |rows| failover::of_voter(rows, id, request.node)).await.map_err(unavailable)?;
-    let Some(kept) = found.map(|statement| statement.size) else { return Ok(wire::ReplayLostResponse::default()) };
+    let Some(statement) = found else { return Ok(wire::ReplayLostResponse::default()) };
+    let (kept, since_us) = (statement.size, statement.until_us);
+    // Only a user's latest revocation is known. It may repeat an earlier one, so the period has no end.
+    let is_revoked =
+        |user: PersonId| view.people.get(&user).is_some_and(|epoch| epoch.not_before_s >= since_us / 1_000_000);
+    let mut revoked_authors = BTreeSet::new();
     let mut rooms: BTreeMap<Option<RoomId>, Vec<(usize, LostEntry)>> = BTreeMap::new();
     for (at, entry) in request.entries.iter().enumerate() {
         let lost = decode(entry).map_err(malformed)?;
         if lost.entry.header.shard != id || lost.entry.header.index < kept {
             return Err(Status::invalid_argument("the failover did not lose this entry"));
         }
+        if lost.entry.header.kind.is_message() && is_revoked(lost.entry.header.actor) {
+            revoked_authors.insert(lost.entry.header.actor);
+        }
         rooms.entry(lost.entry.header.room).or_default().push((at, lost));
+    }
+    for person in revoked_authors {
+        let (request, note) = (deferred::spoke_request(since_us, person), Action::NoteRevokedSpoke { person });
+        shard.record_for_meta(PersonId::SYSTEM, request, note, &Content::default()).await.map_err(unavailable)?;
     }
     let replayed = try_join_all(rooms.into_values().map(|entries| in_room(&shard, entries, kept))).await?;
     let mut results: Vec<_> = replayed.into_iter().flatten().collect::<BTreeMap<_, _>>().into_values().collect();
