@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "0fdb82c316fd";
-const FILES = ["/","/icon.svg","/assets/common-Ci3_Acr9.js","/assets/common-DKqnPaWN.js","/assets/files-Bk_V_Cor.js","/assets/files-DVBRaIK3.css","/assets/index-4bVaaxU8.js","/assets/opening-KQpwclr5.css","/assets/worker-CuYxGvvk.js"];
+const CACHE = 'hansard-' + "52ae6108c3e4";
+const FILES = ["/","/icon.svg","/assets/common-7lFO4jXe.js","/assets/common-C-CCa8e6.js","/assets/files-DVBRaIK3.css","/assets/files-Dd10b_cV.js","/assets/index-D0O8oJ1e.js","/assets/opening-KQpwclr5.css","/assets/worker-BEN9Z2QE.js"];
 const WORDS = {"de":["/assets/files-de-BKbgO6UJ.js","/assets/words-de-aPVdzDjR.js"],"en":["/assets/files-en-CBOn5yUv.js","/assets/words-en-BCNrql-6.js"]};
 const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const PATIENCE_MS = 4000;

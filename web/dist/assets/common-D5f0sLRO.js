@@ -1,1 +1,0 @@
-import{wn as e}from"./common-Ci3_Acr9.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

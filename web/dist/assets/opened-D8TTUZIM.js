@@ -1,0 +1,1 @@
+export{p as save}from"./common-C-CCa8e6.js";
