@@ -1,7 +1,10 @@
 """Tests that `audit forget` covers withheld rooms, bots and private texts."""
 
+import base64
+import hashlib
 import json
-import re
+import os
+import time
 
 from cluster import Cluster, Refused
 from drivers import unique
@@ -27,8 +30,11 @@ class BotOwner:
         self.cluster, self.marker = cluster, unique()
         self.room_name = withhold_room(cluster, USER)
         self.bot = cluster.call(USER, "CreateBot", name=self.marker)["person"]["id"]
-        output = cluster.command("token", "create", self.marker, "--for", self.bot, who=USER)
-        cluster.keep(BOT, re.findall(r"hansard_[\w-]+", output)[0])
+        # Settings need a token that is not limited to scopes.
+        secret, expires = os.urandom(32), time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))
+        digest = base64.b64encode(hashlib.sha256(secret).digest()).decode()
+        cluster.call(USER, "CreateToken", person=self.bot, label=self.marker, secretHash=digest, expires=expires)
+        cluster.keep(BOT, "hansard_" + base64.urlsafe_b64encode(secret).decode().rstrip("="))
         cluster.call(BOT, "SetProfile", name=f"{self.marker} renamed")
         for who in (USER, BOT):
             cluster.call(who, "SetSettings", settings=json.dumps({"note": self.marker}))

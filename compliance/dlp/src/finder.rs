@@ -232,7 +232,7 @@ fn continues(text: &[u8], before: bool) -> bool {
     letter.is_some_and(|letter| (letter.is_alphabetic() && !is_unspaced(letter)) || matches!(letter, '0'..='9' | '_'))
 }
 
-/// Whether a letter is Thai, Lao, Japanese or Chinese. These scripts have no spaces, so a word can end at any letter.
+/// Whether a character is Thai, Lao, Japanese or Chinese. These scripts have no spaces, so a word can end anywhere.
 fn is_unspaced(letter: char) -> bool {
     matches!(letter, '\u{e00}'..='\u{eff}' | '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}')
 }
