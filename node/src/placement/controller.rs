@@ -7,7 +7,7 @@ use hansard_domain::{
     NodeId, ShardId,
     level::{FIRST, LOAD_TESTS},
     limits::{CROWDED_NODES, MAX_NODES},
-    meta::{MetaAction, MetaCommand, MetaOutcome, MetaView, ShardPlace},
+    meta::{MetaAction, MetaCommand, MetaOutcome, MetaView, NodeState, ShardPlace},
     placement::Step,
 };
 use hansard_proto::{
@@ -148,7 +148,10 @@ async fn step(
         Some(Next::Place(wanted)) if wanted.shard == ShardId::META => {
             meta_voters::move_meta(node, meta, view, &wanted.voters).await.map(drop)
         }
-        Some(Next::Place(wanted)) => move_shard(node, directory, view, wanted).await,
+        Some(Next::Place(wanted)) => {
+            let wanted = finish_interrupted_move(node, directory, view, &wanted).await?.unwrap_or(wanted);
+            move_shard(node, directory, view, wanted).await
+        }
         Some(Next::Retire(id)) => {
             // Placement no longer lists the node, but a shard still might. A node that still votes must not be switched
             // off.
@@ -163,6 +166,26 @@ async fn step(
         }
     };
     done.map(|()| true)
+}
+
+/// An interrupted move can remove a decommissioning voter from a shard without recording that in meta. That voter cannot
+/// be added again, so `wanted` would never succeed if it kept it. Returns the placement that replaces it first.
+async fn finish_interrupted_move(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    view: &MetaView,
+    wanted: &ShardPlace,
+) -> Result<Option<ShardPlace>, String> {
+    let shard = wanted.shard;
+    let place = view.place(shard).ok_or("the shard has no placement")?;
+    let Some(&to) = wanted.voters.iter().find(|id| !place.voters.contains(id)) else { return Ok(None) };
+    for &from in &wanted.voters {
+        let is_leaving = view.nodes.get(&from).is_some_and(|row| row.state == NodeState::Decommissioning);
+        if is_leaving && !is_member(node, directory, view, shard, from).await? {
+            return Ok(Step::MoveReplica { shard, from, to }.place_after(view, |id| node.reachable(id)));
+        }
+    }
+    Ok(None)
 }
 
 /// Gives a shard these voters and observers, then says so in meta. Messages flow meanwhile.
