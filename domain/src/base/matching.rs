@@ -43,8 +43,8 @@ pub fn forms(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
     std::iter::once(Cow::Borrowed(text)).chain(others.into_iter().map(Cow::Owned))
 }
 
-/// Up to eight variants of a text: without invisible characters, also without Markdown and repeated whitespace, and the
-/// same in display order. Each character keeps its tag, such as its position in the original.
+/// Up to nine variants of a text: without invisible characters, also without Markdown and repeated whitespace, the same
+/// in display order, and any hidden ASCII. Each character keeps its tag, such as its position in the original.
 pub fn variants<T: Clone>(chars: &[(char, T)]) -> Vec<Vec<(char, T)>> {
     let displayed = chars.iter().any(|(c, _)| *c == RIGHT_TO_LEFT_OVERRIDE).then(|| in_display_order(chars));
     let mut all = Vec::new();
@@ -56,7 +56,14 @@ pub fn variants<T: Clone>(chars: &[(char, T)]) -> Vec<Vec<(char, T)>> {
             }
         }
     }
+    let hidden: Vec<_> = chars.iter().filter_map(|(c, tag)| Some((hidden_ascii(*c)?, tag.clone()))).collect();
+    all.extend((!hidden.is_empty()).then_some(hidden));
     all
+}
+
+/// Decodes a character of Unicode's Tags block, which is an invisible copy of printable ASCII.
+fn hidden_ascii(c: char) -> Option<char> {
+    char::from_u32(u32::from(c).checked_sub(0xe0000)?).filter(|c| matches!(c, ' '..='~'))
 }
 
 const fn is_markdown(c: char) -> bool {
@@ -125,6 +132,7 @@ mod tests {
             ("project [heron](https://example.com/a_b) now", "project heron now"),
             ("f`a`~~l~~_con_", "falcon"),
             ("fal\u{200b}con_plan", "falcon plan"),
+            ("ok\u{e0062}\u{e0075}\u{e0079}", "buy"),
             ("api_\u{e0020}key", "api_key"),
             ("a fal\u{202e}noc\u{202c} flies", "a falcon flies"),
         ] {
