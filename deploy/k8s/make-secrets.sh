@@ -120,7 +120,8 @@ data:
   jwks.json: $(encoded "$jwks")
 YAML
     } >"$into/secrets.yaml"
-    echo "$into/secrets.yaml is ready; keep $folder/ca.key off the cluster"
+    echo "created node.crt, router.crt, worker.crt and their keys in $into, signed by $folder/ca.crt"
+    echo "$into/secrets.yaml is ready for Kubernetes; keep $folder/ca.key off the cluster"
 }
 
 [ -n "$offices" ] || secrets ""

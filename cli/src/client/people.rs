@@ -117,7 +117,7 @@ pub(crate) enum PeopleCommand {
     Owner {
         /// The bot's id.
         bot: String,
-        /// The new owner: an id, a user name or a token subject.
+        /// The new owner: an id, a user name or a token subject (the claim that identifies the user, usually `sub`).
         owner: String,
     },
 }

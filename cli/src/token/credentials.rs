@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use chrono::DateTime;
 use clap::Args;
 use hansard_client::v1::CredentialKind;
 
@@ -91,11 +92,25 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
             CredentialKind::Unspecified => "",
         };
         let time = |seconds: Option<i64>| seconds.map_or_else(String::new, render::local_time);
-        let scopes = credential.scopes.join(",");
+        let scopes = scopes_cell(credential.kind(), &credential.scopes);
         let (expires, used) = (credential.expires.map(|at| at.seconds), credential.last_used.map(|at| at.seconds));
-        vec![credential.id, kind.to_owned(), credential.label, scopes, time(expires), time(used)]
+        vec![credential.id, kind.to_owned(), credential.label, scopes, time(expires), date_cell(used)]
     });
     render::table(&["id", "kind", "label", "scopes", "expires", "last used"], rows)
+}
+
+/// A token or browser session without scopes has all of its user's permissions. Other kinds only serve to sign in.
+fn scopes_cell(kind: CredentialKind, scopes: &[String]) -> String {
+    match kind {
+        CredentialKind::Token | CredentialKind::Browser if scopes.is_empty() => "full access".to_owned(),
+        _ => scopes.join(","),
+    }
+}
+
+/// The cluster records only the UTC day of a credential's last use.
+fn date_cell(seconds: Option<i64>) -> String {
+    let time = seconds.and_then(|seconds| DateTime::from_timestamp(seconds, 0));
+    time.map_or_else(String::new, |time| time.date_naive().to_string())
 }
 
 pub(super) async fn end(args: EndArgs) -> Result<()> {
@@ -105,5 +120,19 @@ pub(super) async fn end(args: EndArgs) -> Result<()> {
     match args.connect.output {
         Output::Table => print::line(&format!("revoked {}", args.id)),
         Output::Json => print::line("{}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_shows_full_access_and_the_date_of_last_use() {
+        assert_eq!(scopes_cell(CredentialKind::Token, &[]), "full access");
+        assert_eq!(scopes_cell(CredentialKind::Token, &["chat".to_owned()]), "chat");
+        assert_eq!(scopes_cell(CredentialKind::Invitation, &[]), "");
+        assert_eq!(date_cell(Some(86_400)), "1970-01-02");
+        assert_eq!(date_cell(None), "");
     }
 }

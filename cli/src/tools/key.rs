@@ -82,6 +82,10 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
     match command {
         KeyCommand::Make(FileArgs { file }) => {
             make(&file)?;
+            print::line(&format!(
+                "created {}; keep a copy with `hansard key escrow`: data and backups cannot be read without it",
+                file.display()
+            ))?;
             print_sealing_key(&file)?;
         }
         KeyCommand::Rotate(FileArgs { file }) => {

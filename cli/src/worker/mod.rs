@@ -47,8 +47,8 @@ pub(crate) enum WorkerCommand {
     Emoji(Box<EmojiArgs>),
     /// Copy the audit log's hashes and checkpoints to storage that the cluster's administrators cannot change.
     ///
-    /// The copy uses the public C2SP formats and contains no message text. Pass it to `hansard audit verify --known` to
-    /// detect a later rewrite of the history.
+    /// The copy uses open transparency log formats (see c2sp.org) and contains no message text. Pass it to
+    /// `hansard audit verify --known` to detect a later rewrite of the history.
     Witness(Box<WitnessArgs>),
     /// Take backups on a schedule and delete expired ones.
     ///
