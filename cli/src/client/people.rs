@@ -55,7 +55,8 @@ pub(crate) enum PeopleCommand {
     /// Create a password reset link, valid for one day (operators).
     ///
     /// The link is e-mailed to the user if the cluster sends e-mail, their address is at least a week old, and you did
-    /// not set it. Otherwise, a second operator must approve. Then run the command again to print the link.
+    /// not set that address. Otherwise, a second operator must run `hansard operator approve` with the request number.
+    /// Then run this command again to print the link.
     Reset {
         /// The user: an id, a user name or a token subject.
         person: String,
