@@ -18,7 +18,7 @@ use prost::Message;
 use tokio::time::Instant;
 
 use super::repeats::Repeats;
-use super::{Change, OFFLINE, Presence, Presences, RemotePresence};
+use super::{Change, OFFLINE, Presence, Presences, RemotePresence, coarse_reply_time};
 
 /// People of a room of whose presence a new follower is told.
 const PRESENCES_TOLD: usize = 64;
@@ -49,6 +49,7 @@ impl PresenceRelay {
 
     /// Sets the availability of a person connected to this router.
     pub(crate) fn set(&self, person: PersonId, availability: i32, answer_at_s: i64) {
+        let answer_at_s = coarse_reply_time(answer_at_s, self.now_ms() / 1_000);
         let change = self.presences().say(person, (availability, answer_at_s), self.now_ms(), Instant::now());
         self.pass(change);
     }
