@@ -95,6 +95,7 @@ pub fn answer_kib(call: &Call) -> u32 {
         | Call::EraseContents(_)
         | Call::FindNextRoom(_)
         | Call::FindMembership(_)
+        | Call::FindRoom(_)
         | Call::ReadFile(_)
         | Call::ReadRecordCheckpoint(_)
         | Call::TakeTurn(_)

@@ -67,6 +67,9 @@ async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them
     sam.ok("RoomService/InviteMember", json!({"room": offer, "person": gil.id}));
     let join = json!({"room": offer});
     assert_eq!(eli.refusal("RoomService/JoinRoom", join.clone()), "CONTACT_NEEDED");
+    let invented = json!({"person": eli.id, "room": "53454c4c2066616c636f6e206e6f772e"});
+    assert_eq!(alice.refusal("PolicyService/AllowContact", invented.clone()), "ROOM_UNKNOWN");
+    assert_eq!(rita.refusal("PolicyService/AllowContact", invented), "NOT_APPROVER");
     alice.ok("PolicyService/AllowContact", json!({"person": eli.id, "room": offer}));
     eli.ok("RoomService/JoinRoom", join);
 

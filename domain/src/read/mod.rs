@@ -75,7 +75,7 @@ use crate::level::FIRST;
 use crate::lookup::events::event;
 use crate::lookup::listing::ids_after;
 use crate::model::member::Member;
-use crate::model::room::Room;
+use crate::model::room::{Room, Visibility};
 use crate::rules::authorize::outside;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -90,6 +90,11 @@ pub fn level<R: Rows>(rows: &R) -> Result<Option<u64>, R::Error> {
 pub fn last_us<R: Rows>(rows: &R) -> Result<i64, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.last_us))
+}
+
+/// Whether a user can be approved for this room. DMs are excluded, so that approvers cannot probe who talks to whom.
+pub fn is_approvable<R: Rows>(rows: &R, id: RoomId) -> Result<bool, R::Error> {
+    Ok(room(rows, id)?.is_some_and(|room| room.visibility != Visibility::Direct))
 }
 
 pub(crate) fn room<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Error> {

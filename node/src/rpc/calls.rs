@@ -315,9 +315,16 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::EraseContents(wanted) => erasure::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
         Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
         Call::FindMembership(_) => people::find_membership(shard, principal.person).await.map(Outcome::NextRoom),
+        Call::FindRoom(wanted) => find_room(shard, wanted).await.map(Outcome::NextRoom),
         Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
         _ => Err(crate::error::invalid("a room shard cannot serve this call")),
     }
+}
+
+async fn find_room(shard: &ShardHandle, wanted: &wire::ReadRoom) -> Result<wire::NextRoom, Status> {
+    let id = id_of_bytes("room", &wanted.room)?;
+    let found = shard.read(move |rows: &ShardRows| read::is_approvable(rows, id)).await.map_err(reply::reading)?;
+    Ok(wire::NextRoom { room: if found { wanted.room.clone() } else { Bytes::new() }, bot: Bytes::new() })
 }
 
 /// A public room of people whom the rule book keeps apart from the caller does not exist for that caller.

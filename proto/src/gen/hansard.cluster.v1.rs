@@ -3722,7 +3722,7 @@ pub struct NodeCall {
     /// The request.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162, 220, 221, 222"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162, 220, 221, 222, 230"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -3887,6 +3887,9 @@ pub mod node_call {
         /// Finds a room in this shard of which the caller is or was a member. The reply is `next_room`.
         #[prost(message, tag = "222")]
         FindMembership(super::Done),
+        /// Finds a room by id, even if it is hidden from the caller, unless it is a DM. The reply is `next_room`.
+        #[prost(message, tag = "230")]
+        FindRoom(super::ReadRoom),
     }
 }
 impl ::prost::Name for NodeCall {

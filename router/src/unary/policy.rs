@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_domain::limits::{MAX_PAGE, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use hansard_domain::meta::accounts::Attribute;
 use hansard_domain::meta::book::{Book, BookAction};
-use hansard_domain::{GroupId, PersonId};
+use hansard_domain::{GroupId, PersonId, Refusal, RoomId};
 use hansard_policy::book::{Draft, TextError};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -219,12 +219,33 @@ pub(super) async fn allow_contact(
             }
         }
     };
+    if let Some(room) = room {
+        check_room(cx, room).await?;
+    }
     let allow = match room {
         Some(room) => BookAction::AllowInRoom { person, room, until_us },
         None => BookAction::AllowContact { pair, until_us, ask },
     };
     cx.change_book(request, &allow).await?;
     Ok(v1::AllowContactResponse {})
+}
+
+/// Refuses an invented room id, which would carry text to the approved user.
+async fn check_room(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
+    if !cx.who.operator {
+        // This read refuses everyone but approvers. Other users must not learn whether the room exists.
+        ask_policy(cx, About::Contacts(wire::ScanContacts { all: true, after: Vec::new(), limit: 1 })).await?;
+    }
+    match cx.ask(Target::Room(room), Call::FindRoom(wire::ReadRoom { room: bytes(room) })).await {
+        Ok(Outcome::NextRoom(found)) if found.room.is_empty() => {
+            Err(Fault::Here(status::from_refusal(Refusal::RoomUnknown)))
+        }
+        Ok(Outcome::NextRoom(_)) => Ok(()),
+        Ok(_) => Err(wrong_answer()),
+        // A node of an earlier release does not know this call.
+        Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => Ok(()),
+        Err(fault) => Err(fault),
+    }
 }
 
 pub(super) async fn refuse_contact(
