@@ -206,6 +206,7 @@ pub(crate) async fn build(
     });
     Ok(Edge {
         presence: PresenceRelay::new(
+            config.disable_presence,
             config.capacity.presences,
             hubs.clone(),
             sessions.clone(),

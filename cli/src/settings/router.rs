@@ -62,6 +62,7 @@ settings! {
         allow_plaintext: bool, "BOOL", "false", "Allow plaintext on non-loopback addresses. WARNING: anyone on the network path can read tokens and messages";
         files: Option<String>, "PLACE", "", "The store for attached files: a directory shared by all routers and workers, or s3://BUCKET/PREFIX?region=REGION with credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY [default: uploads are disabled]";
         files_max_bytes: u64, "BYTES", "268435456", "The maximum size of an uploaded file";
+        disable_presence: bool, "BOOL", "false", "Ignore the presence and typing indicators of this router's clients. They are not recorded, so users could signal with them";
         call_url: Option<String>, "URL", "", "The URL template for new meetings, such as https://meet.example.com/{meeting} for Jitsi. The provider must accept any meeting name. Hansard does not record calls [default: no meetings are created]";
         call_link_hosts: Vec<String>, "HOST,...", "", "Comma-separated hosts whose meeting links users can start a call with, such as `teams.microsoft.com,*.zoom.us`";
         call_with_outsiders: bool, "BOOL", "false", "Allow calls in rooms with external users";
@@ -105,6 +106,7 @@ pub(crate) fn config(settings: &mut RouterSettings) -> Result<RouterConfig> {
         advertise_grpc: settings.advertise_grpc.clone(),
         advertise_ws: settings.advertise_ws.clone(),
         grpc_reflection: settings.grpc_reflection,
+        disable_presence: settings.disable_presence,
         nodes: settings.nodes.clone(),
         tls: settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?,
         client_tls,

@@ -409,8 +409,7 @@ async fn typing_and_presence_reach_the_others(over: Over) {
     bob.follow(&room, 0).await;
     alice.events(&room, 1, 2).await;
     bob.events(&room, 1, 2).await;
-    let hour = i64::try_from(std::time::UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap() / 3_600;
-    let answer_at = Some(prost_types::Timestamp { seconds: (hour + 2) * 3_600, nanos: 0 });
+    let answer_at = Some(prost_types::Timestamp { seconds: 1_900_000_000, nanos: 0 });
     let busy = SetPresence { availability: Availability::Busy.into(), answer_at };
     // Presence is kept and told once. Typing is not: it is said again until it is heard, as clients do.
     bob.conn.send(Up::Presence(busy)).await;

@@ -145,6 +145,7 @@ impl Performer {
             Effect::Attach(room) => edge.presence.attach(room, who.person, &self.inbox),
             Effect::Saw(room, seq, people) => edge.presence.saw(room, who.person, seq, people),
             Effect::Detach(room) => edge.hubs.detach(room, self.inbox.session, edge.upstream.as_ref()),
+            Effect::Typing(_) | Effect::Presence { .. } if edge.presence.is_disabled => {}
             Effect::Typing(room) => edge.typing(room, who.person),
             Effect::Presence { availability, answer_at_s } => edge.presence.set(who.person, availability, answer_at_s),
             Effect::Refused(status) => edge.refusals.add(who, &status),

@@ -44,6 +44,7 @@ impl Calls {
             advertise_grpc: None,
             advertise_ws: None,
             grpc_reflection: false,
+            disable_presence: false,
             nodes: vec![],
             tls: None,
             client_tls: None,

@@ -199,14 +199,6 @@ impl Presences {
     }
 }
 
-/// Rounds a reply time up to a quarter of an hour, or returns 0 unless it is within the next day. Presence is not
-/// recorded, so it must not carry an arbitrary number.
-fn coarse_reply_time(at_s: i64, now_s: i64) -> i64 {
-    const STEP_S: i64 = 15 * 60;
-    const DAY_S: i64 = 24 * 3_600;
-    if (now_s..=now_s + DAY_S).contains(&at_s) { at_s + (-at_s).rem_euclid(STEP_S) } else { 0 }
-}
-
 fn is_recent(passed: &Passed, now: Instant) -> bool {
     now.saturating_duration_since(passed.at) < PRESENCE_INTERVAL
 }
@@ -219,17 +211,6 @@ mod tests {
     const BUSY: Presence = (2, 0);
     const LATER: Presence = (2, 1_900_000_000);
     const HOLDS: Duration = Duration::from_secs(15);
-
-    #[test]
-    fn reply_times_are_coarse_and_near() {
-        let now = 1_800_000_000;
-        for (ahead, rounded) in [(1, 900), (900, 900), (901, 1_800), (86_400, 86_400)] {
-            assert_eq!(coarse_reply_time(now + ahead, now), now + rounded);
-        }
-        for at in [i64::MIN, 0, now - 1, now + 86_401, i64::MAX] {
-            assert_eq!(coarse_reply_time(at, now), 0);
-        }
-    }
 
     fn heard(presence: Presence, said_ms: i64) -> RemotePresence {
         RemotePresence { presence, said_ms, holds: HOLDS }

@@ -18,13 +18,15 @@ use prost::Message;
 use tokio::time::Instant;
 
 use super::repeats::Repeats;
-use super::{Change, OFFLINE, Presence, Presences, RemotePresence, coarse_reply_time};
+use super::{Change, OFFLINE, Presence, Presences, RemotePresence};
 
 /// People of a room of whose presence a new follower is told.
 const PRESENCES_TOLD: usize = 64;
 
 /// Keeps the presence that this router knows of, and passes changes on to local followers and to the nodes.
 pub(crate) struct PresenceRelay {
+    /// Whether the presence and typing indicators of this router's clients are ignored.
+    pub(crate) is_disabled: bool,
     presences: Mutex<Presences>,
     repeats: Mutex<Repeats>,
     hubs: Arc<Hubs>,
@@ -36,6 +38,7 @@ pub(crate) struct PresenceRelay {
 impl PresenceRelay {
     /// Starts without any presence, and remembers that of at most `most` people.
     pub(crate) fn new(
+        is_disabled: bool,
         most: usize,
         hubs: Arc<Hubs>,
         sessions: Arc<Sessions>,
@@ -44,12 +47,11 @@ impl PresenceRelay {
     ) -> Self {
         let presences = Mutex::new(Presences::new(most));
         let repeats = Mutex::new(Repeats::new(Instant::now()));
-        Self { presences, repeats, hubs, sessions, upstream, clock }
+        Self { is_disabled, presences, repeats, hubs, sessions, upstream, clock }
     }
 
     /// Sets the availability of a person connected to this router.
     pub(crate) fn set(&self, person: PersonId, availability: i32, answer_at_s: i64) {
-        let answer_at_s = coarse_reply_time(answer_at_s, self.now_ms() / 1_000);
         let change = self.presences().say(person, (availability, answer_at_s), self.now_ms(), Instant::now());
         self.pass(change);
     }

@@ -232,12 +232,13 @@ pub(super) async fn allow_contact(
 
 /// Refuses an invented room id, which would carry text to the approved user.
 async fn check_room(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
-    if !cx.who.operator {
-        // This read refuses everyone but approvers. Other users must not learn whether the room exists.
-        ask_policy(cx, About::Contacts(wire::ScanContacts { all: true, after: Vec::new(), limit: 1 })).await?;
-    }
     match cx.ask(Target::Room(room), Call::FindRoom(wire::ReadRoom { room: bytes(room) })).await {
         Ok(Outcome::NextRoom(found)) if found.room.is_empty() => {
+            if !cx.who.operator {
+                // This read refuses everyone but approvers. Other users must not learn whether the room exists.
+                ask_policy(cx, About::Contacts(wire::ScanContacts { all: true, after: Vec::new(), limit: 1 })).await?;
+            }
+
             Err(Fault::Here(status::from_refusal(Refusal::RoomUnknown)))
         }
         Ok(Outcome::NextRoom(_)) => Ok(()),

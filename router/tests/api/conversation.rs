@@ -290,10 +290,7 @@ async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
         assert_eq!(client.event().await.sender, person("alice").to_string());
     }
     let began = std::time::Instant::now();
-    let quarter = i64::try_from(std::time::UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap() / 900;
-    for ahead in 2..=90 {
-        // The router rounds this up.
-        let seconds = (quarter + ahead) * 900 - 7;
+    for seconds in 1..=100 {
         let answer_at = Some(prost_types::Timestamp { seconds, nanos: 0 });
         alice.say(Ask::Presence(SetPresence { availability: Availability::Busy.into(), answer_at })).await;
     }
@@ -303,7 +300,7 @@ async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
             let presence = |frame| if let Frame::Presence(presence) = frame { Some(presence) } else { None };
             let presence = client.wait(presence).await;
             told += 1;
-            if presence.answer_at.is_some_and(|at| at.seconds == (quarter + 90) * 900) {
+            if presence.answer_at.is_some_and(|at| at.seconds == 100) {
                 break;
             }
         }

@@ -163,3 +163,33 @@ async fn nobody_hears_of_who_was_removed_or_has_left() {
     }
     denver.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn disable_presence_ignores_presence_and_typing() {
+    let stage = Stage::new().await;
+    let restricted = stage.router_with(|config| config.disable_presence = true).await;
+    stage.admitted_by(&restricted).await;
+    let mut alice = stage.client(Carrier::Json, "alice").await;
+    let room = alice.room("r").await;
+    invite(&mut alice, &room, "bob").await;
+    let head = invite(&mut alice, &room, "carol").await;
+    alice.follow(&room, head).await;
+    let mut bob = Client::connect(Carrier::Json, &restricted).await;
+    let mut carol = Client::connect(Carrier::Json, &restricted).await;
+    for (client, name) in [(&mut bob, "bob"), (&mut carol, "carol")] {
+        client.hello(&stage.token(name)).await;
+        client.follow(&room, head).await;
+    }
+    is(&mut bob, Availability::Busy).await;
+    bob.say(Ask::Typing(SetTyping { room: room.clone() })).await;
+    // The ack shows that the router has handled both frames.
+    bob.say(Ask::ReadMark(SetReadMark { request_id: request_id(), room, seq: head })).await;
+    bob.ack().await;
+    is(&mut alice, Availability::Busy).await;
+    let sender = |frame| match frame {
+        Frame::Presence(Presence { person, .. }) | Frame::Typing(Typing { person, .. }) => Some(person),
+        _ => None,
+    };
+    assert_eq!(carol.wait(sender).await, person("alice").to_string());
+    restricted.shutdown().await;
+}

@@ -42,6 +42,9 @@ pub struct RouterConfig {
     /// Whether gRPC reflection is served. It needs no token.
     #[serde(default)]
     pub grpc_reflection: bool,
+    /// Whether the presence and typing indicators of this router's clients are ignored.
+    #[serde(default)]
+    pub disable_presence: bool,
     /// Nodes to begin with, `host:port`.
     pub nodes: Vec<String>,
     /// Its identity among routers and nodes; without one the links are plaintext, on loopback only unless allowed.

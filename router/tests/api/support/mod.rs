@@ -123,6 +123,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         advertise_grpc: None,
         advertise_ws: None,
         grpc_reflection: false,
+        disable_presence: false,
         nodes: vec![node.into()],
         tls: None,
         client_tls: None,

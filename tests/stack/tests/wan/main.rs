@@ -95,6 +95,7 @@ impl World {
                 advertise_grpc: None,
                 advertise_ws: None,
                 grpc_reflection: false,
+                disable_presence: false,
                 nodes: addresses.clone(),
                 tls: None,
                 client_tls: None,
