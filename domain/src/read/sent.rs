@@ -40,6 +40,10 @@ pub fn sent<R: Rows>(
     for _ in 0..limit.clamp(1, MAX_PAGE) {
         let Some(scope) = next_scope(rows, person, after)? else { return Ok((found, None)) };
         after = Some(scope);
+        if scope == RoomId::of_profile(person) {
+            // A profile history has no recipients, and must not be redacted.
+            continue;
+        }
         // Others than rooms are people, whose own requests these are.
         if let Some(room) = super::room(rows, scope)? {
             let seqs = messages(rows, scope, person, since_us)?;
@@ -169,6 +173,16 @@ mod tests {
         assert_eq!(world.entry(ANN, 4).content.len(), 0);
         assert_eq!(all(&world).len(), 1);
         world.reload();
+    }
+
+    #[test]
+    fn a_profile_history_is_not_listed_as_sent() {
+        let (mut world, room) = (World::with_bob(Role::Member), RoomId::of_profile(BOB));
+        let name = Content { name: Some("Profile history".into()), ..Content::default() };
+        assert_eq!(world.run_at(4, BOB, Action::OpenProfile { room }, &name), Ok(1));
+        assert_eq!(world.run_at(4, BOB, Action::LogProfile { room }, &Content::text("Title: Analyst")), Ok(2));
+        assert_eq!(messages(&world.rows, room, BOB, 0), Ok(vec![2]));
+        assert_eq!(sent(&world.rows, BOB, 0, None, MAX_PAGE), Ok((vec![], None)));
     }
 
     #[test]
