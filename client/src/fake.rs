@@ -250,7 +250,7 @@ impl Fake {
                 vec![Frame::Unfollowed(Unfollowed { room: unfollow.room, status: None })]
             }
             Request::Ping(_) if self.faults.lock().unwrap().mute => Vec::new(),
-            Request::Ping(ping) => vec![Frame::Pong(Pong { nonce: ping.nonce, alone: None })],
+            Request::Ping(ping) => vec![Frame::Pong(Pong { nonce: ping.nonce, ..Pong::default() })],
             Request::Call(call) => vec![self.call(&call)],
             _ => Vec::new(),
         })

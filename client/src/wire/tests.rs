@@ -48,7 +48,7 @@ fn events_and_acks_are_read_in_place_whatever_else_they_have() {
     let ack = v1::Ack { request_id, room: room.clone(), seq: 7, time, request_id_as_sent, provisional: false };
     let view = AckView { request: u128::MAX - 1, room: &room, seq: 7, time_us: 5_000_006 };
     assert_eq!(frame(connect_response::Frame::Ack(ack)).view(), View::Ack(view));
-    let pong = connect_response::Frame::Pong(v1::Pong { nonce: 1, alone: None });
+    let pong = connect_response::Frame::Pong(v1::Pong { nonce: 1, ..v1::Pong::default() });
     assert_eq!(frame(pong.clone()).view(), View::Other);
     assert_eq!(frame(pong.clone()).decode().unwrap(), Some(pong));
 }

@@ -17,6 +17,7 @@ pub(crate) fn all(view: &MetaView) -> Directory {
         placement,
         notice,
         for_load_tests: view.for_load_tests,
+        feature_level: view.level(),
         ..Directory::default()
     }
 }
@@ -38,6 +39,7 @@ pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directo
         revision: now.revision,
         placement: moved.then(|| placement(now)),
         for_load_tests: now.for_load_tests,
+        feature_level: now.level(),
         revoked: revoked_since(before, now),
         notice: now.notice.as_ref().filter(|_| before.notice != now.notice).map(notice),
         ..Directory::default()
@@ -91,6 +93,14 @@ mod tests {
     use hansard_domain::ClusterId;
 
     use super::*;
+
+    #[test]
+    fn updates_carry_the_feature_level() {
+        let before = MetaView::default();
+        let now = MetaView { revision: 1, raised_to: 4, ..MetaView::default() };
+        assert_eq!(all(&before).feature_level, 1);
+        assert_eq!(since(Some(&before), &now).unwrap().feature_level, 4);
+    }
 
     #[test]
     fn tells_only_what_is_new() {

@@ -46,6 +46,7 @@ impl PendingDirectory {
         waiting.revision = waiting.revision.max(news.revision);
         waiting.fresh |= news.fresh;
         waiting.for_load_tests |= news.for_load_tests;
+        waiting.feature_level = waiting.feature_level.max(news.feature_level);
         if news.placement.is_some() {
             waiting.placement = news.placement;
         }

@@ -7050,6 +7050,9 @@ pub struct Directory {
     /// True if the cluster was bootstrapped for load tests. Sent with each `placement`, and valid from then on.
     #[prost(bool, tag = "51")]
     pub for_load_tests: bool,
+    /// The active feature level. Sent with each change of `meta`; 0 in other messages, and from releases up to 0.3.
+    #[prost(uint64, tag = "52")]
+    pub feature_level: u64,
 }
 impl ::prost::Name for Directory {
     const NAME: &'static str = "Directory";

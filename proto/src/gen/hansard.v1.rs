@@ -568,6 +568,9 @@ pub struct Welcome {
     /// True if some rooms have a home office, and can therefore be unreachable while others work. See ReadAsOf.
     #[prost(bool, tag = "9")]
     pub has_homes: bool,
+    /// The cluster's active feature level. 0 if it is unknown, because the router or the nodes run release 0.3 or older.
+    #[prost(uint32, tag = "21")]
+    pub feature_level: u32,
     /// Set only while the router's office is isolated.
     #[prost(message, optional, tag = "20")]
     pub alone: ::core::option::Option<OfficeAlone>,
@@ -974,6 +977,9 @@ pub struct Pong {
     /// Set only while the router's office is isolated.
     #[prost(message, optional, tag = "2")]
     pub alone: ::core::option::Option<OfficeAlone>,
+    /// The cluster's active feature level, as in Welcome. It can rise during a session.
+    #[prost(uint32, tag = "3")]
+    pub feature_level: u32,
 }
 impl ::prost::Name for Pong {
     const NAME: &'static str = "Pong";

@@ -119,7 +119,10 @@ impl Performer {
         for effect in effects.drain(..) {
             match effect {
                 Effect::Send(mut frame) => {
-                    if let Frame::Welcome(Welcome { alone, .. }) | Frame::Pong(Pong { alone, .. }) = &mut *frame {
+                    if let Frame::Welcome(Welcome { alone, feature_level, .. })
+                    | Frame::Pong(Pong { alone, feature_level, .. }) = &mut *frame
+                    {
+                        *feature_level = u32::try_from(self.connection.edge.directory.feature_level()).unwrap_or(0);
                         *alone = self.connection.edge.office_alone();
                     }
                     out.push(self.connection.codec.encode_bounded(*frame));

@@ -79,6 +79,7 @@ export class Session {
   private me = '';
   private routers: string[] = [];
   private office: News['office'];
+  private level = 0;
   private begun = false;
   private listed = false;
   private own: SetPresenceJson = { availability: 'AVAILABILITY_AVAILABLE' };
@@ -89,7 +90,10 @@ export class Session {
 
   constructor(home: string) {
     this.link = new Link(home, 'hansard-web/1', fresh => this.tokens.get(fresh), {
-      up: welcome => void this.up(welcome),
+      up: welcome => {
+        this.learnLevel(welcome);
+        void this.up(welcome);
+      },
       frame: frame => this.hear(frame),
       down: () => this.down(),
       signedOut: fault => this.signedOut(fault),
@@ -218,6 +222,7 @@ export class Session {
       me: this.me,
       routers: this.routers,
       office: this.office,
+      level: this.level,
       rooms: this.rooms.list(),
       listed: this.listed,
       ...LISTS,
@@ -347,7 +352,13 @@ export class Session {
     this.tell({ link: state, fault: this.fault, me: this.me });
   }
 
+  private learnLevel({ featureLevel = 0 }: { featureLevel?: number }): void {
+    if (featureLevel !== this.level) this.tell({ level: featureLevel });
+    this.level = featureLevel;
+  }
+
   private hear(frame: ConnectResponseJson): void {
+    if (frame.pong) this.learnLevel(frame.pong);
     if (frame.reply) {
       this.calls.answer(frame.reply);
     } else if (frame.pong && this.office) {

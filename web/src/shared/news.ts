@@ -131,6 +131,8 @@ export interface News {
   /** Addresses at which other routers of the company serve this page. */
   routers?: string[];
   office?: Office | undefined;
+  /** The cluster's feature level; 0 if the router does not report it. */
+  level?: number;
   rooms?: Room[];
   /** All rooms are known, and not some only. */
   listed?: boolean;

@@ -129,6 +129,11 @@ impl Directory {
         self.read().for_load_tests
     }
 
+    /// The active feature level, or 0 if no node has reported it. Nodes up to release 0.3 do not.
+    pub fn feature_level(&self) -> u64 {
+        self.read().feature_level
+    }
+
     /// How many shards there are, without meta.
     pub fn shards(&self) -> usize {
         self.read().shards()

@@ -96,6 +96,8 @@ pub struct State {
     cluster: Option<(ClusterId, Vec<ClusterId>)>,
     /// A node has said that the cluster was founded for load tests, which never changes.
     pub(super) for_load_tests: bool,
+    /// The highest feature level that a node has reported.
+    pub(super) feature_level: u64,
     pub(super) revision: u64,
     placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
@@ -184,6 +186,7 @@ impl State {
             self.ws_routers.update(RouterList::new(message.ws_routers, linked, |it| &it.client_ws_address), has_homes);
         }
         self.for_load_tests |= message.for_load_tests;
+        self.feature_level = self.feature_level.max(message.feature_level);
         self.revision = self.revision.max(message.revision);
         changes
     }

@@ -60,7 +60,7 @@ impl Open {
             },
             RequestFrame::Presence(presence) => set_presence(&presence, out),
             RequestFrame::Ping(ping) => {
-                out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce, alone: None }))))
+                out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce, ..Pong::default() }))))
             }
             RequestFrame::Call(call) => self.call(call, out),
             RequestFrame::Hello(_) => unreachable!("the session handles hello frames"),

@@ -191,6 +191,7 @@ impl Session {
             ping_interval: Some(convert::duration(PING_INTERVAL)),
             expires: Some(convert::timestamp_s(principal.expires_s)),
             alone: None,
+            feature_level: 0,
             for_load_tests,
             has_homes,
         };
