@@ -3,12 +3,11 @@ import { effect, signal } from '@preact/signals';
 import type { ActJson, ListActsResponseJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ContactAskJson, ListContactsResponseJson } from '../gen/hansard/v1/policy_pb.ts';
 import { Refused } from '../session/fault.ts';
+import { SELDOM_MS, whileActive } from './activity.ts';
 import { hasAccounts, isOfficer } from './server.ts';
 import { call, callOnce } from './session.ts';
 
 const EVERY_MS = 60_000;
-/** What operators look at by their role is an entry of the record each time, so pages look seldom by themselves. */
-export const SELDOM_MS = 900_000;
 
 export const acts = signal<ActJson[]>([]);
 
@@ -40,15 +39,9 @@ export async function readContactAsks(): Promise<void> {
 /** How much waits for operators and records officers, who have a page of it. */
 export const waiting = signal(0);
 
-/** Calls something now, and again after each such time while somebody sees the page. */
-export function every(time: number, read: () => void): () => void {
-  read();
-  const again = setInterval(() => document.hidden || read(), time);
-  return () => clearInterval(again);
-}
-
-effect(() => (hasAccounts.value ? every(EVERY_MS, readActs) : undefined));
-effect(() => (hasAccounts.value && !isOfficer.value ? every(EVERY_MS, readContactAsks) : undefined));
+// These are not pushed, because even the timing of a confidential request must not reach other users.
+effect(() => (hasAccounts.value ? whileActive(isOfficer.value ? EVERY_MS : SELDOM_MS, readActs) : undefined));
+effect(() => (hasAccounts.value && !isOfficer.value ? whileActive(EVERY_MS, readContactAsks) : undefined));
 effect(() => {
   // Of a release before, it may be gone by now: the page says so where it is needed.
   if (isOfficer.value) import('./operate/waiting.ts').catch(() => undefined);

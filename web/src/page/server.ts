@@ -1,11 +1,11 @@
 // What the cluster can do, and whether the reader may operate it.
-import { effect, signal } from '@preact/signals';
+import { computed, effect, signal } from '@preact/signals';
 import type { GetAccountResponseJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ListScopesResponseJson } from '../gen/hansard/v1/audit_pb.ts';
 import type { ExplainPolicyResponseJson } from '../gen/hansard/v1/policy_pb.ts';
 import { isPassing, Refused } from '../session/fault.ts';
 import { learnTime } from '../shared/clock.ts';
-import { call, callOnce, learnPeople, link, me } from './session.ts';
+import { call, callOnce, learnPeople, level, link, me } from './session.ts';
 
 export const isOperator = signal(false);
 /** Threads, mentions and pins: a cluster that is not wholly upgraded refuses them. */
@@ -25,26 +25,29 @@ export const hasContacts = signal(false);
 /** Profiles, absences and credentials, likewise. */
 export const hasAccounts = signal(false);
 export const account = signal<GetAccountResponseJson>({});
+const isLevel1 = computed(() => level.value === 1);
+
+effect(() => {
+  if (link.value !== 'up') return;
+  for (const [feature, since, probe] of [
+    [canTalk, 2, 'ListMentions'],
+    [hasLevel3, 3, 'ListInbox'],
+  ] as const) {
+    if (level.value) feature.value = level.value >= since;
+    // Routers and nodes up to release 0.3 do not report the level.
+    else if (!feature.peek())
+      call(`MessageService/${probe}`, { pageSize: 1 }).then(
+        () => (feature.value = true),
+        () => undefined,
+      );
+  }
+});
 
 effect(() => {
   if (!me.value || link.value !== 'up') return;
+  // Accounts need level 2, so this runs again when the cluster reaches it.
+  isLevel1.value;
   void readAccount();
-  call('MessageService/ListMentions', { pageSize: 1 }).then(
-    () => {
-      canTalk.value = true;
-    },
-    () => {
-      canTalk.value = false;
-    },
-  );
-  call('MessageService/ListInbox', { pageSize: 1 }).then(
-    () => {
-      hasLevel3.value = true;
-    },
-    () => {
-      hasLevel3.value = false;
-    },
-  );
   fetch('/v1/files', { method: 'OPTIONS' }).then(
     answer => {
       learnTime(answer);
@@ -52,6 +55,7 @@ effect(() => {
     },
     () => undefined,
   );
+  if (canSearch.peek()) return;
   // Nothing is as old as that.
   callOnce('SearchService/SearchMessages', { pageSize: 1, before: '1970-01-02T00:00:00Z' }).then(
     () => {

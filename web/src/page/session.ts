@@ -19,6 +19,7 @@ import type {
 } from '../shared/news.ts';
 import type { ProvisionalMark } from '../shared/provisional.ts';
 import { keepPeople, keepUnsent, readPeople as readKeptPeople } from '../shared/store.ts';
+import { SELDOM_MS, whileActive } from './activity.ts';
 import { route } from './route.ts';
 import { sessionWorker } from './trusted.ts';
 
@@ -27,6 +28,8 @@ const TYPING_MS = 6000;
 export const link = signal<LinkState>('connecting');
 export const signInFault = signal<Fault | undefined>(undefined);
 export const me = signal('');
+/** The cluster's feature level; 0 if the router does not report it. */
+export const level = signal(0);
 export const office = signal<News['office']>(undefined);
 const kept = signal<Unsent[]>([]);
 /** On its way into the browser's store. */
@@ -217,6 +220,7 @@ function hearNews(news: News): void {
       roomsKnown.value = news.listed ?? false;
       roomList.value++;
     }
+    level.value = news.level ?? level.peek();
     if (news.routers) routers = news.routers;
     if ('office' in news) office.value = news.office;
     if (news.listed) roomsKnown.value = true;
@@ -234,8 +238,11 @@ function hearNews(news: News): void {
     if (news.taken) written.value = written.value.filter(({ id }) => !news.taken?.includes(id));
     for (const [person, presence] of news.presence ?? []) {
       presenceOf(person).value = presence;
-      // What they said with it is kept with the person.
-      rereadPerson(person);
+      // An out-of-office note is part of the profile. Merely connecting or disconnecting does not change it.
+      const before = people.get(person)?.peek()?.absence?.availability;
+      if (/BUSY|AWAY/.test(presence.availability + before) && presence.availability !== 'AVAILABILITY_OFFLINE')
+        rereadPerson(person);
+      else if (people.get(person)?.peek()) staleProfiles.add(person);
     }
     for (const { room, person } of news.typing ?? []) heardTyping(room, person);
     for (const id of news.reset ?? []) for (const watcher of watchers.get(id) ?? []) watcher.reset();
@@ -441,9 +448,13 @@ export async function meet(ids: readonly string[]): Promise<void> {
 
 /** Reads a person again whose presence or profile may have changed. */
 export function rereadPerson(id: string): void {
-  if (people.get(id)?.peek()) asked.push(id);
-  if (asked.length === 1) setTimeout(readPeople, 5);
+  staleProfiles.delete(id);
+  if (people.get(id)?.peek() && asked.push(id) === 1) setTimeout(readPeople, 5);
 }
+
+/** Users who have connected or disconnected since their profile was loaded. */
+const staleProfiles = new Set<string>();
+whileActive(SELDOM_MS, () => staleProfiles.forEach(rereadPerson));
 
 /** Names as they were last time, where there is no network. */
 setTimeout(async () => {

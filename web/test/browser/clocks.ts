@@ -29,6 +29,33 @@ export function clocks(world: () => { cluster: Cluster; people: People }): void 
     await cleo.context().close();
   });
 
+  test('an operator’s page does not probe the feature level, and does not poll while idle', async () => {
+    const recordCalls = (): void => {
+      const post = MessagePort.prototype.postMessage;
+      MessagePort.prototype.postMessage = function (message) {
+        if (message?.method) sessionStorage.calls = `${sessionStorage.calls ?? ''} ${message.method}`;
+        post.call(this, message);
+      };
+    };
+    const olga = await world().people.sit('olga', {
+      path: '/drafts',
+      prepare: page => Promise.all([page.clock.install(), page.addInitScript(recordCalls)]),
+    });
+    const takeCalls = (): Promise<string> =>
+      olga.evaluate(() => {
+        const { calls } = sessionStorage;
+        sessionStorage.calls = '';
+        return calls;
+      });
+    await olga.waitForFunction(() => sessionStorage.calls?.includes('GetBacklog'));
+    assert.doesNotMatch(await takeCalls(), /ListMentions|ListInbox/);
+    await olga.clock.fastForward(HOUR_MS);
+    assert.doesNotMatch(await takeCalls(), /ListActs|ListContacts|(Cluster|Operator|Audit|Search)Service/);
+    await olga.keyboard.press('Shift');
+    assert.match(await takeCalls(), /ListActs.*GetBacklog|GetBacklog.*ListActs/);
+    await olga.context().close();
+  });
+
   test('a time zone stays chosen, whatever browsers call it', async () => {
     const { cluster, people } = world();
     for (const timeZone of ['Asia/Kolkata', 'UTC']) {

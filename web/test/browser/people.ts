@@ -80,7 +80,7 @@ export async function hears(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
 }
 
-/** Waits until a freshly loaded page has probed the cluster's feature level. These links appear with levels 2 and 3. */
+/** Waits until a freshly loaded page knows the cluster's feature level. These links appear with levels 2 and 3. */
 export async function featuresEnabled(page: Page): Promise<void> {
   for (const link of ['/mentions', '/threads'])
     await page.locator(`.room-link[href="${link}"]`).waitFor({ state: 'attached' });

@@ -2,6 +2,7 @@
 import './pictures.css';
 import { type Signal, signal } from '@preact/signals';
 import type { GetPicturesResponseJson } from '../../gen/hansard/v1/person_pb.ts';
+import { lastInput } from '../activity.ts';
 import { call } from '../session.ts';
 
 /** The server gives no more in one answer. */
@@ -26,7 +27,8 @@ const waiting: Record<Picture['kind'], Picture[]> = { people: [], emoji: [] };
 /** Empty until the picture is there, and if there is none. Who knows its digest gets a changed one at once. */
 export function pictureOf(kind: Picture['kind'], of: string, digest = ''): string {
   const picture = pictures.get(kind + of) ?? { kind, of, digest, asked: 0, address: signal('') };
-  const isOld = Date.now() - picture.asked > (picture.address.peek() ? FRESH_MS : MISSING_MS);
+  // Pictures do not expire while the user is idle.
+  const isOld = lastInput.peek() - picture.asked > (picture.address.peek() ? FRESH_MS : MISSING_MS);
   if (isOld || (digest && digest !== picture.digest)) {
     if (!picture.asked && pictures.size >= MOST_KEPT) {
       // What was asked for just now stays, or a page with more pictures than are kept would fetch them for ever.

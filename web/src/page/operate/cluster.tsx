@@ -20,13 +20,17 @@ const EVERY_MS = 3000;
 export function Cluster(): VNode {
   const [status, setStatus] = useState<GetClusterStatusResponseJson>();
   useEffect(() => {
-    let next: ReturnType<typeof setTimeout>;
-    const look = async (): Promise<void> => {
-      setStatus(await call<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}));
-      next = setTimeout(() => void look(), EVERY_MS);
+    let isLoading = false;
+    const load = async (): Promise<void> => {
+      if (isLoading) return;
+      isLoading = true;
+      await call<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}).then(setStatus, stop);
+      isLoading = false;
     };
-    void look().catch(() => undefined);
-    return () => clearTimeout(next);
+    const timer = setInterval(() => document.hidden || load(), EVERY_MS);
+    const stop = (): void => clearInterval(timer);
+    void load();
+    return stop;
   }, []);
   if (!status) return <Page title={t('cluster')}>{<Loading />}</Page>;
   const nodes = nodesOf(status);

@@ -29,6 +29,7 @@ const MOST = 200;
 
 export function People(): VNode {
   useEffect(readRoles, []);
+  useEffect(readActs, []);
   return (
     <Page title={t('people')}>
       <Acts />

@@ -1,4 +1,4 @@
-// What waits for operators and records officers, and what does not run: read now and then wherever they are, so that the sidebar can say so.
+// Pending work and health problems for operators and records officers. The sidebar shows their count on every page.
 import { computed, effect, signal } from '@preact/signals';
 import type { ListQuarantineResponseJson, QuarantinedFileJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { GetBacklogResponseJson, GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
@@ -8,7 +8,9 @@ import { dayAndTimeOf } from '../../model/time.ts';
 import { statesOf } from '../../model/workers.ts';
 import { isPassing, Refused } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { acts, contactAsks, every, readContactAsks, SELDOM_MS, waiting } from '../acts.ts';
+import { SELDOM_MS, whileActive } from '../activity.ts';
+import { acts, contactAsks, readActs, readContactAsks, waiting } from '../acts.ts';
+import { route } from '../route.ts';
 import { isOfficer, isOperator } from '../server.ts';
 import { call, callOnce, me } from '../session.ts';
 import { type Worry, worriesOf } from './worries.ts';
@@ -128,13 +130,21 @@ function keep(look: Looked): void {
   }
 }
 
-every(EVERY_MS, () => {
+function refresh(): void {
   // Others come here with the page for contacts.
   if (!isOfficer.peek()) return;
   readHealth();
   looked.value = lastLook();
   if (Date.now() - looked.peek().at > SELDOM_MS) void lookAround();
-});
+}
+
+whileActive(EVERY_MS, refresh);
+// Only a visible dashboard refreshes without input.
+setInterval(() => {
+  if (document.hidden || !isOfficer.peek() || !['waits', 'cluster'].includes(route()[0] ?? '')) return;
+  readActs();
+  refresh();
+}, EVERY_MS);
 effect(() => {
   const found = contactAsks.value.length + stopped.value.length + closedFiles.value.length;
   if (hasLooked.value && found !== looked.peek().waits) keep({ ...looked.peek(), waits: found });

@@ -4,6 +4,7 @@ import type { SearchHitJson, SearchMessagesResponseJson } from '../../gen/hansar
 import { addressOf, isBlank, type Query, requestOf, widened } from '../../model/search.ts';
 import { isPassing, Refused } from '../../session/fault.ts';
 import { messageOf } from '../room/open-room.ts';
+import { route } from '../route.ts';
 import { callOnce, erased, isErased } from '../session.ts';
 
 const PAGE = 30;
@@ -91,7 +92,11 @@ async function read(query: Query, now: Found, from = ''): Promise<void> {
     if (!isWanted()) return;
     if (error instanceof Refused && isPassing(error.fault)) {
       found.value = { ...now, state: 'silent' };
-      again = setTimeout(() => isWanted() && void read(query, found.peek(), from), error.fault.after ?? AGAIN_MS);
+      again = setTimeout(() => {
+        // Retries end when the user leaves the search page. Returning to it starts a new search.
+        if (route()[0] !== 'search') found.value = NOTHING;
+        else if (isWanted()) void read(query, found.peek(), from);
+      }, error.fault.after ?? AGAIN_MS);
     } else {
       found.value = { ...now, state: { refused: messageOf(error) }, hits: [], next: '' };
     }

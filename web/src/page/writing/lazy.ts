@@ -9,8 +9,7 @@ const load = () => import('./writing.ts');
 export const writingExtras = signal<Awaited<ReturnType<typeof load>> | undefined>(undefined);
 
 export const unacknowledgedCount = signal(0);
-/** Scheduled messages, and those of them that were refused when their time came. */
-export const scheduledCount = signal(0);
+/** The number of scheduled messages that were refused when they were due. */
 export const refusedCount = signal(0);
 
 export const DraftsPage = lazy(async () => (await load()).DraftsPage);

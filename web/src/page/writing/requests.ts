@@ -7,7 +7,7 @@ import { type Requests, withEvent } from '../../model/acknowledgements.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { hasLevel3 } from '../server.ts';
-import { me, rooms, unacknowledgedChanges } from '../session.ts';
+import { me, rooms, roomsKnown, unacknowledgedChanges } from '../session.ts';
 import { unacknowledgedCount } from './lazy.ts';
 import { followRoom, inTurn, type Listed, readList } from './reading.ts';
 
@@ -63,7 +63,8 @@ const roomCount = computed(() => rooms.value.length);
 
 effect(() => {
   for (const cause of [me, hasLevel3, unacknowledgedChanges, roomCount]) cause.value;
-  void readUnacknowledged();
+  // Loading before the room list arrives would load twice.
+  if (roomsKnown.value || !me.value) void readUnacknowledged();
 });
 
 effect(() => {

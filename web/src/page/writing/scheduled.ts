@@ -13,7 +13,7 @@ import { hasLevel3 } from '../server.ts';
 import { erased, isErased, me, request, scheduledChanges, send, unsent } from '../session.ts';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { refusedCount, scheduledCount } from './lazy.ts';
+import { refusedCount } from './lazy.ts';
 import { placeOf } from './places.ts';
 import { inTurn, type Listed, readList } from './reading.ts';
 
@@ -29,7 +29,6 @@ export const readScheduled = inTurn(async () => {
   const { items = [] } = listed;
   items.sort((a, b) => Date.parse(a.sendAt ?? '') - Date.parse(b.sendAt ?? ''));
   scheduled.value = listed;
-  scheduledCount.value = items.length;
   refusedCount.value = items.filter(isRefused).length;
 });
 
