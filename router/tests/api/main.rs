@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod conversation;
+mod feature_level;
 mod http;
 mod pages;
 mod presence;
