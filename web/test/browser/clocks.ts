@@ -37,23 +37,23 @@ export function clocks(world: () => { cluster: Cluster; people: People }): void 
         post.call(this, message);
       };
     };
-    const olga = await world().people.sit('olga', {
+    const alice = await world().people.sit('alice', {
       path: '/drafts',
       prepare: page => Promise.all([page.clock.install(), page.addInitScript(recordCalls)]),
     });
     const takeCalls = (): Promise<string> =>
-      olga.evaluate(() => {
+      alice.evaluate(() => {
         const { calls } = sessionStorage;
         sessionStorage.calls = '';
         return calls;
       });
-    await olga.waitForFunction(() => sessionStorage.calls?.includes('GetBacklog'));
+    await alice.waitForFunction(() => sessionStorage.calls?.includes('GetBacklog'));
     assert.doesNotMatch(await takeCalls(), /ListMentions|ListInbox/);
-    await olga.clock.fastForward(HOUR_MS);
+    await alice.clock.fastForward(HOUR_MS);
     assert.doesNotMatch(await takeCalls(), /ListActs|ListContacts|(Cluster|Operator|Audit|Search)Service/);
-    await olga.keyboard.press('Shift');
+    await alice.keyboard.press('Shift');
     assert.match(await takeCalls(), /ListActs.*GetBacklog|GetBacklog.*ListActs/);
-    await olga.context().close();
+    await alice.context().close();
   });
 
   test('a time zone stays chosen, whatever browsers call it', async () => {
