@@ -123,6 +123,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::ContactEnd
         | Table::Reminder
         | Table::Timer
+        | Table::TimeIndex
         | Table::ScheduleToken
         | Table::EverRevoked
         | Table::ContentKey => bytes.to_vec(),

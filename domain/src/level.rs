@@ -135,6 +135,9 @@ pub const ENCRYPTED_BACKUPS: u64 = 4;
 /// The first level at which revoking a token stops the messages that were scheduled with it.
 pub const SCHEDULE_TOKENS: u64 = 4;
 
+/// The first level with an index of users' lists by time.
+pub const TIME_INDEX: u64 = 4;
+
 /// The newest level that this program can serve.
 pub const NEWEST: u64 = LEVELS.len() as u64;
 

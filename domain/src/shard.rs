@@ -10,6 +10,7 @@ use crate::level::FIRST;
 use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS};
 use crate::lookup::head::load_head;
 use crate::meta::book;
+use crate::model::time_index;
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
@@ -55,6 +56,7 @@ impl Shard {
         let (head, tail) = load_head(id, rows)?;
         let mut warm = WarmState::new(head, tail, rooms, members);
         warm.book = book::version_of_shard(rows)?;
+        warm.has_time_index = rows.get(Table::TimeIndex, time_index::PROGRESS)?.is_some();
         Ok(Self { id, warm, torn: false })
     }
 
@@ -171,7 +173,10 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         return Ok(outcome);
     }
     // A barrier or the first command after it raises the level. It never falls, whatever level the proposer knew.
-    stage.warm.head.level = stage.warm.head.level.max(command.level);
+    if command.level > stage.warm.head.level {
+        stage.warm.head.level = command.level;
+        commands::time_index::start_if_empty(stage);
+    }
     if command.book > stage.warm.book {
         stage.take_book(command.book);
     }

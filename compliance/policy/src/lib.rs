@@ -95,6 +95,7 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::OfficeBack { .. }
             | Action::NoteLease { .. }
             | Action::ForgetMarks {}
+            | Action::BuildTimeIndex {}
             | Action::EraseUnsaid { .. }
             | Action::EraseEntry { .. }
             | Action::JudgeFile { .. }

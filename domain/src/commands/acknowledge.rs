@@ -1,7 +1,8 @@
 //! "Read and confirmed": a message asks its readers for a yes, and those who have not given it are reminded.
 
 use super::save::SavedList;
-use super::{Allowed, Done, Draft, add_entry, set_timer};
+use super::{Allowed, Done, Draft, add_entry, set_timer, time_index};
+use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
@@ -26,6 +27,7 @@ pub(super) fn ask(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, se
     let first = AckRequest { asked_us: stage.warm.head.last_us, ..AckRequest::default() };
     let asked =
         AckRequest { asked_seq: stage.room_mut(room).head, due_us, ..request(stage, room, seq)?.unwrap_or(first) };
+    time_index::set(stage, Table::AckRequest, PersonId::SYSTEM, (asked.asked_us, room.id()), true);
     store(stage, room, seq, asked, (due_us - DAY_US).max(now_us.midpoint(due_us)));
     Ok(done)
 }

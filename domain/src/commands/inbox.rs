@@ -2,7 +2,7 @@
 
 use super::mention::is_inside;
 use super::reply::root_of;
-use super::{Allowed, Done};
+use super::{Allowed, Done, time_index};
 use crate::base::ids::PersonId;
 use crate::dedup::Fingerprint;
 use crate::level::INBOX;
@@ -93,10 +93,13 @@ fn list(
     let key = keys::person_room(person, room.id());
     let mut all: Vec<FollowedThread> =
         Row::stored(Table::Followed, stage.get(Table::Followed, &key)?).unwrap_or_default();
+    let times = |all: &[FollowedThread]| all.iter().map(|thread| thread.time_us).collect();
+    let before = times(&all);
     all.retain(|thread| thread.root != root);
     let earliest_us = all.last().map_or(0, |newest| newest.time_us + 1);
     all.extend(time_us.map(|time_us| FollowedThread { root, time_us: time_us.max(earliest_us) }));
     all.drain(..all.len().saturating_sub(MAX_FOLLOWED_THREADS));
+    time_index::update(stage, (Table::Followed, person, room.id()), before, times(&all));
     stage.put(Table::Followed, &key, (!all.is_empty()).then(|| all.encode()));
     Ok(())
 }
@@ -141,6 +144,8 @@ fn change(
     work(&mut all);
     all.drain(..all.len().saturating_sub(MAX_MENTIONS_KEPT));
     if all != before {
+        let times = |all: &[InboxReply]| all.iter().map(|reply| reply.time_us).collect();
+        time_index::update(stage, (Table::Replied, person, room.id()), times(&before), times(&all));
         stage.put(Table::Replied, &key, (!all.is_empty()).then(|| all.encode()));
     }
     Ok(())

@@ -1,7 +1,7 @@
 //! Maintains the index of mentions. Each mentioned person has a row for the room, and the message has a row that lists
 //! them, so that an edit or a redaction can take mentions back.
 
-use super::{Allowed, Done};
+use super::{Allowed, Done, time_index};
 use crate::base::ids::PersonId;
 use crate::limits::MAX_MENTIONS_KEPT;
 use crate::model::member::Member;
@@ -108,7 +108,10 @@ fn list(
     let key = keys::person_room(person, room.id());
     let row = stage.get(Table::Mentioned, &key)?;
     let mut all = row.map(|row| expect_intact(mentions::decode(&row), Table::Mentioned)).unwrap_or_default();
+    let times = |all: &[Mention]| all.iter().map(|mention| mention.time_us).collect();
+    let before = times(&all);
     work(&mut all);
+    time_index::update(stage, (Table::Mentioned, person, room.id()), before, times(&all));
     stage.put(Table::Mentioned, &key, (!all.is_empty()).then(|| mentions::encode(&all)));
     Ok(())
 }

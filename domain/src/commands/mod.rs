@@ -58,6 +58,7 @@ mod room_settings;
 mod save;
 mod schedule;
 mod send;
+pub(crate) mod time_index;
 mod topic;
 
 /// A command that the rules allow.
@@ -204,6 +205,7 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::EndCursor { of } => cursor::end(stage, allowed, of),
         Action::Restore {} => Ok(restore::apply(stage, allowed)),
         Action::ForgetMarks {} => forget_marks::apply(stage, allowed),
+        Action::BuildTimeIndex {} => time_index::build(stage, allowed),
         Action::FollowHolds { revision } => erase::follow(stage, allowed, revision),
         Action::OfficeAlone { since_us, revision } => lease::alone(stage, allowed, since_us, revision),
         Action::OfficeBack { revision } => lease::back(stage, allowed, revision),
@@ -302,6 +304,9 @@ fn header(stage: &Stage<'_>, command: &Command, kind: Kind, fill: impl FnOnce(&m
 /// Lists or unlists a room among a person's rooms.
 fn list(stage: &mut Stage<'_>, member: MemberAt, room: RoomAt, listed: bool) {
     stage.put(Table::PersonRoom, &keys::person_room(member.person(), room.id()), listed.then(|| vec![1]));
+    if !listed || time_index::is_always_notified(stage, member, room) {
+        time_index::update_membership(stage, member, room, listed);
+    }
 }
 
 /// Sets or clears a timer.

@@ -1,6 +1,6 @@
 //! Sets a member's notification preference for a room. It is replicated, but makes no entry in the record.
 
-use super::{Allowed, Done};
+use super::{Allowed, Done, time_index};
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
 use crate::level::LIGHT_MARKS;
@@ -21,6 +21,7 @@ pub(super) fn apply(
     let request = allowed.command.request;
     if allowed.command.level < LIGHT_MARKS {
         stage.member_mut(actor).set_notify(notify, None);
+        time_index::update_membership(stage, actor, room, true);
         return Done::New(outcome(false), Fingerprint::Nothing);
     }
     let member = stage.member(actor).expect("authorisation found the member");
@@ -29,6 +30,7 @@ pub(super) fn apply(
         Some(_) => Done::Already(outcome(true)),
         None => {
             stage.member_mut(actor).set_notify(notify, Some(request));
+            time_index::update_membership(stage, actor, room, true);
             Done::Already(outcome(false))
         }
     }

@@ -1,7 +1,7 @@
 //! Keeps a message for later, or takes it off that list. Both are replicated, but make no entry in the record: nobody
 //! else learns what a person has saved.
 
-use super::{Allowed, Done};
+use super::{Allowed, Done, time_index};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
@@ -93,6 +93,8 @@ impl SavedList {
         if let Some(after) = after.filter(|after| after.send_us > 0) {
             stage.put(Table::Reminder, &key(&after), Some(after.remind_us.to_be_bytes().to_vec()));
         }
+        let times = |bookmark: Option<Bookmark>| bookmark.iter().map(|bookmark| bookmark.saved_us).collect();
+        time_index::update(stage, (Table::Saved, self.person, self.room), times(self.get(seq)), times(after));
         self.bookmarks.retain(|bookmark| bookmark.seq != seq);
         self.bookmarks.extend(after);
         self.bookmarks.sort_by_key(|bookmark| bookmark.saved_us);

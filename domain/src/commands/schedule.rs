@@ -1,7 +1,7 @@
 //! Schedules a message, takes it back, and notes what has come of it. The leader sends it as any other message, by a
 //! request id that follows from its entry. The first answer to that id decides between sending and cancelling.
 
-use super::{Allowed, Done, Draft, add_entry, set_timer};
+use super::{Allowed, Done, Draft, add_entry, set_timer, time_index};
 use crate::base::ids::{PersonId, RequestId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -137,6 +137,8 @@ impl ScheduleList {
             let waits = after.is_some_and(|after| after.refusal == 0);
             set_timer(stage, Timer { due_us, task: Task::Send, room, seq }, waits);
         }
+        let times = |schedule: Option<Schedule>| schedule.iter().map(|schedule| schedule.written_us).collect();
+        time_index::update(stage, (Table::Scheduled, self.author, room), times(self.get(seq)), times(after));
         self.all.retain(|schedule| schedule.seq != seq);
         self.all.extend(after);
         let row = (!self.all.is_empty()).then(|| self.all.encode());

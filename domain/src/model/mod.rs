@@ -16,4 +16,5 @@ pub(crate) mod row;
 pub(crate) mod schedule;
 pub(crate) mod sight;
 pub(crate) mod thread;
+pub(crate) mod time_index;
 pub(crate) mod timer;

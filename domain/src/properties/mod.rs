@@ -6,6 +6,7 @@ mod cuts;
 mod determinism;
 pub(crate) mod golden;
 mod homes;
+mod list_costs;
 mod messaging;
 mod replay;
 mod requests;

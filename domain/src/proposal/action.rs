@@ -5,8 +5,8 @@ mod numbers;
 mod takes;
 
 use self::numbers::{
-    CLAIM_REMINDER, FOLLOW_THREAD, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE, REMIND, REMIND_NOW,
-    REUSE_ROOM, SAVE, UNSAVE,
+    BUILD_TIME_INDEX, CLAIM_REMINDER, FOLLOW_THREAD, MARK_MENTION_READ, MARK_REPLIES_READ, MARK_UNREAD, NOTE_LEASE,
+    REMIND, REMIND_NOW, REUSE_ROOM, SAVE, UNSAVE,
 };
 pub use self::numbers::{FORGET_MARKS, MARK_READ, SET_NOTIFY};
 use self::takes::{
@@ -300,6 +300,9 @@ actions! {
     /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part
     /// at a time.
     ForgetMarks {} makes nothing as FORGET_MARKS, takes NOTHING, since 3;
+
+    /// Adds a part of the existing data to the time index.
+    BuildTimeIndex {} makes nothing as BUILD_TIME_INDEX, takes NOTHING, since 4;
 
     /// Takes a request id in the person's own scope.
     Claim {

@@ -96,7 +96,13 @@ pub fn unacknowledged<R: Rows>(
         }
         Ok(open)
     };
-    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, |_, view| {
+    let sources = newest_first::Sources {
+        rooms: Table::PersonRoom,
+        personal: &[],
+        room_wide: &[Table::AckRequest],
+        exact_times: true,
+    };
+    newest_first::page(rows, (sources, person), (before, limit), of_room, |_, view| {
         let bytes = view.entry.content.len();
         Ok(Some((view, bytes)))
     })

@@ -54,7 +54,8 @@ pub fn followed_threads<R: Rows>(
         let thread = ThreadView { seq, unread: unread(rows, person, room, &member, seq)?, ..thread };
         Ok(Some((FollowedView { room, thread, root, last, time_us }, bytes)))
     };
-    newest_first::page(rows, (Table::Followed, person), (before, limit), of_room, load)
+    let sources = newest_first::Sources::single(&[Table::Followed]);
+    newest_first::page(rows, (sources, person), (before, limit), of_room, load)
 }
 
 /// A reply that mentions the person also stands in the room, so it is read with the room, too.

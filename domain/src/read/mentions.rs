@@ -66,7 +66,13 @@ pub fn inbox<R: Rows>(
             (MentionView { room, entry, told_us, unread, is_reply }, bytes)
         }))
     };
-    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, load)
+    let sources = newest_first::Sources {
+        rooms: Table::PersonRoom,
+        personal: if with_replies { &[Table::Mentioned, Table::Replied] } else { &[Table::Mentioned] },
+        room_wide: &[Table::Mentioned],
+        exact_times: true,
+    };
+    newest_first::page(rows, (sources, person), (before, limit), of_room, load)
 }
 
 /// The messages of those mentions that came after the read mark, and that the person has not read one by one.

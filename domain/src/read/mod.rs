@@ -67,6 +67,7 @@ pub use waiting::{Waiting, WaitingRoom, waiting};
 pub use crate::lookup::leaf::{self, Leaf, leaf};
 pub use crate::lookup::listing::Listing;
 pub use crate::lookup::record::{self, RecordEntry, cursors, record, record_root, record_size};
+pub use crate::model::time_index::is_time_index_complete;
 
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RoomId};

@@ -39,7 +39,14 @@ pub fn notifications<R: Rows>(
         let found = newest(rows, (id, &room), (person, &member), (1, room.head))?;
         Ok(found.map(|(seq, time_us)| (time_us, (seq, member))).into_iter().collect())
     };
-    newest_first::page(rows, (Table::PersonRoom, person), (before, limit), of_room, |room, (seq, member)| {
+    // A notification has the time of its message, which precedes any edit or confirmation request.
+    let sources = newest_first::Sources {
+        rooms: Table::PersonRoom,
+        personal: &[Table::PersonRoom, Table::Mentioned, Table::Replied],
+        room_wide: &[Table::Mentioned, Table::AckRequest],
+        exact_times: false,
+    };
+    newest_first::page(rows, (sources, person), (before, limit), of_room, |room, (seq, member)| {
         Ok(current::message(rows, room, &Sight::from(&member), seq)?.map(|entry| {
             let bytes = entry.content.len();
             ((room, entry), bytes)
@@ -145,7 +152,7 @@ fn is_talk(room: &Room) -> bool {
     matches!(room.visibility, Visibility::Direct | Visibility::Group)
 }
 
-fn wish(room: &Room, member: &Member) -> Notify {
+pub(crate) fn wish(room: &Room, member: &Member) -> Notify {
     member.notify.unwrap_or(if is_talk(room) { Notify::All } else { Notify::Mentions })
 }
 

@@ -71,7 +71,8 @@ pub fn saved<R: Rows>(
         let all = row.map(|row| expect_intact(decode(&row), Table::Saved)).unwrap_or_default();
         Ok(all.into_iter().map(|bookmark| (bookmark.saved_us, bookmark)).collect())
     };
-    newest_first::page(rows, (Table::Saved, person), (before, limit), of_room, |room, bookmark: Bookmark| {
+    let sources = newest_first::Sources::single(&[Table::Saved]);
+    newest_first::page(rows, (sources, person), (before, limit), of_room, |room, bookmark: Bookmark| {
         let entry = match super::member(rows, room, person)?.filter(Member::is_current) {
             Some(member) => current::message(rows, room, &Sight::from(&member), bookmark.seq)?,
             None => None,

@@ -39,7 +39,8 @@ pub fn scheduled<R: Rows>(
         let all: Vec<Schedule> = Row::stored(Table::Scheduled, row).unwrap_or_default();
         Ok(all.into_iter().map(|schedule| (schedule.written_us, schedule)).collect())
     };
-    newest_first::page(rows, (Table::Scheduled, person), (before, limit), of_room, |room, schedule: Schedule| {
+    let sources = newest_first::Sources::single(&[Table::Scheduled]);
+    newest_first::page(rows, (sources, person), (before, limit), of_room, |room, schedule: Schedule| {
         let row = super::event(rows, room, schedule.seq)?.filter(|row| !row.state.is_hidden());
         let entry = row.map(|row| row.unconcealed(schedule.seq, false));
         let bytes = entry.as_ref().map_or(0, |entry| entry.content.len());

@@ -86,9 +86,11 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             Ok(RuleId::ClusterKeepsItself)
         }
         Action::Refused { .. } => Ok(RuleId::RefusalsAreRecorded),
-        Action::RaiseLevel { .. } | Action::TakeBook { .. } | Action::FollowHolds { .. } | Action::ForgetMarks {} => {
-            Ok(RuleId::ClusterKeepsItself)
-        }
+        Action::RaiseLevel { .. }
+        | Action::TakeBook { .. }
+        | Action::FollowHolds { .. }
+        | Action::ForgetMarks {}
+        | Action::BuildTimeIndex {} => Ok(RuleId::ClusterKeepsItself),
         Action::OfficeAlone { .. }
         | Action::OfficeBack { .. }
         | Action::NoteLease { .. }

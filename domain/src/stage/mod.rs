@@ -81,6 +81,8 @@ pub(crate) struct WarmState {
     pub(crate) head: Head,
     /// The version of the rule book that the shard goes by; 0 without one.
     pub(crate) book: u64,
+    /// Whether commands maintain the time index, which may still be incomplete.
+    pub(crate) has_time_index: bool,
     leaves: Leaves,
     rooms: Cache<RoomId, CachedRoom>,
     members: Cache<(RoomId, PersonId), CachedRow<Member>>,
@@ -102,6 +104,7 @@ impl WarmState {
         Self {
             head,
             book: 0,
+            has_time_index: false,
             leaves: Leaves::new(tail),
             rooms,
             members,

@@ -66,6 +66,7 @@ impl Table {
                 | Self::NewestBranch
                 | Self::Saved
                 | Self::Reminder
+                | Self::TimeIndex
         )
     }
 }
@@ -248,6 +249,8 @@ tables! {
     ScheduleToken = 130,
     /// meta: hash of a revoked token's id -> nothing. Unlike a row of `Revoked`, it stays after the token expires.
     EverRevoked = 131,
+    /// source table, user, time, room -> nothing: the items of users' lists. One more row tracks the initial build.
+    TimeIndex = 135,
     /// meta: shard -> how often it was rescued, and whether it still waits for voters.
     RescueCount = 136,
 }

@@ -58,6 +58,7 @@ mod screening;
 mod succession;
 mod sweep;
 mod takeover;
+mod time_index;
 mod timers;
 mod withheld;
 

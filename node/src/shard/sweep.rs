@@ -30,6 +30,7 @@ impl ShardHandle {
             }
             self.expire(&mut expiry).await;
             self.forget_marks().await;
+            self.build_time_index().await;
         }
     }
 

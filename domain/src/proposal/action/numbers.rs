@@ -16,4 +16,5 @@ pub(super) const MARK_REPLIES_READ: u16 = 272;
 pub(super) const FOLLOW_THREAD: u16 = 273;
 pub(super) const REMIND_NOW: u16 = 274;
 pub(super) const MARK_MENTION_READ: u16 = 275;
+pub(super) const BUILD_TIME_INDEX: u16 = 285;
 pub(super) const REUSE_ROOM: u16 = 320;
