@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use super::{
     figures::{About, Costs, FORMAT, Mark, MarkKind, Phase, Point, Results, ServerFigures, Totals, WorkerFigures},
     histogram::Histogram,
-    interval::{Correctness, Interval, Operation, Operations, Sessions, Violation},
+    interval::{Correctness, Interval, Operation, Operations, Sessions, UntimedDeliveries, Violation},
+    progress::Progress,
     servers::{Role, ServerSample},
     threshold::Threshold,
     timeline::{Stretch, Timeline},
@@ -95,6 +96,9 @@ pub(super) struct Collector {
     /// Of all phases.
     pub(super) operations: Operations,
     pub(super) correctness: Correctness,
+    pub(super) untimed: UntimedDeliveries,
+    /// The current task, if it has no fixed duration.
+    pub(super) progress: Option<Progress>,
     timeline: Timeline,
     servers: BTreeMap<String, ServerFigures>,
     /// When the servers were last sampled, and with what result.
@@ -110,6 +114,7 @@ impl Collector {
     }
 
     pub(super) fn begin_phase(&mut self, at: f64, name: &str, counts: bool) {
+        self.progress = None;
         // Whoever names a phase at once has no use for the one that a run begins with.
         if self.phases.len() == 1 && self.workers.is_empty() && (at < 0.5 || name == self.phases[0].name) {
             self.phases[0] = OpenPhase { name: name.to_owned(), counts, ..OpenPhase::default() };
@@ -149,7 +154,8 @@ impl Collector {
         self.workers.iter().map(|worker| worker.latest.sessions).sum()
     }
 
-    /// An interval belongs to the phase that its middle lies in.
+    /// An interval belongs to the phase that its middle lies in. Deliveries that arrive after the load phase count
+    /// towards that phase, because they may be its slowest.
     pub(super) fn add(&mut self, at: f64, name: &str, interval: Interval) {
         let index = self.workers.iter().position(|worker| worker.name == name).unwrap_or_else(|| {
             self.workers.push(Worker { name: name.to_owned(), ..Worker::default() });
@@ -160,10 +166,17 @@ impl Collector {
         self.timeline.add((end.round() as u64).saturating_sub(1), &Stretch::of_worker(index, &interval));
         self.operations.merge(&interval.operations);
         self.correctness.merge(&interval.correctness);
+        self.untimed.merge(interval.untimed);
 
         let middle = at - elapsed / 2.0;
+        let load_phase = self.phases.iter().rposition(|phase| phase.active_seconds.is_some());
+        if let Some(load_phase) = load_phase {
+            self.phases[load_phase].operations.merge_matching(&interval.operations, Operation::is_delivery);
+        }
         let phase = self.phase_at(middle);
-        phase.operations.merge(&interval.operations);
+        phase
+            .operations
+            .merge_matching(&interval.operations, |operation| load_phase.is_none() || !operation.is_delivery());
         let counts = phase.counts;
 
         let worker = &mut self.workers[index];
@@ -269,7 +282,7 @@ impl Collector {
         let broken = thresholds.iter().filter(|verdict| !verdict.passed);
         failures.extend(broken.map(|verdict| format!("threshold {}: {}", verdict.threshold, verdict.measured)));
         failures.append(&mut self.failures);
-        if self.operations.0.values().all(|outcomes| outcomes.latency.is_empty()) {
+        if self.operations.0.values().all(|outcomes| outcomes.successes() == 0) {
             failures.push("no operation succeeded, so the run has no valid results".to_owned());
         }
         let workers: Vec<_> = self.workers.iter().map(Worker::figures).collect();
@@ -287,6 +300,7 @@ impl Collector {
             correctness: self.correctness,
             thresholds,
             totals,
+            untimed_deliveries: Some(self.untimed),
             costs,
             phases,
             marks: self.marks,

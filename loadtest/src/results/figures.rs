@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     histogram::Histogram,
-    interval::{Correctness, Operation, Operations, Reasons, Sessions},
+    interval::{Correctness, Operation, Operations, Reasons, Sessions, UntimedDeliveries},
     servers::Role,
     units::{self, rounded},
 };
@@ -50,6 +50,8 @@ pub struct Results {
     pub(super) thresholds: Vec<ThresholdVerdict>,
     /// Of the phases that count.
     pub(super) totals: Totals,
+    /// Absent from the results of older releases.
+    pub(super) untimed_deliveries: Option<UntimedDeliveries>,
     pub(super) costs: Costs,
     pub(super) phases: Vec<Phase>,
     pub(super) marks: Vec<Mark>,
@@ -79,6 +81,29 @@ impl Results {
         let Header { format } = serde_json::from_str(json).context(NO_RESULTS)?;
         ensure!(format == FORMAT, "these results have format {format}; use the version of hansard that wrote them");
         serde_json::from_str(json).context(NO_RESULTS)
+    }
+
+    /// What the latencies cover and omit, as pairs of name and text.
+    pub(super) fn coverage(&self) -> Vec<(&'static str, String)> {
+        let mut lines = Vec::new();
+        let sessions = self.totals.peak_sessions.total();
+        if let Some(sends) = self.totals.operations.get(&Operation::Send).filter(|_| sessions > 0) {
+            let hourly = units::number(sends.rate * 3_600.0 / sessions as f64);
+            let (messages, sessions) = (units::count(sends.count), units::count(sessions));
+            lines.push((
+                "activity",
+                format!("{messages} messages, {sessions} sessions ({hourly} messages per session per hour)"),
+            ));
+        }
+        if let Some(UntimedDeliveries { reader_absent, missing }) = self.untimed_deliveries {
+            let [total, absent, missing] = [reader_absent + missing, reader_absent, missing].map(units::count);
+            lines.push(("deliveries not timed", format!("{total} ({absent} to absent readers, {missing} missing)")));
+        }
+        for (operation, figures) in self.totals.operations.iter().filter(|(_, figures)| figures.unfinished > 0) {
+            let count = units::count(figures.unfinished);
+            lines.push((operation.name(), format!("the latency includes {count} waits that did not end in success")));
+        }
+        lines
     }
 
     /// In any phase.
@@ -125,6 +150,9 @@ pub(super) struct Totals {
 pub(super) struct OperationFigures {
     /// Those that succeeded.
     pub(super) count: u64,
+    /// Waits that are included in `latency` although they did not end in success.
+    #[serde(default)]
+    pub(super) unfinished: u64,
     pub(super) rate: f64,
     pub(super) refusals: u64,
     pub(super) errors: u64,
@@ -166,9 +194,10 @@ impl Distribution {
 impl Totals {
     pub(super) fn of(operations: &Operations, seconds: f64, peak_sessions: Sessions) -> Self {
         let operations = operations.0.iter().map(|(operation, outcomes)| {
-            let count = outcomes.latency.count();
+            let count = outcomes.successes();
             let figures = OperationFigures {
                 count,
+                unfinished: outcomes.unfinished,
                 rate: if seconds > 0.0 { rounded(count as f64 / seconds) } else { 0.0 },
                 refusals: outcomes.refusals.total(),
                 errors: outcomes.errors.total(),

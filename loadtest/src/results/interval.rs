@@ -30,6 +30,8 @@ pub enum Operation {
     Delivery,
     /// From a message's commit until one reader has it.
     Fanout,
+    /// From a reader's return until they have a message that was sent during their absence.
+    CatchUp,
     /// A page of history.
     History,
     /// Marking a room as read.
@@ -43,19 +45,25 @@ pub enum Operation {
 }
 
 impl Operation {
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Connect,
         Self::Resume,
         Self::Join,
         Self::Send,
         Self::Delivery,
         Self::Fanout,
+        Self::CatchUp,
         Self::History,
         Self::ReadMark,
         Self::Search,
         Self::Upload,
         Self::Download,
     ];
+
+    /// Whether this is the arrival of a message at a reader, rather than a request.
+    pub(super) fn is_delivery(self) -> bool {
+        matches!(self, Self::Delivery | Self::Fanout | Self::CatchUp)
+    }
 
     /// As thresholds, JSON and Prometheus name it.
     pub fn name(self) -> &'static str {
@@ -66,6 +74,7 @@ impl Operation {
             Self::Send => "send",
             Self::Delivery => "delivery",
             Self::Fanout => "fanout",
+            Self::CatchUp => "catch_up",
             Self::History => "history",
             Self::ReadMark => "read_mark",
             Self::Search => "search",
@@ -175,14 +184,38 @@ fn shortened(text: &str) -> &str {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Outcomes {
-    /// Of those that succeeded, from when they were to begin.
+    /// Of successful and unfinished operations, from their scheduled start.
     pub(super) latency: Histogram,
     /// From when they did begin.
     pub(super) service: Histogram,
+    /// How many values in `latency` are waits that did not end in success.
+    pub(super) unfinished: u64,
     #[serde(skip_serializing_if = "Reasons::is_empty")]
     pub(super) refusals: Reasons,
     #[serde(skip_serializing_if = "Reasons::is_empty")]
     pub(super) errors: Reasons,
+}
+
+impl Outcomes {
+    pub(super) fn successes(&self) -> u64 {
+        self.latency.count().saturating_sub(self.unfinished)
+    }
+}
+
+/// Deliveries that are in no latency distribution, by cause.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct UntimedDeliveries {
+    /// The reader never waited for the message, because the scenario kept them offline or paused.
+    pub(super) reader_absent: u64,
+    /// The message never arrived, and the wait is unknown.
+    pub(super) missing: u64,
+}
+
+impl UntimedDeliveries {
+    pub(super) fn merge(&mut self, other: Self) {
+        self.reader_absent += other.reader_absent;
+        self.missing += other.missing;
+    }
 }
 
 /// The outcomes of every operation that was tried.
@@ -191,10 +224,15 @@ pub(super) struct Operations(pub(super) BTreeMap<Operation, Outcomes>);
 
 impl Operations {
     pub(super) fn merge(&mut self, other: &Self) {
-        for (operation, theirs) in &other.0 {
+        self.merge_matching(other, |_| true);
+    }
+
+    pub(super) fn merge_matching(&mut self, other: &Self, include: impl Fn(Operation) -> bool) {
+        for (operation, theirs) in other.0.iter().filter(|(operation, _)| include(**operation)) {
             let ours = self.0.entry(*operation).or_default();
             ours.latency.merge(&theirs.latency);
             ours.service.merge(&theirs.service);
+            ours.unfinished += theirs.unfinished;
             ours.refusals.merge(&theirs.refusals);
             ours.errors.merge(&theirs.errors);
         }
@@ -207,7 +245,7 @@ impl Operations {
 
     /// How many succeeded.
     pub(super) fn count(&self, operation: Operation) -> u64 {
-        self.0.get(&operation).map_or(0, |outcomes| outcomes.latency.count())
+        self.0.get(&operation).map_or(0, Outcomes::successes)
     }
 }
 
@@ -249,6 +287,8 @@ pub struct Interval {
     pub(super) elapsed_us: u64,
     pub(super) operations: Operations,
     pub(super) correctness: Correctness,
+    #[serde(default)]
+    pub(super) untimed: UntimedDeliveries,
     /// At the end.
     pub(super) sessions: Sessions,
     /// How many cores the worker can keep busy.
@@ -266,6 +306,7 @@ impl Interval {
         self.elapsed_us = self.elapsed_us.max(other.elapsed_us);
         self.operations.merge(&other.operations);
         self.correctness.merge(&other.correctness);
+        self.untimed.merge(other.untimed);
         self.sessions = [self.sessions, other.sessions].into_iter().sum();
         self.threads += other.threads;
         self.cpu_us = self.cpu_us.max(other.cpu_us);

@@ -64,7 +64,7 @@ impl LiveView {
     pub(super) fn next(&mut self, run: &Collector, at: f64, planned_end: Option<f64>) -> String {
         let (mut text, point) = (self.clear(run), run.latest(at));
         if self.screen == Screen::Lines {
-            return text + &line(run, &point);
+            return text + &line(run, &point, planned_end);
         }
         let view = self.view(run, &point, planned_end);
         self.height = view.len();
@@ -98,6 +98,7 @@ impl LiveView {
         let heading = format!("{:<11}{:>10}{:>10}{:>10}{:>10}   recent p99", "", "per second", "p50", "p99", "max");
         let mut lines = vec![
             self.title(run, point.at, planned_end),
+            progress(run, point.at, planned_end).unwrap_or_default(),
             format!("sessions   {}", run.sessions()),
             String::new(),
             self.paint(DIM, &heading),
@@ -155,9 +156,19 @@ fn sparkline(values: &VecDeque<Option<f64>>) -> String {
     values.iter().map(|value| value.map_or(' ', |value| BARS[(value / most * 7.0) as usize])).collect()
 }
 
-fn line(run: &Collector, point: &Point) -> String {
+fn progress(run: &Collector, at: f64, planned_end: Option<f64>) -> Option<String> {
+    match (&run.progress, planned_end) {
+        (Some(task), _) => Some(task.describe(at)),
+        (None, Some(end)) if end >= at => Some(format!("{} left", units::span(end - at))),
+        (None, Some(_)) => Some("waiting for the last responses and hooks".to_owned()),
+        (None, None) => None,
+    }
+}
+
+fn line(run: &Collector, point: &Point, planned_end: Option<f64>) -> String {
     let (clock, phase) = (units::clock(point.at), printable(&run.phase().name));
     let mut parts = vec![format!("{clock} {phase}: {}", run.sessions())];
+    parts.extend(progress(run, point.at, planned_end));
     for operation in [Operation::Connect, Operation::Resume, Operation::Send, Operation::Delivery] {
         parts.extend(point.operations.get(&operation).map(|figures| {
             format!("{} {}/s p99 {}", operation.name(), units::number(figures.rate), units::time(figures.p99_ms))

@@ -11,6 +11,7 @@ mod html;
 mod interval;
 mod live;
 mod monitor;
+mod progress;
 mod prometheus;
 mod recorder;
 mod rerender;

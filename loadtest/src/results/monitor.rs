@@ -18,6 +18,7 @@ use super::{
     figures::{About, MarkKind, Results},
     interval::Interval,
     live::{LiveView, Screen},
+    progress::Progress,
     prometheus::{self, Exposition},
     servers::{Sampler, Server},
     threshold::Threshold,
@@ -141,6 +142,19 @@ impl Monitor {
     /// A phase begins. Totals and thresholds are of the phases that count; violations count in all.
     pub fn phase(&self, name: &str, counts: bool) {
         self.shared.state().collector.begin_phase(self.shared.now(), name, counts);
+    }
+
+    /// Starts a task of `total` items. The live view shows its progress until the next task or phase.
+    pub fn begin_task(&self, label: &'static str, total: u64) {
+        self.shared.state().collector.progress = Some(Progress::new(self.shared.now(), label, total));
+    }
+
+    /// Counts completed items of the current task.
+    pub fn advance(&self, count: u64) {
+        let mut state = self.shared.state();
+        if let Some(progress) = &mut state.collector.progress {
+            progress.advance(self.shared.now(), count);
+        }
     }
 
     /// The run is expected to last so much longer, which the live view shows.

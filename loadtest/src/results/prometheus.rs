@@ -63,9 +63,12 @@ impl fmt::Display for Exposition<'_> {
         family(f, "sessions", "gauge", "Open sessions", open.map(|(on, count)| (label("carrier", on), count)))?;
         let violations = Violation::ALL.map(|kind| (label("kind", kind.name()), run.correctness.count(kind)));
         family(f, "violations_total", "counter", "Correctness violations", violations)?;
+        let untimed = [("reader_absent", run.untimed.reader_absent), ("missing", run.untimed.missing)];
+        let untimed = untimed.map(|(reason, count)| (label("reason", reason), count));
+        family(f, "untimed_deliveries_total", "counter", "Deliveries that were not timed", untimed)?;
 
         let latencies = operations().map(|(labels, outcomes)| (labels, &outcomes.latency));
-        histograms(f, "latency_seconds", "Time from the scheduled start of an operation to its success", latencies)?;
+        histograms(f, "latency_seconds", "Time from the scheduled start of an operation to its end", latencies)?;
         let services = operations().map(|(labels, outcomes)| (labels, &outcomes.service));
         histograms(f, "service_seconds", "Time from the actual start of an operation to its success", services)?;
         for (name, help, refusals) in [("refusals_total", "Refusals", true), ("errors_total", "Errors", false)] {

@@ -11,6 +11,9 @@ use super::{
 };
 use crate::process;
 
+/// Shorter waits without a result are not timed, because quick failures would improve the percentiles.
+const MIN_UNFINISHED_WAIT: Duration = Duration::from_millis(100);
+
 /// The notes of one thread of a worker. Noting a success takes no lock, no clock and no allocation.
 pub struct Recorder {
     /// Latency and service time, in the order of [`Operation::ALL`].
@@ -46,6 +49,28 @@ impl Recorder {
         let times = &mut self.times[operation as usize];
         times.0.record(latency);
         times.1.record(service);
+    }
+
+    /// An operation failed or was abandoned after `wait`. That counts towards its latency, but not as a success.
+    pub fn unfinished(&mut self, operation: Operation, wait: Duration) {
+        if wait >= MIN_UNFINISHED_WAIT {
+            self.times[operation as usize].0.record(wait);
+            self.open.operations.0.entry(operation).or_default().unfinished += 1;
+        }
+    }
+
+    /// A message reached a reader who never waited for it.
+    pub fn delivery_to_absent_reader(&mut self) {
+        self.open.untimed.reader_absent += 1;
+    }
+
+    /// Messages never reached a reader, who waited at least `wait` for each.
+    pub fn missing_deliveries(&mut self, count: u64, wait: Duration) {
+        if wait >= MIN_UNFINISHED_WAIT {
+            (0..count).for_each(|_| self.unfinished(Operation::Delivery, wait));
+        } else {
+            self.open.untimed.missing += count;
+        }
     }
 
     /// The servers said no, as they may. The reason is best a short code: only a few different ones are kept.

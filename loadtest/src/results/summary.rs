@@ -22,14 +22,17 @@ impl fmt::Display for Summary<'_> {
         let run = self.0;
         let (all, counted) = (units::span(run.seconds), units::span(run.totals.seconds));
         writeln!(f, "{}: {all} in total, {counted} measured; seed {}", printable(&run.about.scenario), run.about.seed)?;
+        if !run.about.description.is_empty() {
+            writeln!(f, "{}", printable(&run.about.description))?;
+        }
         writeln!(f, "peak sessions: {}\n", run.peak_sessions())?;
         self.phases(f)?;
         self.operations(f)?;
         for (operation, kind, reason, count) in run.reasons() {
             writeln!(f, "{} {kind}, {} times: {}", operation.name(), units::count(count), printable(reason))?;
         }
-        for (name, cost) in run.costs.for_people() {
-            writeln!(f, "{name}: {cost}")?;
+        for (name, text) in run.coverage().into_iter().chain(run.costs.for_people()) {
+            writeln!(f, "{name}: {text}")?;
         }
         let counts =
             Violation::ALL.map(|kind| format!("{} {}", units::count(run.correctness.count(kind)), kind.name()));

@@ -157,7 +157,7 @@ impl Figure {
             Self::Rate(operation) => Some(totals.operations.get(&operation).map_or(0.0, |all| all.rate)),
             Self::Failures { operation, refusals, share } => {
                 // Nobody asks for a delivery, and their great number would hide the failures of all else.
-                let asked_for = |of| !matches!(of, Operation::Delivery | Operation::Fanout);
+                let asked_for = |of: Operation| !of.is_delivery();
                 let chosen = || totals.operations.iter().filter(|(of, _)| operation.is_none_or(|one| one == **of));
                 let failures = |all: &OperationFigures| if refusals { all.refusals } else { all.errors };
                 let count: u64 = chosen().map(|(_, all)| failures(all)).sum();

@@ -35,6 +35,7 @@ impl Consumption {
 #[derive(Clone, Default)]
 pub(super) struct Stretch {
     latencies: BTreeMap<Operation, Histogram>,
+    successes: BTreeMap<Operation, u64>,
     refusals: u64,
     errors: u64,
     violations: u64,
@@ -49,6 +50,7 @@ impl Stretch {
         let Interval { cpu_us, elapsed_us, rss_bytes, sessions, .. } = *interval;
         Self {
             latencies: outcomes().map(|(operation, outcomes)| (*operation, outcomes.latency.clone())).collect(),
+            successes: outcomes().map(|(operation, outcomes)| (*operation, outcomes.successes())).collect(),
             refusals: outcomes().map(|(_, outcomes)| outcomes.refusals.total()).sum(),
             errors: outcomes().map(|(_, outcomes)| outcomes.errors.total()).sum(),
             violations: interval.correctness.total(),
@@ -71,6 +73,9 @@ impl Stretch {
     pub(super) fn extend(&mut self, later: &Self) {
         for (operation, latency) in &later.latencies {
             self.latencies.entry(*operation).or_default().merge(latency);
+        }
+        for (operation, count) in &later.successes {
+            *self.successes.entry(*operation).or_default() += count;
         }
         self.refusals += later.refusals;
         self.errors += later.errors;
@@ -95,7 +100,7 @@ impl Stretch {
         let operations = self.latencies.iter().filter(|(_, latency)| !latency.is_empty());
         let operations = operations.map(|(operation, latency)| {
             let [p50_ms, p99_ms, max_ms] = [50.0, 99.0, 100.0].map(|percent| latency.percentile_ms(percent));
-            (*operation, PointFigures { rate: rate(latency.count()), p50_ms, p99_ms, max_ms })
+            (*operation, PointFigures { rate: rate(self.successes[operation]), p50_ms, p99_ms, max_ms })
         });
         Point {
             at,

@@ -13,8 +13,8 @@ use crate::results::{
 };
 
 /// Operations that share a plot, each with its colour.
-const MESSAGES: [(Operation, &str); 3] =
-    [(Operation::Delivery, "c1"), (Operation::Send, "c2"), (Operation::Fanout, "c3")];
+const MESSAGES: [(Operation, &str); 4] =
+    [(Operation::Delivery, "c1"), (Operation::Send, "c2"), (Operation::Fanout, "c3"), (Operation::CatchUp, "c4")];
 const SESSIONS: [(Operation, &str); 3] =
     [(Operation::Connect, "c1"), (Operation::Resume, "c2"), (Operation::Join, "c3")];
 const READS_AND_FILES: [(Operation, &str); 5] = [
@@ -51,6 +51,7 @@ fn latency(run: &Results, operation: Operation) -> Markup {
         Operation::Send => ("Send", "until the ack"),
         Operation::Delivery => ("Delivery", "from the scheduled send to each reader"),
         Operation::Fanout => ("Fan-out", "from the commit to each reader"),
+        Operation::CatchUp => ("Catch-up", "from the return of a reader to each missed message"),
         Operation::History => ("History", "reading one page"),
         Operation::ReadMark => ("Read mark", "until the response"),
         Operation::Search => ("Search", "until the results"),
@@ -122,7 +123,7 @@ pub(super) fn rates(run: &Results, time: &Axis) -> Markup {
                 Some(point.operations.get(operation).map_or(0.0, |figures| figures.rate))
             })
         });
-        time.plot(title, "per second", Quantity::Number, series.collect())
+        time.plot(title, "per second", Quantity::Rate, series.collect())
     };
     let sessions = vec![
         Series::over_time(run, "on trunks", "c1 area", |point| Some(point.sessions.on_trunks as f64)),
@@ -134,12 +135,12 @@ pub(super) fn rates(run: &Results, time: &Axis) -> Markup {
         Series::over_time(run, "refusals", "c5", |point| Some(point.refusal_rate)),
     ];
     grid([
-        time.plot("Sessions", "open", Quantity::Number, sessions),
+        time.plot("Sessions", "open", Quantity::Count("sessions"), sessions),
         rates("Arrivals", &SESSIONS),
         rates("Messages", &[(Operation::Send, "c2 area")]),
         rates("Deliveries", &[(Operation::Delivery, "c1 area")]),
         rates("Reads and files", &READS_AND_FILES),
-        time.plot("Failures", "per second", Quantity::Number, failures),
+        time.plot("Failures", "per second", Quantity::Rate, failures),
     ])
 }
 
@@ -150,7 +151,7 @@ pub(super) fn servers(run: &Results, time: &Axis) -> Markup {
         }))
     };
     grid([
-        time.plot("CPU", "cores in use", Quantity::Number, by_role(|usage| usage.cores)),
+        time.plot("CPU", "cores in use", Quantity::Count("cores"), by_role(|usage| usage.cores)),
         time.plot("Memory", "resident", Quantity::Bytes, by_role(|usage| usage.rss_bytes as f64)),
     ])
 }
@@ -159,7 +160,7 @@ pub(super) fn generator(run: &Results, time: &Axis) -> Markup {
     let cores = Series::over_time(run, "all workers", "c4 area", |point| Some(point.generator.cores));
     let lag = Series::over_time(run, "p99", "c4", |point| Some(point.lag_p99_ms).filter(|lag| *lag > 0.0));
     grid([
-        time.plot("CPU", "cores in use", Quantity::Number, vec![cores]),
+        time.plot("CPU", "cores in use", Quantity::Count("cores"), vec![cores]),
         time.plot("Lag", "delay in starting scheduled actions", Quantity::Time, vec![lag]),
     ])
 }

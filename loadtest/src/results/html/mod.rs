@@ -25,7 +25,7 @@ impl Results {
             section(
                 "Latency over time",
                 "Latency is measured from an operation's scheduled start, so it includes queueing. Shaded phases are \
-                 excluded from the totals. Numbered lines mark events.",
+                 excluded from the totals. Numbered lines mark events. Time axes begin at the start of the test.",
                 [charts::headline(self), tables::marks(self), charts::latencies(self)],
             ),
             section(
@@ -131,7 +131,8 @@ fn glance(run: &Results) -> Markup {
             tile("", name, &units::time(times.p99_ms), &note)
         }));
     }
-    markup!("<dl class=tiles>{}</dl>", tiles.into_iter().collect::<Markup>())
+    let coverage: Markup = run.coverage().into_iter().map(|(name, text)| markup!("<dt>{}<dd>{}", name, text)).collect();
+    markup!("<dl class=tiles>{}</dl><dl class=\"card facts\">{}</dl>", tiles.into_iter().collect::<Markup>(), coverage)
 }
 
 fn servers(run: &Results, time: &Axis) -> Markup {

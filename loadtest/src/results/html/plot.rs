@@ -22,7 +22,9 @@ const MARK_DISTANCE: f64 = 5.0;
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Quantity {
     Time,
-    Number,
+    /// A number of the named things.
+    Count(&'static str),
+    Rate,
     Bytes,
 }
 
@@ -31,6 +33,7 @@ impl Quantity {
         match (self, value) {
             (Self::Time, _) => units::time(value),
             (Self::Bytes, 1.0..) => units::bytes(value),
+            (Self::Rate, _) => format!("{}/s", Self::Count("").label(value)),
             (_, 1e6..) => format!("{}M", units::short(value / 1e6)),
             (_, 1e3..) => format!("{}k", units::short(value / 1e3)),
             _ => units::short(value),
@@ -195,10 +198,14 @@ impl Axis {
         let steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200];
         let step = steps.map(f64::from).into_iter().find(|step| seconds / step < 6.0);
         let step = step.unwrap_or((seconds / 5.0 / 86_400.0).ceil() * 86_400.0);
+        let (unit, unit_seconds) = match step {
+            3_600.0.. => ("h", 3_600.0),
+            60.0.. => ("min", 60.0),
+            _ => ("s", 1.0),
+        };
         let first = (shown.start / step).ceil();
         for at in (0..=6).map(|tick| (first + f64::from(tick)) * step).filter(|at| share(*at) <= 1.0) {
-            let label = if step >= 3_600.0 { format!("{} h", at / 3_600.0) } else { units::clock(at) };
-            backdrop.push(tick(share(at), &label));
+            backdrop.push(tick(share(at), &format!("{} {unit}", units::number(at / unit_seconds))));
         }
         // A value stands in the middle of its stretch.
         let stretch = run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
@@ -220,6 +227,10 @@ impl Axis {
                 quantity.label(*tick),
             )
         });
+        let unit = match quantity {
+            Quantity::Count(unit) => Some(markup!("<text class=y x=-8 y=-12>{}</text>", unit)),
+            Quantity::Time | Quantity::Rate | Quantity::Bytes => None,
+        };
         let legend = series.iter().map(|series| markup!("<li class=\"{}\">{}", series.style, series.name));
         markup!(
             "<figure class=card><figcaption><h3>{0}</h3><p>{1}</p></figcaption><ul class=legend>{2}</ul>\
@@ -229,7 +240,7 @@ impl Axis {
             note,
             legend.collect::<Markup>(),
             self.backdrop,
-            grid.collect::<Markup>(),
+            grid.chain(unit).collect::<Markup>(),
             self.left,
             self.width,
             HEIGHT,

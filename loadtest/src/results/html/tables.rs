@@ -53,7 +53,7 @@ pub(super) fn thresholds(run: &Results) -> Markup {
 
 pub(super) fn marks(run: &Results) -> Markup {
     let marks = run.marks.iter().map(|mark| {
-        markup!("<li><span><time>{}</time> <b>{}</b> {}</span>", units::clock(mark.at), mark.kind.name(), mark.text)
+        markup!("<li><span><time>{}</time> <b>{}</b> {}</span>", units::span(mark.at), mark.kind.name(), mark.text)
     });
     if run.marks.is_empty() { Markup::default() } else { markup!("<ol class=marks>{}</ol>", marks.collect::<Markup>()) }
 }
@@ -132,7 +132,7 @@ pub(super) fn phases(run: &Results) -> Markup {
         let p99 = |of| time(operations.get(&of).and_then(|figures| figures.latency.as_ref()), |times| times.p99_ms);
         [
             markup!("{} <span class=quiet>{}</span>", phase.name, if phase.counts { "" } else { "not in totals" }),
-            text(units::clock(phase.at)),
+            text(units::span(phase.at)),
             text(units::span(phase.totals.seconds)),
             text(units::count(phase.totals.peak_sessions.total())),
             p99(Operation::Connect),

@@ -177,3 +177,37 @@ fn warns_of_a_generator_that_is_busy_or_late() {
     assert!(!warns(Interval { cpu_us: 950_000, threads: 2, ..sends(1, 5) }));
     assert!(warns(second(0, |recorder| recorder.lag(ms(200)))));
 }
+
+#[test]
+fn deliveries_after_the_load_phase_count_towards_its_thresholds() {
+    let mut run = collector(&["delivery.p99 < 4s", "delivery.count == 1 in steady", "resume.count == 0"]);
+    run.add(1.0, "first", sends(1, 10));
+    run.was_active_for(1.0);
+    run.begin_phase(1.0, "check", false);
+    let late = second(10, |recorder| {
+        recorder.record(Operation::Resume, ms(5), ms(5));
+        recorder.record(Operation::Delivery, ms(12_000), ms(12_000));
+        recorder.delivery_to_absent_reader();
+    });
+    run.add(2.0, "first", late);
+    run.add(2.0, "second", second(10, |recorder| recorder.missing_deliveries(2, Duration::ZERO)));
+    let results = finish(run, 2.0);
+    assert_eq!(results.failures, ["threshold delivery.p99 < 4s: 12 s"]);
+    for output in [results.summary(), results.html()] {
+        assert!(output.contains("3 (1 to absent readers, 2 missing)"), "{output}");
+    }
+}
+
+#[test]
+fn unfinished_waits_count_as_latency_but_not_as_successes() {
+    let mut run = collector(&["send.p50 < 1s", "send.count == 0"]);
+    let interval = second(10, |recorder| {
+        recorder.unfinished(Operation::Send, ms(9_000));
+        (0..9).for_each(|_| recorder.unfinished(Operation::Send, ms(1)));
+    });
+    run.add(1.0, "worker", interval);
+    let results = finish(run, 1.0);
+    assert_eq!(results.failures[0], "threshold send.p50 < 1s: 9 s");
+    assert!(results.failures[1].starts_with("no operation succeeded"));
+    assert_eq!(results.timeline[0].operations[&Operation::Send].rate, 0.0);
+}

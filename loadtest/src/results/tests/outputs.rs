@@ -6,6 +6,7 @@ use super::{collector, finish, ms, sample, second};
 use crate::results::{
     collector::Collector,
     live::{LiveView, Screen},
+    progress::Progress,
     prometheus::{self, Exposition},
     servers::{Sampler, ServerSample},
     *,
@@ -112,6 +113,8 @@ fn the_json_has_its_documented_names_and_gives_the_same_page() {
     for pointer in [
         "/format",
         "/seed",
+        "/untimed_deliveries/reader_absent",
+        "/totals/operations/send/unfinished",
         "/correctness/holes/count",
         "/thresholds/0/value",
         "/totals/peak_sessions/on_sockets",
@@ -140,4 +143,30 @@ fn a_page_with_as_many_points_as_any_is_small_and_needs_nothing_else() {
         assert!(!page.contains(foreign), "{foreign}");
     }
     assert!(finish(collector(&[]), 0.0).html().contains("no operation succeeded"));
+}
+
+#[test]
+fn setup_shows_progress_and_time_left() {
+    let (mut run, mut task) = (collector(&[]), Progress::new(0.0, "users joined", 1_000));
+    task.advance(1.0, 100);
+    task.advance(2.0, 100);
+    run.progress = Some(task);
+    for screen in [Screen::Lines, Screen::Plain] {
+        for (at, outlook) in [(2.0, "about 8 s left"), (9.0, "no progress for 7 s")] {
+            let text = LiveView::new(screen).next(&run, at, None);
+            assert!(text.contains(&format!("200 of 1,000 users joined, {outlook}")), "{text}");
+        }
+    }
+    run.begin_phase(10.0, "run", true);
+    assert!(LiveView::new(Screen::Lines).next(&run, 10.0, Some(70.0)).contains("; 1 min left;"));
+}
+
+#[test]
+fn axes_have_units() {
+    for (seconds, tick) in [(75, ">15 s"), (300, ">2 min")] {
+        let page = sample::run(seconds, 20.0, false).html();
+        for label in [tick, ">0/s", ">cores", ">sessions"] {
+            assert!(page.contains(&format!("{label}</text>")), "{label}");
+        }
+    }
 }
