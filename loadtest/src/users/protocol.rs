@@ -59,6 +59,8 @@ pub(super) enum Report {
     Ready(Offset),
     Interval(Box<Interval>),
     Receipts(Vec<Receipt>),
+    /// This many more users have completed the step.
+    Progress(u64),
     /// The step is done.
     Done(Tally),
     /// The worker can't go on.

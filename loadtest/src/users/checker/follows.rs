@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, HashMap},
     ops::Range,
+    time::Duration,
 };
 
 use hansard_client::{
@@ -162,6 +163,14 @@ impl Follows {
         own.map(|follow| self.rooms[follow.room as usize].head.saturating_sub(follow.cursor)).sum()
     }
 
+    /// For each room that a user has not received to its end: the number of missing events, and its `last_send`.
+    pub(crate) fn undelivered(&self, user: u32) -> impl Iterator<Item = (u64, u64)> {
+        self.follows[self.of(user)].iter().filter_map(move |follow| {
+            let room = &self.rooms[follow.room as usize];
+            (follow.cursor < room.head).then(|| (room.head - follow.cursor, room.last_send))
+        })
+    }
+
     /// Nothing more will come: compares what everybody got with the rooms as they were read back.
     pub(crate) fn finish(&self, recorder: &mut Recorder) {
         for person in self.people.clone() {
@@ -171,7 +180,7 @@ impl Follows {
                     self.count_hole(person, index, from..to + 1, recorder);
                     has_hole = true;
                 }
-                let RoomState { id, head, digest: stored } = &self.rooms[room as usize];
+                let RoomState { id, head, digest: stored, .. } = &self.rooms[room as usize];
                 if cursor < *head {
                     let example =
                         || format!("{} received room {id} only up to seq {cursor} of {head}", subject(person));
@@ -218,5 +227,6 @@ impl Follows {
         let example =
             || format!("{} missed seqs {from} to {to} of room {id}, but received later ones", subject(person));
         recorder.violation(Violation::Hole, seqs.end - from, example);
+        recorder.missing_deliveries(seqs.end - from, Duration::ZERO);
     }
 }

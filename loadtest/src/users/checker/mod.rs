@@ -26,6 +26,8 @@ pub(crate) struct RoomState {
     pub(crate) head: u64,
     /// Of its stored messages, once they are read back.
     pub(crate) digest: u64,
+    /// The latest scheduled send of those messages, in microseconds since the scenario began.
+    pub(crate) last_send: u64,
 }
 
 /// What a sender was told of a message.

@@ -45,6 +45,7 @@ impl<'a> RoomAudit<'a> {
         let Some(stamp) = Stamp::read(&event.text).filter(|stamp| stamp.text(self.plan) == event.text) else {
             return self.note(Violation::Lost, 1, format!("seq {seq} contains a text that was never sent"));
         };
+        self.room.last_send = self.room.last_send.max(stamp.intended);
         match self.stored.entry((stamp.person, stamp.number)) {
             Entry::Vacant(entry) => drop(entry.insert(seq)),
             Entry::Occupied(first) => {

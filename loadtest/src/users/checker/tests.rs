@@ -30,7 +30,7 @@ impl World {
     }
 
     fn room(number: u32) -> RoomState {
-        RoomState { id: format!("room{number}"), head: BASE, digest: 0 }
+        RoomState { id: format!("room{number}"), head: BASE, ..RoomState::default() }
     }
 
     /// The message with this number, at the seq so far after the base.
@@ -137,4 +137,13 @@ fn finds_what_is_wrong_with_the_record() {
     assert_eq!(world.audit(&with(world.message(7, 7))).1, [("holes", 2)]);
     assert_eq!(world.audit(&with(world.message(3, 3))).1, [("reordered", 1)]);
     assert_eq!(world.audit(&with(world.message(5, 9))).1, [("forbidden", 1)]);
+}
+
+#[test]
+fn undelivered_messages_are_dated_by_the_last_send_of_their_room() {
+    let world = World::new();
+    world.deliver_and(&world.messages(&[1]), |follows, _| {
+        follows.update_rooms(0, vec![world.audit(&world.messages(&[1, 2, 3, 4])).0]);
+        assert_eq!(follows.undelivered(world.reader).collect::<Vec<_>>(), [(3, 4)]);
+    });
 }

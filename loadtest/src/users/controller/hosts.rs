@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use anyhow::{Context, Result, ensure};
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use hansard_client::{
     Client,
     v1::{Role, Visibility, Zone},
@@ -12,10 +12,13 @@ use hansard_client::{
 };
 
 use super::outsiders;
-use crate::users::{
-    checker::{Findings, Receipt, RoomAudit, RoomState},
-    plan::Plan,
-    protocol::{Access, TOKEN_LIFE},
+use crate::{
+    results::Monitor,
+    users::{
+        checker::{Findings, Receipt, RoomAudit, RoomState},
+        plan::Plan,
+        protocol::{Access, TOKEN_LIFE},
+    },
 };
 
 /// Rooms and invitations of one host. The quotas are 1,000 and 10,000.
@@ -29,6 +32,7 @@ const PAGE: i32 = 1_000;
 
 pub(super) struct Hosts<'a> {
     plan: &'a Plan,
+    monitor: &'a Monitor,
     /// Each with the numbers of its rooms.
     hosts: Vec<(Client, Range<u32>)>,
     /// By their numbers.
@@ -64,7 +68,15 @@ pub(super) fn share_out(plan: &Plan) -> Result<Vec<Range<u32>>> {
 
 impl<'a> Hosts<'a> {
     /// Signs the hosts in, and has them create their rooms and invite.
-    pub(super) async fn prepare(plan: &'a Plan, shares: Vec<Range<u32>>, access: &Access, run: u64) -> Result<Self> {
+    pub(super) async fn prepare(
+        plan: &'a Plan,
+        shares: Vec<Range<u32>>,
+        access: &Access,
+        run: u64,
+        monitor: &'a Monitor,
+    ) -> Result<Self> {
+        let calls = (0..plan.rooms.count()).map(|room| 1 + invited(plan, room).count() as u64);
+        monitor.begin_task("rooms and invitations", calls.sum());
         let (issuer, mut hosts) = (access.issuer()?, Vec::new());
         let token_life = TOKEN_LIFE + plan.scenario.duration.duration();
         let has_book = outsiders::settle_rule_book(plan, access).await.context("cannot read or activate the policy")?;
@@ -76,7 +88,7 @@ impl<'a> Hosts<'a> {
             let advice = "a room owner cannot sign in; check --issuer-key, --issuer and --audience";
             hosts.push((Client::connect(config).await.context(advice)?, share));
         }
-        let mut this = Self { plan, hosts, rooms: Vec::new() };
+        let mut this = Self { plan, monitor, hosts, rooms: Vec::new() };
         let create = async |host: &Client, room: u32| {
             let group = plan.group(room);
             let visibility = if group.private { Visibility::Private } else { Visibility::Public };
@@ -87,7 +99,7 @@ impl<'a> Hosts<'a> {
                 if plan.is_outsider(person) && account.zone() != Zone::Outside {
                     host.set_person_zone(&account.id, Zone::Outside).await?;
                 }
-                host.invite(&id, &account.id, role).await.map(drop)
+                host.invite(&id, &account.id, role).await.map(|_| monitor.advance(1))
             };
             stream::iter(invited(plan, room)).map(&invite).buffer_unordered(CALLS).try_collect::<()>().await?;
             Ok(RoomState { id, ..RoomState::default() })
@@ -98,6 +110,7 @@ impl<'a> Hosts<'a> {
 
     /// Notes where each room stands now.
     pub(super) async fn read_heads(&mut self) -> Result<()> {
+        self.monitor.begin_task("rooms read", self.rooms.len() as u64);
         let read = async |host: &Client, room: u32| {
             let room = &self.rooms[room as usize];
             Ok(RoomState { head: host.room(&room.id).await?.head_seq, ..room.clone() })
@@ -108,6 +121,7 @@ impl<'a> Hosts<'a> {
 
     /// Reads all that has been stored since the heads were noted, and compares it with each room's receipts.
     pub(super) async fn read_back(&self, receipts: &[Vec<Receipt>]) -> Result<Vec<(RoomState, Findings)>> {
+        self.monitor.begin_task("rooms verified", self.rooms.len() as u64);
         let read = async |host: &Client, number: u32| {
             let room = &self.rooms[number as usize];
             let (mut audit, mut after) = (RoomAudit::new(self.plan, room.clone()), room.head);
@@ -125,9 +139,12 @@ impl<'a> Hosts<'a> {
 
     /// The results are in the order of the rooms.
     async fn for_each_room<T>(&self, work: impl AsyncFn(&Client, u32) -> Result<T>) -> Result<Vec<T>> {
-        let work = &work;
+        let (work, monitor) = (&work, self.monitor);
         let of_hosts = stream::iter(&self.hosts).map(|(host, rooms)| {
-            stream::iter(rooms.clone()).map(move |room| work(host, room)).buffered(CALLS).try_collect::<Vec<_>>()
+            stream::iter(rooms.clone())
+                .map(move |room| work(host, room).inspect_ok(move |_| monitor.advance(1)))
+                .buffered(CALLS)
+                .try_collect::<Vec<_>>()
         });
         of_hosts.buffered(HOSTS_AT_ONCE).try_concat().await
     }

@@ -55,6 +55,7 @@ async fn listen(
                         .push(receipt);
                 }
             }
+            Report::Progress(users) => monitor.advance(users),
             Report::Done(tally) => done.send(tally).await?,
             Report::Failed(why) => bail!("{name} failed: {why}"),
             Report::WhatTime | Report::Ready(_) => bail!("{name} unexpectedly repeated its handshake"),
@@ -74,7 +75,7 @@ impl Steps<'_> {
         let (&Run { plan, clock, dev, ref cluster, ref shares }, monitor) = (self.run, self.monitor);
         let [rooms, join, follow, play, check] = PHASES;
         monitor.phase(rooms, false);
-        let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run).await?;
+        let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run, monitor).await?;
         self.team.tell_rooms(&hosts.rooms).await?;
         if let Some(router) = outsiders::find_open_router(plan, &cluster.access).await? {
             monitor.fail(format!("{router} is not in the DMZ, but admitted an external user"));
@@ -127,6 +128,16 @@ impl Steps<'_> {
 
     /// Returns when every worker has done it, with what they have counted so far.
     async fn take(&mut self, step: Step) -> Result<Tally> {
+        let label = match step {
+            Step::Join => Some("users joined"),
+            Step::Follow => Some("users ready"),
+            Step::Run(_) => None,
+            Step::CatchUp => Some("users caught up"),
+            Step::Check => Some("users verified"),
+        };
+        if let Some(label) = label {
+            self.monitor.begin_task(label, self.run.plan.scenario.people().into());
+        }
         self.team.order(Order::Step(step)).await?;
         let mut sum = Tally::default();
         for _ in &self.team.members {

@@ -87,12 +87,8 @@ impl Crowd {
     fn on_event(&mut self, person: u32, event: &EventView, now: u64) {
         let Some(follow) = self.follows.on_event(person, event, &mut self.recorder) else { return };
         let Some(stamp) = Stamp::read(event.text).filter(|_| event.kind == MESSAGE) else { return };
-        let (reader, intended) = (self.person(person), self.start + stamp.intended);
-        if intended >= reader.wanted_since && !reader.is_slow {
-            let since_commit = between(event.time_us as u64, now);
-            self.recorder.record(Operation::Delivery, between(intended, now), since_commit);
-            self.recorder.record(Operation::Fanout, since_commit, since_commit);
-        }
+        let intended = self.start + stamp.intended;
+        self.time_delivery(person, intended, event.time_us as u64, now);
         self.on_read(person, follow, intended, now);
     }
 
@@ -134,12 +130,14 @@ impl Crowd {
     fn on_failure(&mut self, person: u32, number: u32, status: &Status, now: u64) -> Result<()> {
         let Some(request) = self.requests.get_mut(&(person, number)) else { return Ok(()) };
         request.is_under_way = false;
-        let Request { kind, room, .. } = *request;
+        let Request { kind, room, intended, .. } = *request;
         if kind == Kind::Probe && pause_before_retry(status).is_none() {
             self.tally.refused_probes += 1;
         } else if let Some(pause) = self.note_failure(kind.operation(), status) {
             self.set_timer(now + pause, Timer::Resend(person, number));
             return Ok(());
+        } else {
+            self.recorder.unfinished(kind.operation(), between(intended, now));
         }
         match kind {
             Kind::Join => {

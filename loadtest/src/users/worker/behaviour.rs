@@ -84,11 +84,15 @@ impl Crowd {
     pub(super) fn stall(&mut self, person: u32, due: u64) {
         let Some(stalls) = self.plan.habit(person).stalls else { return };
         self.session(person).iter().for_each(|session| session.pause(person));
+        self.person_mut(person).is_paused = true;
+        self.update_attendance(person, due);
         self.set_timer((due + stalls.lasts.0).min(self.start + self.plan.scenario.duration.0), Timer::Unstall(person));
     }
 
     pub(super) fn unstall(&mut self, person: u32, due: u64) {
         self.session(person).iter().for_each(|session| session.resume(person));
+        self.person_mut(person).is_paused = false;
+        self.update_attendance(person, due);
         let stalls = self.plan.habit(person).stalls;
         self.schedule_interruption(stalls, Draw::Stall, person, due - self.start, Timer::Stall(person));
     }

@@ -12,6 +12,7 @@ use hansard_client::wire::{self, Issuer};
 use tokio::task::JoinSet;
 
 use super::{
+    attendance::Attendance,
     files::Transfer,
     requests::Request,
     sessions::{FollowState, Person},
@@ -70,11 +71,14 @@ pub(super) struct Crowd {
 
     pub(super) numbers: Range<u32>,
     pub(super) people: Vec<Person>,
+    pub(super) attendance: Attendance,
     pub(super) follows: Follows,
     pub(super) follow_states: Vec<FollowState>,
     /// All that have no final answer, by person and number.
     pub(super) requests: BTreeMap<(u32, u32), Request>,
     pub(super) transfers: JoinSet<Transfer>,
+    /// When each transfer was due, by user and request number.
+    pub(super) transfer_starts: BTreeMap<(u32, u32), u64>,
     timers: BinaryHeap<Reverse<(u64, Timer)>>,
     /// Who waits for a turn to sign in or to follow, and how many have theirs now.
     pub(super) queue: VecDeque<u32>,
@@ -88,6 +92,8 @@ pub(super) struct Crowd {
     pub(super) is_playing: bool,
     /// How much was left of the step when that last changed, and when that was.
     progress: (u64, u64),
+    /// How many users have been reported as having completed the step.
+    reported_users: u64,
     /// The last thing that went wrong, which may explain why nothing moves.
     pub(super) trouble: String,
 
@@ -111,10 +117,12 @@ impl Crowd {
         Ok(Self {
             issuer: job.access.issuer()?,
             carriers: vec![None; 2 * job.access.routers.len()],
-            people: numbers.clone().map(|person| Person::new(&plan, person)).collect(),
+            people: vec![Person::default(); numbers.len()],
+            attendance: Attendance::new(numbers.clone(), |user| plan.is_present(user, 0)),
             follow_states: vec![FollowState::default(); follows.count()],
             requests: BTreeMap::new(),
             transfers: JoinSet::new(),
+            transfer_starts: BTreeMap::new(),
             timers: BinaryHeap::new(),
             queue: VecDeque::new(),
             turns: 0,
@@ -123,6 +131,7 @@ impl Crowd {
             start: 0,
             is_playing: false,
             progress: (0, 0),
+            reported_users: 0,
             trouble: "no error was seen".to_owned(),
             recorder: Recorder::new(),
             online: Sessions::default(),
@@ -155,6 +164,7 @@ impl Crowd {
     pub(super) fn begin(&mut self, step: Step) {
         let now = self.clock.now();
         (self.step, self.is_idle, self.progress) = (step, false, (u64::MAX, now));
+        self.reported_users = 0;
         match step {
             Step::Join => self.numbers.clone().for_each(|person| self.reconsider(person, now)),
             Step::Follow => {
@@ -232,6 +242,23 @@ impl Crowd {
         }
     }
 
+    /// How many more users have completed the step since the last call, if any.
+    pub(super) fn take_progress(&mut self) -> Option<u64> {
+        let is_behind = |user: &u32| {
+            let state = self.person(*user);
+            state.is_wanted && (!state.is_online() || self.follows.backlog(*user) > 0)
+        };
+        let pending = match self.step {
+            _ if self.is_idle => return None,
+            Step::Run(_) => return None,
+            Step::Join | Step::Follow => self.queue.len() + self.turns as usize,
+            Step::CatchUp | Step::Check => self.numbers.clone().filter(is_behind).count(),
+        };
+        let more = (self.people.len().saturating_sub(pending) as u64).saturating_sub(self.reported_users);
+        self.reported_users += more;
+        (more > 0).then_some(more)
+    }
+
     /// Ends the step if nothing is left of it, or if nothing has moved for too long. Returns whether it did.
     pub(super) fn finish_step(&mut self) -> Result<bool> {
         if self.is_idle || self.is_playing {
@@ -249,8 +276,12 @@ impl Crowd {
             Step::Join | Step::Follow if remaining > 0 => {
                 bail!("no user has signed in, joined or followed a room for {stood_still:.0?}: {}", self.trouble)
             }
-            Step::Run(_) => self.give_up_requests(),
-            Step::Check => self.follows.finish(&mut self.recorder),
+            Step::Run(_) => self.give_up_requests(now),
+            Step::CatchUp => self.numbers.clone().for_each(|user| self.abandon_sign_in(user, now)),
+            Step::Check => {
+                self.time_missing_deliveries(now);
+                self.follows.finish(&mut self.recorder);
+            }
             _ => {}
         }
         self.is_idle = true;

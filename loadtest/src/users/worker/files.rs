@@ -62,6 +62,7 @@ impl Crowd {
             due,
         };
         let mut receipt = Receipt { room, person, number: self.next_number(person), seq: None };
+        self.transfer_starts.insert((person, receipt.number), due);
         self.transfers.spawn(async move {
             let mut times = Vec::new();
             let outcome = errand.run(&mut receipt, &mut times).await;
@@ -71,7 +72,10 @@ impl Crowd {
     }
 
     pub(super) fn on_transfer(&mut self, Transfer { receipt, times, outcome }: Transfer) {
+        let now = self.clock.now();
+        let mut waiting_since = self.transfer_starts.remove(&(receipt.person, receipt.number)).unwrap_or(now);
         for (operation, [intended, began, ended]) in times {
+            waiting_since = ended;
             self.recorder.record(operation, between(intended, ended), between(began, ended));
         }
         self.receipts.extend(receipt.seq.map(|_| receipt));
@@ -81,7 +85,10 @@ impl Crowd {
                     || format!("a file uploaded by {} was different when downloaded", subject(receipt.person));
                 self.recorder.violation(Violation::Lost, u64::from(!is_intact), example);
             }
-            Err((operation, error)) => self.recorder.error(operation, error.reason().unwrap_or(&error.to_string())),
+            Err((operation, error)) => {
+                self.recorder.error(operation, error.reason().unwrap_or(&error.to_string()));
+                self.recorder.unfinished(operation, between(waiting_since, now));
+            }
         }
     }
 }

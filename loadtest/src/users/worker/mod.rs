@@ -1,9 +1,11 @@
 //! `hansard load worker`: plays a share of the people, on one thread and without a task for each.
 
 mod answers;
+mod attendance;
 mod behaviour;
 mod carriers;
 mod crowd;
+mod deliveries;
 mod files;
 mod requests;
 mod sessions;
@@ -106,6 +108,9 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
         // Steps end with a second, so that no interval has figures of two phases. Only catching up follows at once.
         let second_is_over = clock.now() >= report_at;
         if second_is_over || crowd.has_played() {
+            if let Some(users) = crowd.take_progress() {
+                sender.send(&Report::Progress(users)).await?;
+            }
             let done = crowd.finish_step()?;
             for receipts in std::mem::take(&mut crowd.receipts).chunks(LIST_ITEMS) {
                 sender.send(&Report::Receipts(receipts.to_vec())).await?;

@@ -15,6 +15,7 @@ use super::{
 use crate::{
     results::Operation,
     users::{
+        clock::between,
         dice::Draw,
         text::{Stamp, push_word},
     },
@@ -150,10 +151,15 @@ impl Crowd {
         self.requests.range_mut(all_of(person)).for_each(|(_, request)| request.is_under_way = false);
     }
 
-    pub(super) fn give_up_requests(&mut self) {
+    pub(super) fn give_up_requests(&mut self, now: u64) {
         self.tally.unanswered = (self.requests.len() + self.transfers.len()) as u64;
         for request in std::mem::take(&mut self.requests).into_values() {
             self.recorder.error(request.kind.operation(), "NO_ANSWER");
+            self.recorder.unfinished(request.kind.operation(), between(request.intended, now));
+        }
+        for due in std::mem::take(&mut self.transfer_starts).into_values() {
+            self.recorder.error(Operation::Upload, "NO_ANSWER");
+            self.recorder.unfinished(Operation::Upload, between(due, now));
         }
         self.transfers = tokio::task::JoinSet::new();
     }

@@ -16,7 +16,6 @@ use crate::{
     users::{
         clock::between,
         dice::Draw,
-        plan::Plan,
         protocol::{AGENT, Step, TOKEN_LIFE},
     },
 };
@@ -60,12 +59,10 @@ pub(super) struct Person {
     /// They have followed before, so a new session resumes.
     resumes: bool,
     pub(super) is_wanted: bool,
-    /// Their own stalls make their deliveries late, which says nothing of the cluster.
-    pub(super) is_slow: bool,
+    /// A slow reader who is not reading at the moment.
+    pub(super) is_paused: bool,
     /// The number of their last request.
     pub(super) requests: u32,
-    /// Since when they want to be online. What was said before that is not late.
-    pub(super) wanted_since: u64,
     pub(super) away_until: u64,
     /// When the session, or its follows, should have been asked for, and when they were.
     due: u64,
@@ -75,10 +72,6 @@ pub(super) struct Person {
 }
 
 impl Person {
-    pub(super) fn new(plan: &Plan, person: u32) -> Self {
-        Self { is_slow: plan.habit(person).stalls.is_some(), ..Self::default() }
-    }
-
     pub(super) fn is_online(&self) -> bool {
         self.connection == Connection::Online
     }
@@ -107,9 +100,12 @@ impl Crowd {
             Step::Check => true,
         };
         let is_wanted = time >= state.away_until && (is_present || self.has_requests(person));
+        if !is_wanted {
+            self.abandon_sign_in(person, time);
+        }
         let state = self.person_mut(person);
         if is_wanted && !state.is_wanted {
-            (state.wanted_since, state.due) = (time, time);
+            state.due = time;
         }
         state.is_wanted = is_wanted;
         match (is_wanted, state.connection) {
@@ -117,17 +113,35 @@ impl Crowd {
             (false, _) => self.disconnect(person),
             (true, _) => {}
         }
+        self.update_attendance(person, time);
     }
 
     /// Takes a person's session away until a time, whatever is under way.
     pub(super) fn interrupt(&mut self, person: u32, from: u64, until: u64) {
         let until = until.min(self.start + self.plan.scenario.duration.0).max(self.person(person).away_until);
+        if until > from {
+            self.abandon_sign_in(person, from);
+        }
+        // A user who is still signing in keeps the original start time.
+        if self.person(person).is_online() {
+            self.person_mut(person).due = from;
+        }
         self.disconnect(person);
         let state = self.person_mut(person);
-        (state.away_until, state.due) = (until, from);
+        state.away_until = until;
         if until > from {
             state.is_wanted = false;
+            self.update_attendance(person, from);
             self.set_timer(until, Timer::Return(person));
+        }
+    }
+
+    /// Records how long a user has been waiting for a session, if they are.
+    pub(super) fn abandon_sign_in(&mut self, person: u32, time: u64) {
+        let state = self.person(person);
+        if state.is_wanted && !state.is_online() {
+            let (operation, wait) = (state.operation(), between(state.due, time));
+            self.recorder.unfinished(operation, wait);
         }
     }
 
