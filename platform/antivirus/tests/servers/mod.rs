@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 use std::net::{TcpListener, TcpStream};
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -17,12 +18,14 @@ pub const SAFE: &str =
 struct Server(Child);
 
 impl Server {
-    /// Starts it, and waits until it listens.
-    fn start(mut command: Command, dir: &Path, port: u16) -> Server {
+    /// Starts it, and waits until it listens on the port and on the Unix socket, if it has one.
+    fn start(mut command: Command, dir: &Path, port: u16, socket: Option<&str>) -> Server {
         let log = std::fs::File::create(dir.join("log")).unwrap();
         command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log);
         let (mut server, begun) = (Server(command.spawn().unwrap()), Instant::now());
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
+        while TcpStream::connect(("127.0.0.1", port)).is_err()
+            || socket.is_some_and(|path| UnixStream::connect(path).is_err())
+        {
             let late = begun.elapsed() > PATIENCE || server.0.try_wait().unwrap().is_some();
             assert!(!late, "it does not start: {}", std::fs::read_to_string(dir.join("log")).unwrap());
             std::thread::sleep(Duration::from_millis(20));
@@ -77,7 +80,7 @@ impl Clamd {
     pub fn go_on(&mut self) {
         let mut command = program("usr/sbin/clamd");
         command.arg("-c").arg(self.path("clamd.conf"));
-        self.server = Some(Server::start(command, self.dir.path(), self.port));
+        self.server = Some(Server::start(command, self.dir.path(), self.port, Some(&self.socket())));
     }
 
     /// Kills it.
@@ -124,7 +127,7 @@ impl Icap {
         std::fs::write(dir.path().join("c-icap.conf"), config).unwrap();
         let mut command = program("usr/bin/c-icap");
         command.args(["-N", "-D", "-f"]).arg(dir.path().join("c-icap.conf"));
-        Icap { _server: Server::start(command, dir.path(), port), _dir: dir, port }
+        Icap { _server: Server::start(command, dir.path(), port, None), _dir: dir, port }
     }
 
     /// The address of one of its services: `avscan` looks at everything, `virus_scan` only at what is small.
