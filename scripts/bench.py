@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
 """Measures what docs/load-test/performance.md quotes, and prints its tables: scripts/bench.py HANSARD. On a machine that does nothing else.
 
-TURNS=3 of the standard load, whose medians are printed; SECONDS_EACH=10 of each load.
+TURNS=3 of the standard, paced and idle loads, whose medians are printed; SECONDS_EACH=10 of each load.
 BESIDE='a command that runs another system': it is run in turns with the standard load, and ours is divided by what it says,
 be it `name: value` or a table with one row. LARGE=1: also a million rooms and ten million stored messages, which takes half an hour."""
 
@@ -20,6 +20,11 @@ HANSARD = sys.argv[1]
 TURNS = int(os.environ.get("TURNS") or 3)
 SECONDS = int(os.environ.get("SECONDS_EACH") or 10)
 STANDARD = "append --rooms 64 --publishers 64 --inflight 32 --bytes 200"
+PACED_RATES = (200, 2000)
+PACED_FANOUT = "fanout --followers 1000 --rate 50"
+IDLE_SHARDS = (12, 48)
+# The kernel counts CPU time in ticks of 10 ms, so a nearly idle process needs a longer measurement.
+IDLE_SECONDS = 3 * SECONDS
 NUMBER = r"(\d[\d,]*(?:\.\d+)?)"
 
 # Figures of an append: in the report, what the table calls them, digits behind the point.
@@ -74,6 +79,10 @@ def load(arguments):
     if report.get("fsyncs_per_second") and "messages" in report:
         report["messages_per_flush"] = report["messages"] / (report["fsyncs_per_second"] * report["measured_seconds"])
     return report
+
+
+def repeated(arguments):
+    return [load(arguments) for _ in range(TURNS)]
 
 
 def beside(command):
@@ -144,6 +153,19 @@ def memory(what, report):
     line(f"memory of a node {what}", f"{cell(nodes, 0)} MB")
 
 
+def paced_fanout():
+    reports = repeated(PACED_FANOUT)
+    names = ("delivery_p50_ms", "delivery_p99_ms", "server_cpu_us_per_delivery")
+    p50, p99, cpu = (cell([report[name] for report in reports], 1) for name in names)
+    line("fan-out, 1,000 followers, 50 messages/s", f"p50 {p50}, p99 {p99} ms, server CPU {cpu} us a delivery")
+
+
+def idle_node(shards):
+    reports = repeated(f"connect --sessions 1 --shards {shards} --seconds {IDLE_SECONDS}")
+    percent = cell([report.get("idle_node_cpu_percent") for report in reports], 2)
+    line(f"CPU of an idle node, {shards} shards", f"{percent} % of a core")
+
+
 def main():
     head("load", *(title for _, title, _ in FIGURES), "lost, doubled, reordered")
     command = os.environ.get("BESIDE")
@@ -152,6 +174,8 @@ def main():
         ours.append(load(STANDARD))
         theirs += [beside(command)] if command else []
     append("standard: 64 rooms, 64 publishers, 32 in flight", ours)
+    for rate in PACED_RATES:
+        append(f"paced: {rate:,} messages/s", repeated(f"{STANDARD} --rate {rate}"))
     minutes = load(f"{STANDARD} --warmup 60 --seconds 60")
     append("standard, the second minute of a cluster", [minutes])
     append("one publisher, one in flight", [load("append --rooms 1 --publishers 1 --inflight 1 --bytes 200")])
@@ -165,6 +189,9 @@ def main():
         compare(ours, theirs)
     print()
     head("load", "figure")
+    paced_fanout()
+    for shards in IDLE_SHARDS:
+        idle_node(shards)
     for what, arguments, template in OTHERS:
         report = load(arguments)
         line(what, template.format(**report))

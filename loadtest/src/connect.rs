@@ -89,6 +89,10 @@ async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
     report.add_costs("session", count, costs);
     let idle_percent = idle.servers.map(|servers| servers.cpu_us as f64 / idle.elapsed.as_micros() as f64 * 100.0);
     report.add_rounded("idle_server_cpu_percent", idle_percent);
+    let nodes = || idle.processes.iter().filter(|process| process.name.starts_with("node"));
+    // Without known node processes the mean is NaN, which is reported as unknown.
+    let node_percent = nodes().map(|node| node.cpu_percent).sum::<f64>() / nodes().count() as f64;
+    report.add_rounded("idle_node_cpu_percent", node_percent);
     let dropped = sessions.iter().filter(|client| client.stats().sessions != 1 || client.ended().is_some()).count();
     report.add("dropped", dropped);
     if dropped > 0 {
