@@ -52,3 +52,13 @@ fn says_what_is_wrong() {
     assert!(Source::find("office").unwrap_err().to_string().contains("built-in scenarios: office-day, "));
     assert!(Source::find("absent.toml").unwrap_err().to_string().contains("cannot read the scenario absent.toml"));
 }
+
+#[test]
+fn built_in_scenarios_have_latency_thresholds() {
+    for (name, _) in READY {
+        let thresholds = Source::find(name).unwrap().read().unwrap().thresholds;
+        for metric in ["send.p99 <", "delivery.p99 <"] {
+            assert!(thresholds.iter().any(|threshold| threshold.to_string().starts_with(metric)), "{name}: {metric}");
+        }
+    }
+}
