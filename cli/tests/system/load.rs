@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::harness::{Cluster, hansard};
 
-/// No threshold is about time, and everybody who is hit comes back at once, so the machine's speed decides nothing.
+/// No threshold is about time, so the machine's speed decides nothing.
 const SCENARIO: &str = r#"
 count = 40
 sockets = 10
@@ -13,7 +13,7 @@ thresholds = ["send.count > 1000000"]
 rooms = [{ name = "open", speak_every = "25%" }, { name = "closed", private = true }]
 habits = [{ think = "1s", actions = { write = 4, history = 1, probe = 1 }, read_marks = 0.2 }]
 offices = [{ name = "staff", share = 4 }, { name = "partners", zone = "outside" }]
-storms = [{ at = "30%", share = 0.5 }]
+storms = [{ at = "30%", share = 0.5, lasts = "500ms" }]
 hooks = [{ at = "60%", kill = "router1" }]
 pace = { patience = "5m" }
 "#;
@@ -45,6 +45,11 @@ fn staff_and_outsiders_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_
     for operation in ["connect", "join", "resume", "send", "delivery", "history"] {
         assert!(all("phases").any(|phase| phase["operations"][operation]["count"].as_u64() > Some(0)), "{operation}");
     }
+    let caught_up = results["totals"]["operations"]["catch_up"]["count"].as_u64().unwrap_or(0);
+    let untimed = |reason: &str| results["untimed_deliveries"][reason].as_u64().unwrap();
+    assert!(caught_up + untimed("reader_absent") > 0, "messages sent during the storm must be accounted for");
+    assert_eq!(untimed("missing"), 0);
+    assert!(said.contains(" of 50 users "), "{said}");
     assert!(std::fs::read_to_string(dir.path().join("r.html")).unwrap().contains("<svg"));
     assert_eq!(std::fs::read_dir(dir.path().join("data/load")).unwrap().count(), 0, "the cluster's data is removed");
 }
