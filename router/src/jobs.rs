@@ -83,6 +83,12 @@ const JOBS: &[Row] = &[
         period: Some(WATCH_INTERVAL),
         start: |inputs| Box::pin(watch(inputs.edge.clone(), inputs.health.clone())),
     },
+    Row {
+        name: "deliveries",
+        purpose: "flushes the deliveries that a busy router has delayed to combine writes",
+        period: None,
+        start: flush_deliveries,
+    },
 ];
 
 /// What jobs are started with. Each listener is taken by the job that serves it.
@@ -145,6 +151,11 @@ fn maintain_relays(inputs: &mut JobInputs) -> JobFuture {
 fn keep_feeds(inputs: &mut JobInputs) -> JobFuture {
     let edge = inputs.edge.clone();
     Box::pin(async move { edge.hubs.keep_subscribed(edge.upstream.as_ref()).await })
+}
+
+fn flush_deliveries(inputs: &mut JobInputs) -> JobFuture {
+    let edge = inputs.edge.clone();
+    Box::pin(async move { edge.hubs.flush_delayed().await })
 }
 
 fn renew_keys(inputs: &mut JobInputs) -> JobFuture {

@@ -184,7 +184,8 @@ pub(crate) async fn build(
     let Seams { transport, clock, entropy } = seams.clone();
     let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
     let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
-    let hubs = Arc::new(Hubs::new(config.rings_bytes, config.capacity.presence_followers));
+    let threads = tokio::runtime::Handle::current().metrics().num_workers();
+    let hubs = Arc::new(Hubs::new(config.rings_bytes, config.capacity.presence_followers, threads));
     let ldap = Ldap::new(&config.sign_in.ldap);
     let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
     let call_slots = CallSlots::default();

@@ -80,6 +80,12 @@ pub const RING_ENTRIES: usize = 512;
 pub const RING_BYTES: usize = 1 << 20;
 /// The default byte budget shared by all rooms' rings.
 pub const RINGS_BYTES: usize = 256 << 20;
+/// A router is busy when immediate delivery would take more writes per second and worker thread than this.
+pub const BUSY_WRITES_PER_THREAD: u32 = 10_000;
+/// The longest that a busy router delays an entry to write it together with later ones. Readers do not notice it.
+pub const COALESCE_DELAY: Duration = Duration::from_millis(25);
+/// A follower is woken once this many entries are waiting. More would save little, and could overflow the ring.
+pub const COALESCE_ENTRIES: u64 = 16;
 /// How long to wait for a subscription to be confirmed before retrying.
 pub const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The default file size limit. It allows a long recording, and a virus scan still takes only seconds.

@@ -1,5 +1,6 @@
 //! Gathers WebSocket frames for one write, and keeps only what the socket has not taken.
 
+use std::cell::Cell;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -10,6 +11,13 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::{Control, OpCode};
 
 /// Bytes that are gathered before they have to be written; one frame may cross it.
 pub(super) const BATCH_BYTES: usize = 32 << 10;
+/// The largest buffer that is reused, in bytes. A stalled client keeps its buffer, however little of it is filled.
+const SPARE_BYTES: usize = 8 << 10;
+
+thread_local! {
+    /// An empty buffer that the connections of a thread use in turn, so that a write needs no allocation.
+    static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
 
 /// Frames on their way to a client. It holds no memory while there are none.
 ///
@@ -38,6 +46,9 @@ impl Writer {
         }
         self.is_closed = opcode == OpCode::Control(Control::Close);
         let (header, length) = (FrameHeader { opcode, ..FrameHeader::default() }, payload.len() as u64);
+        if self.bytes.is_empty() {
+            self.bytes = SPARE.take();
+        }
         self.bytes.reserve(header.len(length) + payload.len());
         header.format(length, &mut self.bytes).expect("writing to a Vec cannot fail");
         self.bytes.extend_from_slice(payload);
@@ -65,7 +76,7 @@ impl Writer {
                 taken => self.written += taken,
             }
             if self.written == self.bytes.len() {
-                (self.bytes, self.written) = (Vec::new(), 0);
+                self.release_buffer();
                 if let Some(payload) = self.pong.take() {
                     self.pong(&payload);
                 }
@@ -74,9 +85,36 @@ impl Writer {
         Pin::new(socket).poll_flush(cx)
     }
 
+    fn release_buffer(&mut self) {
+        let mut buffer = std::mem::take(&mut self.bytes);
+        self.written = 0;
+        if buffer.capacity() <= SPARE_BYTES {
+            buffer.clear();
+            SPARE.set(buffer);
+        }
+    }
+
     /// The memory that it holds, bytes.
     #[cfg(test)]
     pub(super) fn capacity(&self) -> usize {
         self.bytes.capacity()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::task::Waker;
+
+    use super::*;
+
+    #[test]
+    fn the_next_connection_reuses_the_buffer_without_its_contents() {
+        for payload in [&[1_u8; 125][..], &[2]] {
+            let (mut writer, mut socket) = (Writer::default(), Vec::<u8>::new());
+            writer.pong(payload);
+            assert!(writer.capacity() > 125);
+            assert!(writer.poll_flush(&mut Context::from_waker(Waker::noop()), &mut socket).is_ready());
+            assert_eq!((&socket[2..], writer.capacity()), (payload, 0));
+        }
     }
 }

@@ -2,6 +2,7 @@
 //! the room's shard. Sessions are notified of new entries and read them when they can: a hub never waits for a session.
 
 mod budget;
+mod coalesce;
 mod followers;
 mod people;
 mod quick_map;
@@ -12,7 +13,7 @@ mod shared;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -32,6 +33,7 @@ pub(crate) use ring::Ring;
 pub use shared::SharedEvent;
 
 use budget::Budget;
+use coalesce::{Arrival, WriteDemand};
 use room::{Feed, Room};
 use rooms::{Hub, Rooms};
 
@@ -61,14 +63,29 @@ pub struct Hubs {
     /// Presence is not told in rooms with more followers.
     presence_followers: usize,
     wake: Notify,
+    demand: Mutex<WriteDemand>,
+    /// The earliest deadline of each room that has delayed wake-ups. Locked after a room.
+    deadlines: Mutex<BTreeSet<(Instant, RoomId)>>,
+    /// Signals that `deadlines` is no longer empty. Delays are equally long, so a new deadline never precedes the first.
+    has_deadlines: Notify,
 }
 
 impl Hubs {
     /// Creates an empty set of hubs whose rings together keep at most `ring_bytes`, and which tell presence in
-    /// rooms of at most `presence_followers`.
-    pub fn new(ring_bytes: usize, presence_followers: usize) -> Self {
+    /// rooms of at most `presence_followers`. The number of worker `threads` determines when the router is busy.
+    pub fn new(ring_bytes: usize, presence_followers: usize, threads: usize) -> Self {
         let (rooms, wanted, seen) = (Rooms::new(), Mutex::default(), Mutex::default());
-        Self { rooms, wanted, seen, budget: Budget::new(ring_bytes), presence_followers, wake: Notify::new() }
+        Self {
+            rooms,
+            wanted,
+            seen,
+            budget: Budget::new(ring_bytes),
+            presence_followers,
+            wake: Notify::new(),
+            demand: Mutex::new(WriteDemand::new(threads, Instant::now())),
+            deadlines: Mutex::default(),
+            has_deadlines: Notify::new(),
+        }
     }
 
     /// Adds a follower; the first one brings the hub up.
@@ -139,13 +156,16 @@ impl Hubs {
         {
             lock(&self.wanted).remove(&id);
         }
+        // Removals and erasures take effect without delay.
+        let mut is_urgent = feed.subscribed.is_some() || feed.entries.is_empty();
         let entries = feed.entries.iter().map(|entry| SharedEvent::from_entry(id, entry));
+        let entries = entries.inspect(|entry| is_urgent |= entry.ends.is_some() || entry.erases);
         let whole = room.feed(conn, entries, &mut changed);
         let ended = feed.ended.is_some() && room.ended(conn, Instant::now());
         if !feed.entries.is_empty() {
             self.budget.pushed(id, &mut room.ring);
         }
-        let woken = room.take_woken();
+        let woken = self.coalesce(id, &mut room, feed.entries.len(), is_urgent);
         drop(room);
         // Outside the lock, which each of them needs for reading.
         woken.into_iter().for_each(|inbox| inbox.news(id));
@@ -155,6 +175,54 @@ impl Hubs {
         }
         let members = if changed.is_empty() { changed } else { self.learn(id, changed, |_, _| {}) };
         FeedOutcome { hole: !whole, members }
+    }
+
+    /// Returns the followers to wake now for new entries, and schedules the wake-ups of the others.
+    fn coalesce(&self, id: RoomId, room: &mut Room, entries: usize, is_urgent: bool) -> Vec<Arc<Inbox>> {
+        let (at, followers) = (Instant::now(), room.follower_count());
+        let is_busy = lock(&self.demand).add(followers, at);
+        let arrival = Arrival { at, entries: entries as u64, may_delay: is_busy && !is_urgent };
+        let (waiting, before) = (room.take_woken(), room.coalescer.deadline());
+        let woken = room.coalescer.on_arrival(arrival, waiting, followers);
+        self.move_deadline(id, before, room.coalescer.deadline());
+        woken
+    }
+
+    fn move_deadline(&self, id: RoomId, from: Option<Instant>, to: Option<Instant>) {
+        if from == to {
+            return;
+        }
+        let mut deadlines = lock(&self.deadlines);
+        if deadlines.is_empty() {
+            self.has_deadlines.notify_one();
+        }
+        if let Some(from) = from {
+            deadlines.remove(&(from, id));
+        }
+        deadlines.extend(to.map(|to| (to, id)));
+    }
+
+    /// Wakes delayed followers whose room has received no further entry by their deadline. Never returns.
+    pub async fn flush_delayed(&self) {
+        loop {
+            let first = lock(&self.deadlines).first().copied();
+            let Some((deadline, id)) = first else {
+                self.has_deadlines.notified().await;
+                continue;
+            };
+            tokio::time::sleep_until(deadline).await;
+            lock(&self.deadlines).remove(&(deadline, id));
+            self.flush_room(id, deadline);
+        }
+    }
+
+    fn flush_room(&self, id: RoomId, now: Instant) {
+        let Some(hub) = self.rooms.get(id) else { return };
+        let mut room = lock(&hub);
+        let woken = room.coalescer.take_due(now);
+        self.move_deadline(id, None, room.coalescer.deadline());
+        drop(room);
+        woken.into_iter().for_each(|inbox| inbox.news(id));
     }
 
     /// A connection is gone, and the feeds with it.

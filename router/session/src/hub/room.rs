@@ -13,6 +13,7 @@ use hansard_router_base::upstream::Start;
 use tokio::time::Instant;
 
 use super::SharedEvent;
+use super::coalesce::Coalescer;
 use super::followers::Followers;
 use super::people::People;
 use super::ring::{Pushed, Read, Ring};
@@ -42,6 +43,7 @@ pub(super) struct Room {
     /// A feed that ended is not asked for again before this.
     not_before: Option<Instant>,
     followers: Followers,
+    pub(super) coalescer: Coalescer,
     /// The ring has changed since followers were last woken.
     has_news: bool,
     /// Presence is not told if there are more followers.
@@ -59,6 +61,7 @@ impl Room {
             feed: Feed::Wanted,
             not_before: None,
             followers: Followers::new(),
+            coalescer: Coalescer::default(),
             has_news: false,
             presence_followers,
             typed: HashMap::new(),
@@ -77,6 +80,10 @@ impl Room {
     pub(super) fn detach(&mut self, session: u64) -> bool {
         self.followers.remove(session);
         self.followers.len() == 0
+    }
+
+    pub(super) fn follower_count(&self) -> usize {
+        self.followers.len()
     }
 
     /// Reads entries for a follower and re-arms its notification for later ones.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_domain::{Content, Kind};
 use hansard_proto::cluster::v1::{Entry, SubscribedAt};
 use hansard_proto::convert::bytes;
-use hansard_router_base::limits::{CROWD_TYPISTS, PRESENCE_FOLLOWERS};
+use hansard_router_base::limits::{COALESCE_DELAY, CROWD_TYPISTS, PRESENCE_FOLLOWERS};
 use hansard_router_base::upstream::Start;
 
 use super::*;
@@ -35,7 +35,7 @@ fn room(number: u8) -> RoomId {
 
 /// Hubs of so many rooms, with a follower each and feeds that stand.
 fn hubs(rooms: u8) -> Hubs {
-    let hubs = Hubs::new(BUDGET, PRESENCE_FOLLOWERS);
+    let hubs = Hubs::new(BUDGET, PRESENCE_FOLLOWERS, 1);
     for number in 1..=rooms {
         hubs.attach(room(number), PersonId::from_bytes([number; 16]), Arc::new(Inbox::new(1)));
     }
@@ -182,4 +182,43 @@ fn each_of_a_crowd_is_woken_once_and_soft_state_stays_small() {
     hubs.tell_of(person(2), &SoftEvent::Presence { person: person(2), availability: 1, answer_at_s: 0 });
     assert_eq!((hearer.take().soft.len(), removed.take().soft.len()), (CROWD_TYPISTS, 0));
     assert!(hubs.members(room(1)).is_empty(), "a new follower receives no presence");
+}
+
+// Promise delivered-once.
+#[tokio::test(start_paused = true)]
+async fn delayed_followers_are_woken_by_the_deadline_or_by_a_removal() {
+    let hubs = hubs(1);
+    let crowd: Vec<_> = (2..1_002).map(|session| Arc::new(Inbox::new(session))).collect();
+    crowd.iter().for_each(|inbox| hubs.attach(room(1), PersonId::SYSTEM, inbox.clone()));
+    let count_woken = || {
+        let woken: Vec<_> = crowd.iter().filter(|inbox| !inbox.take().news.is_empty()).collect();
+        for inbox in &woken {
+            hubs.read(room(1), inbox.session, 0, 1);
+        }
+        woken.len()
+    };
+    let scenario = async {
+        (1..=4).for_each(|seq| say(&hubs, 1, seq));
+        assert_eq!(count_woken(), 1_000);
+        say(&hubs, 1, 5);
+        assert_eq!(count_woken(), 500);
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        say(&hubs, 1, 6);
+        assert_eq!(count_woken(), 0);
+        tokio::time::sleep(COALESCE_DELAY + Duration::from_millis(2)).await;
+        assert_eq!(count_woken(), 1_000);
+
+        say(&hubs, 1, 7);
+        assert_eq!(count_woken(), 500);
+        let (kind, person) = (Kind::Removed.number().into(), bytes(PersonId::from_bytes([9; 16])));
+        let entries = vec![Entry { seq: 8, kind, person, ..Entry::default() }];
+        hubs.on_feed(CONN, room(1), RoomFeed { entries, ..RoomFeed::default() }, &OneNode);
+        assert_eq!(count_woken(), 1_000);
+    };
+    tokio::select! {
+        biased;
+        () = hubs.flush_delayed() => unreachable!("it never returns"),
+        () = scenario => {}
+    }
+    assert!(lock(&hubs.deadlines).is_empty());
 }
