@@ -79,7 +79,7 @@ const JOBS: &[Row] = &[
     },
     Row {
         name: "watch",
-        purpose: "updates readiness and gauges, closes invalid sessions, wakes idle ones, and forwards presence",
+        purpose: "updates readiness and gauges, expires calls and sessions, wakes idle sessions, and forwards presence",
         period: Some(WATCH_INTERVAL),
         start: |inputs| Box::pin(watch(inputs.edge.clone(), inputs.health.clone())),
     },
@@ -185,6 +185,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         edge.check_dead();
         edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
         edge.sweep.run(Instant::now());
+        edge.upstream.expire_calls(Instant::now());
         edge.presence.tick();
         let (links, calls) = edge.upstream.load();
         edge.metrics.links.set(links as i64);

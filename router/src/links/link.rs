@@ -9,14 +9,11 @@ use hansard_router_base::limits::LINK_PAUSE;
 use hansard_router_base::upstream::{Conn, LinkError, OpenLink};
 use hansard_runtime::net::is_wrong_reach;
 use prost::Message;
-use tokio::time::Instant;
 use tonic::Streaming;
 
 use super::dispatch;
 use crate::edge::Edge;
 
-/// How often to check for calls that have timed out.
-const EXPIRY: Duration = Duration::from_millis(250);
 /// Delay before retrying an address whose node is already linked under another address. A broken link ends it early.
 const ALIAS_PAUSE: Duration = Duration::from_secs(30);
 
@@ -75,16 +72,8 @@ async fn once(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
 }
 
 async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkError {
-    let mut expiry = tokio::time::interval(EXPIRY);
     loop {
-        let message = tokio::select! {
-            message = stream.message() => message,
-            _ = expiry.tick() => {
-                conn.expire(Instant::now());
-                continue;
-            }
-        };
-        let message = match message {
+        let message = match stream.message().await {
             Ok(Some(message)) => message,
             Ok(None) => return LinkError::Status(tonic::Status::unavailable("the node closed the link")),
             Err(status) => return LinkError::Status(status),

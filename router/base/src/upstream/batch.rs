@@ -91,6 +91,10 @@ impl Batches {
         self.open.extend_from_slice(call);
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.waiting == 0
+    }
+
     /// The next batch.
     pub(super) fn take(&mut self) -> Option<Bytes> {
         if self.closed.is_empty() && self.items > 0 {

@@ -3,6 +3,7 @@
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use futures_util::Stream;
@@ -27,6 +28,11 @@ use crate::conn_id::ConnId;
 use crate::inbox::{CallResult, Lost};
 use crate::reason;
 use crate::requests::proposal::Committed;
+
+/// A link is busy while more calls than this are in flight.
+const BUSY_CALLS: usize = 4;
+/// A link is also busy for this long after a write. This covers signals and subscriptions, which are not calls.
+const BUSY_AFTER_WRITE: Duration = Duration::from_micros(500);
 
 /// An open link to one node.
 #[derive(Debug)]
@@ -162,7 +168,7 @@ impl Conn {
     }
 
     /// Fails the calls whose deadline has passed. A periodic scan is cheaper than a timer for each call.
-    pub fn expire(&self, now: Instant) {
+    pub(super) fn expire(&self, now: Instant) {
         self.lose(Lost::Late, |call| call.deadline <= now);
     }
 
@@ -293,15 +299,21 @@ impl Outgoing {
 }
 
 /// The outgoing half of a link: the hello, then everything that waits, as few batches as possible, until the link is closed.
+///
+/// On a busy link, it yields once before writing, so that other sessions can add to the batch. On a quiet link, yielding
+/// would only wake another worker thread.
 #[derive(Debug)]
 pub(super) struct Writer {
     hello: Option<LinkHello>,
+    last_write: Option<Instant>,
+    /// The queue was empty at the last poll.
+    was_idle: bool,
     outgoing: Arc<Outgoing>,
 }
 
 impl Writer {
     pub(super) fn new(hello: LinkHello, outgoing: Arc<Outgoing>) -> Self {
-        Self { hello: Some(hello), outgoing }
+        Self { hello: Some(hello), last_write: None, was_idle: true, outgoing }
     }
 }
 
@@ -313,8 +325,18 @@ impl Stream for Writer {
             let hello = LinkRequest { hello: Some(hello), ..LinkRequest::default() };
             return Poll::Ready(Some(hello.encode_to_vec().into()));
         }
-        let mut state = self.outgoing.lock();
+        let Self { outgoing, last_write, was_idle, .. } = &mut *self;
+        let mut state = outgoing.lock();
+        let is_idle = state.batches.is_empty();
+        let is_first_batch = std::mem::replace(was_idle, is_idle) && !is_idle;
+        if is_first_batch
+            && (state.waiting.len() > BUSY_CALLS || last_write.is_some_and(|at| at.elapsed() < BUSY_AFTER_WRITE))
+        {
+            cx.waker().wake_by_ref();
+            return Poll::Pending;
+        }
         if let Some(batch) = state.batches.take() {
+            *last_write = Some(Instant::now());
             return Poll::Ready(Some(batch));
         }
         if state.closed {
@@ -333,5 +355,32 @@ struct Forget<'a> {
 impl Drop for Forget<'_> {
     fn drop(&mut self) {
         self.conn.forget(self.id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::{FutureExt, StreamExt};
+
+    use super::*;
+
+    #[test]
+    fn the_writer_yields_only_on_a_busy_link() {
+        let outgoing = Arc::<Outgoing>::default();
+        let conn = Conn::new(ConnId { node: 1, generation: 1 }, PUBLIC_READS, outgoing.clone());
+        let mut writer = Writer::new(LinkHello::default(), outgoing);
+        let mut written_calls = || Some(LinkRequest::decode(writer.next().now_or_never()??).unwrap().calls.len());
+        let call = || {
+            let caller = Caller::Call(oneshot::channel().0);
+            let waiting = Waiting { shard: ShardId::META, deadline: Instant::now(), caller, lane: None };
+            assert!(conn.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..NodeCall::default() }))).is_ok());
+        };
+        assert_eq!([written_calls(), written_calls()], [Some(0), None], "only the hello");
+        call();
+        assert_eq!([written_calls(), written_calls()], [Some(1), None]);
+        (0..BUSY_CALLS).for_each(|_| call());
+        assert_eq!(written_calls(), None);
+        call();
+        assert_eq!(written_calls(), Some(BUSY_CALLS + 1));
     }
 }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use hansard_domain::ClusterId;
 use hansard_proto::cluster::v1::{LinkHello, LinkResponse, LinkWelcome};
 use hansard_proto::hot::BytesCodec;
-use hansard_runtime::net::{self, Coalesced, Role};
+use hansard_runtime::net::{self, Role};
 use http::uri::PathAndQuery;
 use prost::Message;
 use tonic::client::Grpc;
@@ -88,8 +88,7 @@ impl Upstream {
 async fn open(channel: Channel, writer: Writer) -> Result<(LinkWelcome, Streaming<Bytes>), LinkError> {
     let mut client = Grpc::new(channel).max_decoding_message_size(MAX_BATCH);
     client.ready().await.map_err(|error| tonic::Status::unavailable(error.to_string()))?;
-    let mut stream =
-        client.streaming(Coalesced::new(writer).into_streaming_request(), LINK, BytesCodec).await?.into_inner();
+    let mut stream = client.streaming(writer.into_streaming_request(), LINK, BytesCodec).await?.into_inner();
     let first = stream.message().await?.map(LinkResponse::decode).transpose()?;
     Ok((first.and_then(|first| first.welcome).ok_or(LinkError::NoWelcome)?, stream))
 }

@@ -23,6 +23,7 @@ use hansard_runtime::net::{Relayed, RemoteNode, Tls};
 use hansard_runtime::shares::Shares;
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
+use tokio::time::Instant;
 
 pub use call::{FailedTry, Ticket};
 pub use caller::Caller;
@@ -120,6 +121,11 @@ impl Upstream {
             conn.deposed(shard);
         }
         self.led.notify_waiters();
+    }
+
+    /// Fails the calls on all links whose deadline has passed.
+    pub fn expire_calls(&self, now: Instant) {
+        self.conns().iter().for_each(|conn| conn.expire(now));
     }
 
     /// The number of open links, and of calls that wait for answers.
