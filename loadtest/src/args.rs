@@ -154,6 +154,9 @@ pub struct FanoutArgs {
     /// Message size, in bytes.
     #[arg(long, default_value_t = 200, value_parser = value_parser!(u32).range(32..=16_384))]
     pub bytes: u32,
+    /// Connect the followers over WebSocket instead of gRPC. With --router, specify the router's ws:// or wss:// URL.
+    #[arg(long, value_name = "URL")]
+    pub websocket: Option<Option<String>>,
 }
 
 /// `hansard load connect`

@@ -1,6 +1,11 @@
 //! `load fanout`: one room, many followers, and how long a message takes to reach them all.
+//!
+//! The followers run on their own thread. On a shared thread, each step of a send would queue behind all the followers,
+//! and the test would report that wait as delivery latency.
 
 use std::{
+    future::poll_fn,
+    pin::pin,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicU64, Ordering},
@@ -9,8 +14,13 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail};
-use hansard_client::{Client, ClientError, Follow, Item, Start, v1::Visibility};
+use hansard_client::{
+    Client, ClientError, Follow, Item, Start,
+    v1::{Cursor, Hello, Visibility, connect_response::Frame},
+    wire::{Event, Events, View},
+};
 use tokio::{
+    runtime::{Builder, Handle},
     task::JoinSet,
     time::{Instant, sleep, sleep_until, timeout},
 };
@@ -30,14 +40,35 @@ const DRAIN: Duration = Duration::from_secs(30);
 const IN_FLIGHT: u32 = 64;
 /// Items that a follower takes at once.
 const BATCH: usize = 256;
+/// WebSockets that connect concurrently.
+const CONNECTING: u32 = 32;
 
 /// What all followers share.
 struct Room {
     begun: Instant,
     measure_from: Instant,
     latencies: Mutex<Latencies>,
+    ack_latencies: Mutex<Latencies>,
     deliveries: AtomicU64,
+    /// Sequence gaps on WebSockets. Over gRPC, the SDK counts them.
+    holes: AtomicU64,
     wrong: Mutex<Vec<String>>,
+}
+
+impl Room {
+    /// Checks the order of a follower's event, and counts and times it if it is a test message.
+    fn receive(&self, last_seq: &mut u64, seq: u64, text: &str, now: Instant) {
+        if seq <= *last_seq {
+            lock(&self.wrong).push(format!("seq {seq} after {last_seq}"));
+        }
+        *last_seq = seq;
+        let Some(stamp) = Stamp::read(text) else { return };
+        let intended = self.begun + Duration::from_micros(stamp.intended_us);
+        if intended >= self.measure_from {
+            lock(&self.latencies).record(now.saturating_duration_since(intended));
+        }
+        self.deliveries.fetch_add(1, Ordering::Relaxed);
+    }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -50,14 +81,36 @@ pub(crate) async fn run(args: FanoutArgs) -> Result<bool> {
     if process::open_files_limit().is_some_and(|limit| limit < needed) {
         bail!("{} followers need {needed} open files; raise the limit: ulimit -n {needed}", args.followers);
     }
-    let report = with_target(&args.common, async |target| measure(&args, target).await).await?;
-    report.print(args.common.output)
+    // Unlike the current-thread scheduler, this one runs a newly woken task next. A message therefore passes through
+    // the tasks of its follower without queueing behind the other followers at each step.
+    let runtime = Builder::new_multi_thread().worker_threads(1).thread_name("followers").enable_all().build()?;
+    let report = with_target(&args.common, async |target| measure(&args, target, runtime.handle()).await).await;
+    runtime.shutdown_background();
+    report?.print(args.common.output)
 }
 
-async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
+/// Awaits `future` so that the tasks and sockets that it creates belong to `runtime`.
+async fn within<T>(runtime: &Handle, future: impl Future<Output = T>) -> T {
+    let mut future = pin!(future);
+    poll_fn(|cx| {
+        let _entered = runtime.enter();
+        future.as_mut().poll(cx)
+    })
+    .await
+}
+
+async fn measure(args: &FanoutArgs, target: &Target, runtime: &Handle) -> Result<Report> {
     let publisher = target.connect().await?;
     let room = publisher.create_room("load fanout", "", Visibility::Public).await?.id;
-    let clients = target.connect_many(args.followers).await.context("cannot connect the followers")?;
+    let connecting = async {
+        anyhow::Ok(match &args.websocket {
+            Some(url) => {
+                (Vec::new(), Some(follow_over_websockets(target, url.as_deref(), &room, args.followers).await?))
+            }
+            None => (target.connect_many(args.followers).await?, None),
+        })
+    };
+    let (clients, websockets) = within(runtime, connecting).await.context("cannot connect the followers")?;
     let follows = follow_all(&clients, &room).await?;
 
     let begun = Instant::now();
@@ -67,12 +120,17 @@ async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
         begun,
         measure_from,
         latencies: Mutex::new(Latencies::new()),
+        ack_latencies: Mutex::new(Latencies::new()),
         deliveries: AtomicU64::new(0),
+        holes: AtomicU64::new(0),
         wrong: Mutex::default(),
     });
     let mut readers = JoinSet::new();
     for follow in follows {
-        readers.spawn(read(follow, shared.clone()));
+        readers.spawn_on(read(follow, shared.clone()), runtime);
+    }
+    if let Some(events) = websockets {
+        readers.spawn_on(read_websockets(events, args.followers, shared.clone()), runtime);
     }
     let publishing = tokio::spawn(publish_all(
         publisher,
@@ -80,6 +138,7 @@ async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
         Arc::new(Clock { begun, until, rate: args.rate }),
         args.bytes,
         args.common.seed,
+        shared.clone(),
     ));
     sleep_until(measure_from).await;
     let before = target.meter.sample().await;
@@ -96,14 +155,16 @@ async fn measure(args: &FanoutArgs, target: &Target) -> Result<Report> {
 
     let deliveries = all - delivered_before;
     let mut report = Report::new("fanout", &args.common);
+    report.add("transport", if args.websocket.is_some() { "websocket" } else { "grpc" });
     report.add("followers", args.followers);
     report.add("messages", sent);
     report.add("deliveries", deliveries);
     report.add_rounded("rate", deliveries as f64 / elapsed.as_secs_f64());
     report.add_latencies("delivery", lock(&shared.latencies).percentiles());
+    report.add_latencies("ack", lock(&shared.ack_latencies).percentiles());
     report.add_costs("delivery", deliveries, costs);
     let doubles: u64 = clients.iter().map(|client| client.stats().doubles).sum();
-    let holes: u64 = clients.iter().map(|client| client.stats().holes).sum();
+    let holes = shared.holes.load(Ordering::Relaxed) + clients.iter().map(|client| client.stats().holes).sum::<u64>();
     report.add("lost", expected.saturating_sub(all));
     report.add("duplicated", all.saturating_sub(expected));
     report.add("reordered", lock(&shared.wrong).len());
@@ -139,26 +200,58 @@ async fn read(mut follow: Follow, room: Arc<Room>) {
     while follow.next_many(&mut items, BATCH).await > 0 {
         let now = Instant::now();
         for item in items.drain(..) {
-            let event = match item {
-                Item::Event(event) => event,
-                Item::Followed { .. } => continue,
-                other => {
-                    lock(&room.wrong).push(format!("{other:?}"));
-                    continue;
-                }
-            };
-            if event.seq <= last_seq {
-                lock(&room.wrong).push(format!("seq {} after {last_seq}", event.seq));
+            match item {
+                Item::Event(event) => room.receive(&mut last_seq, event.seq, &event.text, now),
+                Item::Followed { .. } => {}
+                other => lock(&room.wrong).push(format!("{other:?}")),
             }
-            last_seq = event.seq;
-            let Some(stamp) = Stamp::read(&event.text) else {
+        }
+    }
+}
+
+/// Opens a WebSocket for each follower, and waits until all subscriptions are confirmed.
+async fn follow_over_websockets(target: &Target, url: Option<&str>, room: &str, followers: u32) -> Result<Events> {
+    let (sessions, mut events) = target.websockets(url).await?;
+    let hello = Hello { cursors: vec![Cursor { room: room.to_owned(), after_seq: 0 }], ..target.hello() };
+    let (mut opened, mut confirmed, mut batch) = (0, 0, Vec::new());
+    while confirmed < followers {
+        while opened < followers.min(confirmed + CONNECTING) {
+            sessions.open(opened, hello.clone())?;
+            opened += 1;
+        }
+        let received =
+            timeout(DRAIN, events.next(&mut batch)).await.context("timed out while subscribing to the room")?;
+        received.map_err(|status| anyhow::Error::msg(status.message))?;
+        for (_, event) in batch.drain(..) {
+            match event {
+                Event::Frame(frame) => match frame.decode()? {
+                    Some(Frame::Followed(_)) => confirmed += 1,
+                    Some(Frame::Refusal(refusal)) => bail!("{}", refusal.status.unwrap_or_default().message),
+                    _ => {}
+                },
+                Event::Closed(status) => bail!("{}", status.unwrap_or_default().message),
+            }
+        }
+    }
+    Ok(events)
+}
+
+/// Reads all WebSockets until the task is aborted. They do not reconnect, so a closed one fails the test.
+async fn read_websockets(mut events: Events, followers: u32, room: Arc<Room>) {
+    let (mut last_seqs, mut batch) = (vec![0_u64; followers as usize], Vec::new());
+    while events.next(&mut batch).await.is_ok() {
+        let now = Instant::now();
+        for (number, event) in batch.drain(..) {
+            let Event::Frame(frame) = &event else {
+                lock(&room.wrong).push(format!("{event:?}"));
                 continue;
             };
-            room.deliveries.fetch_add(1, Ordering::Relaxed);
-            let intended = room.begun + Duration::from_micros(stamp.intended_us);
-            if intended >= room.measure_from {
-                lock(&room.latencies).record(now.saturating_duration_since(intended));
+            let View::Event(event) = frame.view() else { continue };
+            let last_seq = &mut last_seqs[number as usize];
+            if *last_seq > 0 && event.seq > *last_seq + 1 {
+                room.holes.fetch_add(1, Ordering::Relaxed);
             }
+            room.receive(last_seq, event.seq, event.text, now);
         }
     }
 }
@@ -177,11 +270,19 @@ impl Clock {
 }
 
 /// Sends messages when they are due; returns how many were acked. Every failure ends the test.
-async fn publish_all(client: Client, room: String, clock: Arc<Clock>, bytes: u32, seed: u64) -> Result<u64> {
+async fn publish_all(
+    client: Client,
+    room: String,
+    clock: Arc<Clock>,
+    bytes: u32,
+    seed: u64,
+    shared: Arc<Room>,
+) -> Result<u64> {
     let next = Arc::new(Mutex::new((0, Writer::new(seed, 0))));
     let mut workers: JoinSet<Result<u64, ClientError>> = JoinSet::new();
     for _ in 0..IN_FLIGHT {
         let (client, room, clock, next) = (client.clone(), room.clone(), clock.clone(), next.clone());
+        let shared = shared.clone();
         workers.spawn(async move {
             let mut acked = 0;
             loop {
@@ -197,6 +298,9 @@ async fn publish_all(client: Client, room: String, clock: Arc<Clock>, bytes: u32
                 };
                 sleep_until(due).await;
                 client.send(&room, text).await?;
+                if due >= shared.measure_from {
+                    lock(&shared.ack_latencies).record(due.elapsed());
+                }
                 acked += 1;
             }
         });
@@ -206,4 +310,21 @@ async fn publish_all(client: Client, room: String, clock: Arc<Clock>, bytes: u32
         acked += worker?.context("the publisher failed to send")?;
     }
     Ok(acked)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn tasks_of_followers_do_not_run_on_the_publishing_thread() {
+        let runtime = Builder::new_multi_thread().worker_threads(1).build().unwrap();
+        let connect = async {
+            tokio::task::yield_now().await;
+            tokio::spawn(async { std::thread::current().id() }).await
+        };
+        let thread = within(runtime.handle(), connect).await;
+        runtime.shutdown_background();
+        assert_ne!(thread.unwrap(), std::thread::current().id());
+    }
 }

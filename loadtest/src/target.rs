@@ -8,7 +8,11 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail, ensure};
-use hansard_client::{Client, Config};
+use hansard_client::{
+    Client, Config,
+    v1::Hello,
+    wire::{Events, Sessions, Sockets},
+};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Deserialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -22,10 +26,13 @@ use crate::{
 
 /// How long a user at a terminal has to react to the warning about a production cluster.
 const TIME_TO_CANCEL: Duration = Duration::from_secs(10);
+const AGENT: &str = concat!("hansard-load/", env!("CARGO_PKG_VERSION"));
 
 /// A cluster under load.
 pub(crate) struct Target {
     routers: Vec<String>,
+    /// The first router's WebSocket URL, if a ready file provides it.
+    websocket: Option<String>,
     token: String,
     ca: Option<Vec<u8>>,
     pub(crate) meter: Meter,
@@ -64,6 +71,7 @@ struct Server {
     name: String,
     #[serde(default)]
     grpc: String,
+    ws: Option<String>,
     #[serde(default)]
     metrics: String,
     pid: u32,
@@ -113,7 +121,7 @@ impl Target {
         if routers.is_empty() {
             bail!("no router specified: use --dev, --ready-file, or --router (or HANSARD_ROUTER)");
         }
-        let target = Self { routers, token, ca, meter: Meter::default(), dev: None };
+        let target = Self { routers, websocket: None, token, ca, meter: Meter::default(), dev: None };
         target.warn_unless_for_load_tests().await?;
         Ok(target)
     }
@@ -144,7 +152,7 @@ impl Target {
     /// The same for whoever has this token.
     pub(crate) async fn connect_as(&self, token: &str) -> Result<Client> {
         let mut config = Config::new(self.routers.iter(), token.trim());
-        config.agent = concat!("hansard-load/", env!("CARGO_PKG_VERSION")).to_owned();
+        config.agent = AGENT.to_owned();
         config.ca_pem.clone_from(&self.ca);
         config.connect_deadline = Duration::from_secs(30);
         Ok(Client::connect(config).await?)
@@ -159,6 +167,17 @@ impl Target {
             clients.extend(crate::connect::all(some, || self.connect()).await?);
         }
         Ok(clients)
+    }
+
+    /// Prepares WebSocket sessions at `url`, or at the first router of the ready file.
+    pub(crate) async fn websockets(&self, url: Option<&str>) -> Result<(Sessions, Events)> {
+        let url = url.or(self.websocket.as_deref()).context("with --router, --websocket requires a URL")?;
+        Ok(Sockets::new(self.ca.clone(), Vec::new()).connect(url).await?)
+    }
+
+    /// The first frame of a WebSocket session.
+    pub(crate) fn hello(&self) -> Hello {
+        Hello { token: self.token.trim().to_owned(), agent: AGENT.to_owned(), ..Hello::default() }
     }
 
     /// A node of a cluster of our own, as it runs now.
@@ -231,8 +250,9 @@ fn from_ready(path: &Path) -> Result<Target> {
         servers: servers.collect(),
         metrics: ready.nodes.iter().map(|node| node.metrics.clone()).filter(|url| !url.is_empty()).collect(),
     };
+    let websocket = ready.routers.first().and_then(|router| router.ws.clone());
     let routers = ready.routers.into_iter().map(|router| router.grpc).collect();
-    Ok(Target { routers, token, ca: None, meter, dev: None })
+    Ok(Target { routers, websocket, token, ca: None, meter, dev: None })
 }
 
 #[cfg(test)]

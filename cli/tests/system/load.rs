@@ -80,4 +80,12 @@ fn a_cluster_that_was_not_founded_for_load_tests_is_left_alone() {
     let output = hansard().args(line.split(' ')).args(target).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && stderr.contains("may be a production cluster"), "{stderr}");
+
+    let line = "load fanout --seconds 1 --warmup 0 --followers 3 --output json";
+    for (transport, flags) in [("grpc", vec![]), ("websocket", vec!["--websocket", router.ws.as_str()])] {
+        let output = hansard().args(line.split(' ')).args(target).args(flags).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert!(report["transport"] == transport && report["messages"] == 10 && report["lost"] == 0, "{report}");
+    }
 }
