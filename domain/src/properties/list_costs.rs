@@ -264,7 +264,7 @@ fn an_index_that_is_built_during_writes_changes_no_list_and_is_equal_on_all_repl
     new.run_mix(300);
     assert!(upgraded.index().is_empty(), "earlier levels must not write to the table");
     upgraded.level = TIME_INDEX;
-    for is_complete in [false, true] {
+    for is_complete in [false, false, true] {
         for it in [&mut upgraded, &mut new] {
             it.run(PersonId::SYSTEM, BUILD, &[]).unwrap();
             it.world.reload();
