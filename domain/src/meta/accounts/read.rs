@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::acts::Act;
+use super::audit::bots::ever_owned;
 use super::credentials::Credential;
 use super::names::{Unique, WORD_BYTES, word_key, words, words_of};
 use super::people::notes_key;
@@ -18,11 +19,19 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// Index rows that one search looks at: it ends in milliseconds, whatever is searched for.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
 
-/// The bots that a user owns, including deactivated ones. This reads all accounts.
+/// The bots that a user owns, including deactivated ones. Below feature level 4, this reads all accounts.
 pub fn owned_bots<R: Rows>(rows: &R, owner: PersonId) -> Result<Vec<PersonId>, R::Error> {
+    let is_owned =
+        |row: &[u8]| expect_intact(Account::decode(row), Table::Account).attributes.id(Attribute::Owner) == Some(owner);
     let mut bots = Vec::new();
+    if let Some(candidates) = ever_owned(rows, owner)? {
+        for bot in candidates {
+            bots.extend(rows.get(Table::Account, bot.as_bytes())?.is_some_and(|row| is_owned(&row[..])).then_some(bot));
+        }
+        return Ok(bots);
+    }
     rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
-        if expect_intact(Account::decode(row), Table::Account).attributes.id(Attribute::Owner) == Some(owner) {
+        if is_owned(row) {
             bots.extend(PersonId::from_slice(key).ok());
         }
         true

@@ -11,6 +11,7 @@ use crate::level::GOVERNED_CONTENT;
 use crate::limits::MAX_BOTS_A_PERSON;
 use crate::meta::accounts::people::{account, joined_to};
 use crate::meta::accounts::{Account, Attribute, Attributes, Cx};
+use crate::meta::rows::decode_cluster;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
@@ -19,6 +20,16 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// An account, followed by its current and former owners if it is a bot.
 pub fn with_owners<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<PersonId>, R::Error> {
     Ok(std::iter::once(person).chain(linked(rows, what::BOT_OWNER, person)?).collect())
+}
+
+/// A user's current and former bots, or `None` if the cluster's feature level has no index.
+pub(in crate::meta::accounts) fn ever_owned<R: Rows>(
+    rows: &R,
+    owner: PersonId,
+) -> Result<Option<BTreeSet<PersonId>>, R::Error> {
+    let cluster = rows.get(Table::Cluster, keys::SINGLE)?;
+    let level = cluster.map_or(0, |row| expect_intact(decode_cluster(&row), Table::Cluster).raised_to);
+    (level >= GOVERNED_CONTENT).then(|| linked(rows, what::OWNED_BOT, owner)).transpose()
 }
 
 /// Adds the bots of the users whom a hold or scope covers.

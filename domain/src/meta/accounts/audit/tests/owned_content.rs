@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::level::{GOVERNED_CONTENT, SOCIAL};
+use crate::meta::accounts::owned_bots;
 use crate::meta::accounts::social::{Picture, SocialAction};
+use crate::store::rows::{Change, Key, Table};
 
 const OWN: RuleId = RuleId::PeopleKeepAccounts;
 
@@ -26,6 +28,7 @@ fn holds_and_scopes_cover_old_new_and_transferred_bots() {
         }
         let Ok((before, _)) = holds(&world.rows);
         world.ok(CID, OWN, create);
+        assert_eq!(owned_bots(&world.rows, CID), Ok(vec![bot]));
         if is_old {
             upgrade(&mut world);
         }
@@ -39,6 +42,12 @@ fn holds_and_scopes_cover_old_new_and_transferred_bots() {
         let asked = scope(&world.rows, SCOPE).unwrap().unwrap();
         assert_eq!(reach(&world.rows, &asked).unwrap().unwrap().people, Some(vec![CID, bot]));
         assert_eq!(with_owners(&world.rows, bot), Ok(vec![bot, ANN, CID]));
+
+        // Reading this unrelated account would panic.
+        let corrupt = Change { table: Table::Account, key: Key::new(BEN.as_bytes()), value: Some(vec![0xff].into()) };
+        world.rows.commit(&[corrupt]);
+        assert_eq!(owned_bots(&world.rows, ANN), Ok(vec![bot]));
+        assert_eq!(owned_bots(&world.rows, CID), Ok(vec![]));
     }
 }
 
