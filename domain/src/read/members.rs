@@ -1,10 +1,12 @@
 //! The members of a room.
 
 use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
+use crate::lookup::events;
 use crate::model::member::Member;
-use crate::model::room::Role;
+use crate::model::room::{Role, Room};
 use crate::rules::authorize::outside;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
@@ -83,14 +85,69 @@ pub fn present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<MemberView>, R::Erro
     Ok(people)
 }
 
-/// All who were ever in a room, whoever asks: for what was said there before somebody came.
-pub fn ever_present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<PersonId>, R::Error> {
-    let mut people = Vec::new();
-    rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, _| {
-        people.push(PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person")));
+/// Users who have been in a room, and whether each is still a member.
+pub type Memberships = Vec<(PersonId, bool)>;
+
+/// All current and former members of a room, without an access check.
+pub fn all_memberships<R: Rows>(rows: &R, id: RoomId) -> Result<Memberships, R::Error> {
+    let mut all = Vec::new();
+    rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, value| {
+        let user = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));
+        all.push((user, expect_intact(Member::decode(value), Table::Member).is_current()));
         true
     })?;
-    Ok(people)
+    Ok(all)
+}
+
+/// A position in a room's history, for [`changed_memberships`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct MemberCursor {
+    head: u64,
+    /// How many seqs up to `head` are not messages. Only those can change a membership.
+    others: u64,
+}
+
+impl MemberCursor {
+    /// The position after a room's newest entry.
+    pub fn at_head(room: &Room) -> Self {
+        Self { head: room.head, others: room.head.saturating_sub(room.messages) }
+    }
+}
+
+/// The memberships that may have changed between two positions, without an access check. Returns `None` if finding
+/// them takes more than `limit` entries, or if the history between the positions is not continuous.
+///
+/// This relies on every change of membership adding an entry that names the user as its actor or subject.
+pub fn changed_memberships<R: Rows>(
+    rows: &R,
+    id: RoomId,
+    (from, to): (MemberCursor, MemberCursor),
+    limit: usize,
+) -> Result<Option<Memberships>, R::Error> {
+    let others = to.others.checked_sub(from.others).filter(|others| from.head <= to.head && *others <= limit as u64);
+    let Some(mut remaining) = others else { return Ok(None) };
+    let (mut users, mut visited) = (Vec::new(), 0);
+    if remaining > 0 {
+        events::visit(rows, id, (from.head + 1, to.head), false, &mut |_, row| {
+            visited += 1;
+            if !row.kind.is_message() && row.kind != Kind::RoomRestored {
+                remaining -= 1;
+                users.push(row.actor);
+                users.extend(row.person);
+            }
+            remaining > 0 && visited < limit
+        })?;
+    }
+    if remaining > 0 {
+        return Ok(None);
+    }
+    users.sort_unstable();
+    users.dedup();
+    let mut changed = Vec::new();
+    for user in users {
+        changed.extend(super::member(rows, id, user)?.map(|member| (user, member.is_current())));
+    }
+    Ok(Some(changed))
 }
 
 #[cfg(test)]

@@ -49,7 +49,7 @@ pub use feed::{feed, room_head};
 pub use file::{file, file_state, opened};
 pub use followed::{FollowedView, followed_threads};
 pub use history::{HistoryRequest, Page, history};
-pub use members::{MemberView, Members, ever_present, members, present};
+pub use members::{MemberView, Members, members, present};
 pub use mentions::{MentionView, inbox, mentions};
 pub use pins::pins;
 pub use quarantine::{Quarantined, quarantine};

@@ -112,9 +112,10 @@ pub(crate) async fn read_here(
         return Err(Status::failed_precondition("this node's replica of the room is older than the lease"));
     }
     let (rules, branched_seq) = (member.host.rules().clone(), asked.branched_seq);
+    let term = replica.leadership().borrow().term;
     let look = move |rows: &ShardRows| {
         let mut origin = origin_view(rows, room, &people)?;
-        if branched_seq == 0 && rules.is_name_barred(rows, room)? {
+        if branched_seq == 0 && rules.is_name_barred(rows, term, room)? {
             origin.name = labels::placeholder(room);
         }
         Ok((origin, branched_seq > 0 && labels::is_name_erased(rows, room, branched_seq)?))

@@ -40,6 +40,11 @@ impl TestStore {
         self.dir.path()
     }
 
+    /// How many rows have been read from a simulated store.
+    pub(crate) fn rows_read(&self) -> u64 {
+        self.engine.lock().expect("lock not poisoned").rows_read()
+    }
+
     /// Opens what is there.
     pub(crate) fn open(&self) -> Store {
         let fresh = FreshIdentity { store: [self.node as u8; 16], node: self.node };

@@ -21,6 +21,7 @@ use super::{
     handle::{ShardHandle, unreadable},
     request::ProposeRequest,
     room_policy::{PolicyEpoch, SETTLED, leaving},
+    rosters::Roster,
     rules::Concerned,
 };
 
@@ -40,13 +41,16 @@ impl ShardHandle {
     /// Enforces the rule book in a room before it is written to, unless that was already done in this epoch.
     pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
         let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };
-        self.part(epoch, vec![room]).await?;
+        self.part(epoch, vec![room], false).await?;
         self.room_policy.mark_compliant(epoch, room);
         Ok(())
     }
 
     /// Removes from `rooms` the members whom the rule book excludes.
-    async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>) -> Result<(), ProposeError> {
+    ///
+    /// With `use_rosters`, rooms whose roster shows no conflict are skipped. A check that runs once per epoch does not
+    /// use rosters, because it would fill the cache with idle rooms.
+    async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>, use_rosters: bool) -> Result<(), ProposeError> {
         let Some(book) = self.rules.book() else { return Ok(()) };
         // A removal does not undo itself, so a contact counts as expired only once the earliest possible time says so.
         let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
@@ -54,6 +58,15 @@ impl ShardHandle {
             let mut leave = Vec::new();
             for room in rooms {
                 let governed_as = read::branches::governed_as(rows, room)?;
+                let is_compliant =
+                    |roster: &mut Roster| roster.current.are_compatible(&rules, (&*book, governed_as), now_us);
+                // A direct message is checked by its pair of users, not by its members.
+                if use_rosters
+                    && read::room_state(rows, room)?.is_some_and(|state| state.pair.is_none())
+                    && (book.is_common(governed_as) || rules.rosters.with(rows, (epoch.term, room), is_compliant)?)
+                {
+                    continue;
+                }
                 let may_talk = |pair| rules.may_share(governed_as, pair, now_us);
                 let people = leaving(rows, &book, room, |people| rules.standings(people), may_talk)?;
                 leave.extend(people.into_iter().map(|person| (room, person)));
@@ -214,7 +227,7 @@ impl ShardHandle {
                 return Err(ProposeError::Unknown { reason: "the policy or the leader changed" });
             }
             after = rooms.items.last().copied();
-            self.part(epoch, rooms.items).await?;
+            self.part(epoch, rooms.items, of.is_some()).await?;
             if !rooms.more {
                 return Ok(());
             }

@@ -1,7 +1,7 @@
 //! Files: which ones the rule book keeps out of rooms, and scanners' verdicts.
 
 use hansard_domain::meta::book::Segments;
-use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId, read};
+use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{
@@ -66,8 +66,8 @@ impl ShardHandle {
         if !self.room_policy.everybody(&self.rules, rows, epoch, room)?.meets(wanted) {
             return Ok(false);
         }
-        let people = read::present(rows, room)?.into_iter().map(|member| member.person);
-        let others: Vec<PersonId> = people.filter(|person| *person != sender).collect();
-        Ok(self.rules.standings(&others)?.into_iter().any(|segments| segments.meets(wanted)))
+        self.rules
+            .rosters
+            .with(rows, (epoch.term, room), |roster| roster.current.has_others(&self.rules, sender, wanted))
     }
 }

@@ -1,14 +1,14 @@
 //! Hides room names and topics that were written on the other side of an information barrier.
 
-use hansard_domain::read::{self, labels};
+use hansard_domain::read::labels;
 use hansard_domain::{Meeting, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{handle::ShardHandle, rules::Rules};
 
 impl Rules {
-    /// Whether a barrier separates any member of a room from the author of its name.
-    pub(crate) fn is_name_barred(&self, rows: &ShardRows, room: RoomId) -> Result<bool, StoreError> {
+    /// Whether a barrier separates any member of a room from the author of its name. `term` is the replica's Raft term.
+    pub(crate) fn is_name_barred(&self, rows: &ShardRows, term: u64, room: RoomId) -> Result<bool, StoreError> {
         let Some(book) = self.book().filter(|book| !book.is_common(room)) else { return Ok(false) };
         let [Some(author), _] = labels::unseen_authors(rows, room, u64::MAX, PersonId::SYSTEM)? else {
             return Ok(false);
@@ -17,8 +17,7 @@ impl Rules {
         if barred.is_none() {
             return Ok(false);
         }
-        let members: Vec<_> = read::present(rows, room)?.iter().map(|member| member.person).collect();
-        Ok(self.standings(&members)?.into_iter().any(|member| barred.meets(member)))
+        Ok(barred.meets(self.rosters.with(rows, (term, room), |roster| roster.current.union(self))?))
     }
 }
 

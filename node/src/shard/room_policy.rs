@@ -1,7 +1,7 @@
 //! Evaluates the rule book for rooms and for people who want to enter them, on the replica that proposes.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::level::SECOND_PEOPLE;
@@ -12,7 +12,9 @@ use hansard_policy::book::{Present, finds_public, who_leaves};
 use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 
+use super::entrants::Entrants;
 use super::history_policy::{is_kept_from_files, reads_back, reads_shared};
+use super::rosters::Roster;
 use super::rules::Rules;
 
 /// Rooms that are remembered, about 100 bytes each. Beyond it all are forgotten, and looked at again.
@@ -46,10 +48,28 @@ struct RoomPolicyState {
     /// The rooms known to be compliant, until `all` is set.
     whole: HashSet<RoomId>,
     occupancies: HashMap<RoomId, Occupancy>,
-    /// Recently admitted people, whose membership may not be in the rows yet.
-    entrants: HashMap<RoomId, Vec<(PersonId, Instant)>>,
+    /// Each room's recently admitted users, and the time of the last admission.
+    entrants: HashMap<RoomId, (Arc<Mutex<Entrants>>, Instant)>,
+    /// When rooms without a recent admission were last removed from `entrants`.
+    pruned: Option<Instant>,
     /// Counts the changes to people's segments.
     moves: u64,
+}
+
+impl RoomPolicyState {
+    /// Records an admission to a room, and returns the entrants to which the caller adds the user.
+    fn record_admission(&mut self, room: RoomId, now: Instant) -> Arc<Mutex<Entrants>> {
+        if self.pruned.is_none_or(|at| at.elapsed() > SETTLED) {
+            self.entrants.retain(|_, (_, last)| last.elapsed() <= SETTLED);
+            self.pruned = Some(now);
+        }
+        if self.entrants.len() >= KEPT {
+            self.entrants.clear();
+        }
+        let (entrants, last) = self.entrants.entry(room).or_insert_with(|| (Arc::default(), now));
+        *last = now;
+        entrants.clone()
+    }
 }
 
 /// The union of the segments of a room's members. It may include people who have left, but misses none.
@@ -171,48 +191,42 @@ impl RoomPolicy {
         }
         // Usually no member needs an approved contact, so the members are read only if one might.
         let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
-        let present = if asks { read::present(rows, room)? } else { Vec::new() };
-        let present = present.into_iter().map(|member| member.person);
-        if self.needs_approval(rules, epoch, (book, room, governed_as), person, (present, now.us))? {
+        let members = |roster: &mut Roster| roster.current.needs_approval(rules, (book, governed_as), person, now.us);
+        let entrants = || self.entrants_need_approval(rules, epoch, (book, room, governed_as), person, now.us);
+        // Entrants are checked first, so that one whose period ends meanwhile is found among the members.
+        if entrants()?
+            || (asks && !book.is_common(governed_as) && rules.rosters.with(rows, (epoch.term, room), members)?)
+        {
             return Ok(Meeting::Ask);
         }
         if !self.lets_in(rules, rows, epoch, (book, room), person)? {
             return Ok(Meeting::Never);
         }
         // Checked again, because another person may have been admitted concurrently.
-        if self.needs_approval(rules, epoch, (book, room, governed_as), person, (std::iter::empty(), now.us))? {
+        if entrants()? {
             return Ok(Meeting::Ask);
         }
-        if !is_public && reads_shared(rules, rows, (book, room), person, now.us)? {
+        let history = (book, epoch.term, room);
+        if !is_public && reads_shared(rules, rows, history, person, now.us)? {
             return Ok(Meeting::FromStart);
         }
-        let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, (book, room), person, now.us)?;
+        let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, history, person, now.us)?;
         Ok(if all { Meeting::Free } else { Meeting::FromNow })
     }
 
-    /// Whether the book asks for an approval that a person does not have, between them and somebody who is `present` or
-    /// on the way in.
-    fn needs_approval(
+    /// Whether `person` lacks an approval that is needed to share the room with a recently admitted user.
+    fn entrants_need_approval(
         &self,
         rules: &Rules,
         epoch: PolicyEpoch,
         (book, room, governed_as): (&Book, RoomId, RoomId),
         person: PersonId,
-        (present, now_us): (impl Iterator<Item = PersonId>, i64),
+        now_us: i64,
     ) -> Result<bool, StoreError> {
-        let asks_for = book.asks_for(rules.standings(&[person])?[0]);
-        if book.is_common(governed_as) {
-            return Ok(false);
-        }
-        let coming = self.with(epoch, |judged| judged.entrants.get(&room).cloned().unwrap_or_default());
-        let coming = coming.into_iter().filter(|(_, at)| at.elapsed() <= SETTLED).map(|(person, _)| person);
-        let others: Vec<PersonId> = present.chain(coming).filter(|other| *other != person).collect();
-        for (other, theirs) in others.iter().zip(rules.standings(&others)?) {
-            if asks_for.meets(theirs) && !rules.may_share(governed_as, [person, *other], now_us)? {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        let shared = self.with(epoch, |judged| judged.entrants.get(&room).map(|(entrants, _)| entrants.clone()));
+        let Some(shared) = shared.filter(|_| !book.is_common(governed_as)) else { return Ok(false) };
+        let mut entrants = shared.lock().expect("lock not poisoned");
+        entrants.unexpired().needs_approval(rules, (book, governed_as), person, now_us)
     }
 
     /// Whether a non-member can find a public room: no wall separates them from a member. People from outside the
@@ -269,22 +283,17 @@ impl RoomPolicy {
             let let_in = self.with(epoch, |judged| {
                 // If the occupancy was evicted or went stale meanwhile, the loop reads it again.
                 let occupancy = judged.occupancies.get_mut(&room).filter(|occupancy| !occupancy.old)?;
-                let free = !walled.meets(occupancy.segments);
-                if free {
-                    let now = Instant::now();
-                    *occupancy = Occupancy { segments: occupancy.segments.and(segments), grown: now, old: false };
-                    if judged.entrants.len() >= KEPT {
-                        judged.entrants.clear();
-                    }
-                    let entrants = judged.entrants.entry(room).or_default();
-                    entrants.retain(|(entrant, at)| *entrant != person && at.elapsed() <= SETTLED);
-                    entrants.push((person, now));
+                if walled.meets(occupancy.segments) {
+                    return Some(None);
                 }
-                Some(free)
+                let now = Instant::now();
+                *occupancy = Occupancy { segments: occupancy.segments.and(segments), grown: now, old: false };
+                Some(Some(judged.record_admission(room, now)))
             });
-            if let Some(let_in) = let_in {
-                return Ok(let_in);
-            }
+            let Some(let_in) = let_in else { continue };
+            let Some(entrants) = let_in else { return Ok(false) };
+            entrants.lock().expect("lock not poisoned").admit(person, SETTLED);
+            return Ok(true);
         }
     }
 
@@ -334,8 +343,7 @@ impl RoomPolicy {
         if let Some(known) = known.filter(|known| !known.old) {
             return Ok(known);
         }
-        let people: Vec<PersonId> = read::present(rows, room)?.into_iter().map(|member| member.person).collect();
-        let segments = rules.standings(&people)?.into_iter().fold(Segments::NONE, Segments::and);
+        let segments = rules.rosters.with(rows, (epoch.term, room), |roster| roster.current.union(rules))?;
         let found = Occupancy { segments, grown: Instant::now(), old: false };
         Ok(self.with(epoch, |judged| {
             if judged.occupancies.len() >= KEPT {

@@ -3,7 +3,7 @@
 //! Without a book nothing is looked up. With one, people are read from meta's rows and cached until an entry of meta's
 //! record concerns them or another book is put up. The shards are notified of both.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
@@ -16,12 +16,15 @@ use hansard_policy::book::Screen;
 use hansard_storage::{ShardRows, Store, StoreError};
 use tokio::sync::{broadcast, watch};
 
+use super::rosters::Rosters;
 use crate::raft::blocking::blocking;
 
 /// The most people cached, at about 60 bytes each. On overflow the cache is cleared.
 const KEPT: usize = 262_144;
 /// How many notifications about people a shard may lag behind. A shard that lags more checks all its rooms.
 const NEWS: usize = 64;
+/// How many changes to users are logged, at 16 bytes each. An index that lags more looks up all its users again.
+const MAX_CHANGES: usize = 16_384;
 
 /// People whose segments may have changed. An empty list means that there is a new rule book.
 pub(super) type Concerned = Arc<Vec<PersonId>>;
@@ -36,6 +39,7 @@ pub(crate) struct Rules {
     screen: RwLock<Option<Arc<Screen>>>,
     state: Mutex<State>,
     news: broadcast::Sender<Concerned>,
+    pub(super) rosters: Rosters,
 }
 
 #[derive(Default)]
@@ -44,14 +48,54 @@ struct State {
     people: HashMap<PersonId, Segments>,
     /// The cached bots, by owner. A bot changes segments together with its owner.
     bots: HashMap<PersonId, Vec<PersonId>>,
-    /// Incremented when people change segments, so that a lookup that began earlier is not cached.
-    moves: u64,
+    /// Counts changes to users' segments and contacts. A lookup that began at an earlier revision is not cached.
+    revision: u64,
+    /// The user of each recent revision, oldest first.
+    changes: VecDeque<PersonId>,
+    /// How many entries of meta's audit log have been processed.
+    processed: u64,
+    #[cfg(test)]
+    lookups: AtomicU64,
+}
+
+impl State {
+    fn invalidate(&mut self, user: PersonId) {
+        self.people.remove(&user);
+        self.revision += 1;
+        if self.changes.len() == MAX_CHANGES {
+            self.changes.pop_front();
+        }
+        self.changes.push_back(user);
+    }
+
+    /// Clears the cache. The new revision is not in the log, so every index looks up its users again.
+    fn invalidate_all(&mut self) {
+        self.people.clear();
+        self.bots.clear();
+        self.changes.clear();
+        self.revision += 1;
+    }
 }
 
 impl Rules {
     pub(super) fn new(store: Store) -> Arc<Rules> {
         let (version, state, news) = (AtomicU64::new(0), Mutex::default(), broadcast::Sender::new(NEWS));
-        Arc::new(Rules { store, version, screens: AtomicBool::new(false), screen: RwLock::default(), state, news })
+        let (screens, screen, rosters) = (AtomicBool::new(false), RwLock::default(), Rosters::default());
+        Arc::new(Rules { store, version, screens, screen, state, news, rosters })
+    }
+
+    /// Changes a user's segments, as an entry of meta would.
+    #[cfg(test)]
+    pub(super) fn assign(&self, user: PersonId, segments: Segments) {
+        let mut state = self.state();
+        state.invalidate(user);
+        state.people.insert(user, segments);
+    }
+
+    /// How often a user's segments have been looked up.
+    #[cfg(test)]
+    pub(super) fn lookups(&self) -> u64 {
+        self.state().lookups.load(Ordering::Relaxed)
     }
 
     /// A first book, and where people belong by it.
@@ -120,7 +164,11 @@ impl Rules {
             // The cached segments were computed under the previous book.
             next = record_size(&rows)?;
             self.prepare(&now.book);
-            *self.state() = State { book: now.book.clone(), ..State::default() };
+            let mut state = self.state();
+            state.invalidate_all();
+            state.book = now.book.clone();
+            state.processed = next;
+            drop(state);
             self.version.store(now.book_version, Ordering::Release);
             tracing::info!(version = now.book_version, "new policy is active");
             self.tell(Vec::new());
@@ -129,6 +177,7 @@ impl Rules {
         loop {
             let entries = record(&rows, ShardId::META, next, MAX_PAGE, MAX_PAGE_BYTES)?;
             if entries.is_empty() {
+                self.state().processed = next;
                 return Ok(next);
             }
             next += entries.len() as u64;
@@ -141,10 +190,7 @@ impl Rules {
                 let bots = concerned.iter().filter_map(|owner| state.bots.get(owner));
                 let bots: Vec<PersonId> = bots.flatten().copied().collect();
                 concerned.extend(bots);
-                state.moves += 1;
-                concerned.iter().for_each(|person| {
-                    state.people.remove(person);
-                });
+                concerned.iter().for_each(|person| state.invalidate(*person));
                 drop(state);
                 self.tell(concerned);
             }
@@ -166,10 +212,12 @@ impl Rules {
 
     /// The segments of each of `people`, in the same order.
     pub(crate) fn standings(&self, people: &[PersonId]) -> Result<Vec<Segments>, StoreError> {
-        let (book, moves, known) = {
+        let (book, revision, known) = {
             let state = self.state();
+            #[cfg(test)]
+            state.lookups.fetch_add(people.len() as u64, Ordering::Relaxed);
             let known: Vec<_> = people.iter().map(|person| state.people.get(person).copied()).collect();
-            (state.book.clone(), state.moves, known)
+            (state.book.clone(), state.revision, known)
         };
         if known.iter().all(Option::is_some) {
             return Ok(known.into_iter().flatten().collect());
@@ -190,10 +238,9 @@ impl Rules {
             });
         }
         let mut state = self.state();
-        if Arc::ptr_eq(&state.book, &book) && state.moves == moves {
+        if Arc::ptr_eq(&state.book, &book) && state.revision == revision {
             if state.people.len() + new.len() > KEPT {
-                state.people.clear();
-                state.bots.clear();
+                state.invalidate_all();
             }
             for (person, found, owner) in new {
                 state.people.insert(person, found);
@@ -206,6 +253,38 @@ impl Rules {
             }
         }
         Ok(all)
+    }
+
+    /// Each user's segments, and whether [`Rules::changed_since`] will report their next change. That is certain only
+    /// for cached users: the owner of an uncached bot is unknown, for example.
+    pub(super) fn tracked_segments(&self, users: &[PersonId]) -> Result<Vec<(Segments, bool)>, StoreError> {
+        let segments = self.standings(users)?;
+        let state = self.state();
+        Ok(users.iter().zip(segments).map(|(user, own)| (own, state.people.get(user) == Some(&own))).collect())
+    }
+
+    /// The current revision, and the users whose segments or contacts may have changed since `revision`. The users are
+    /// `None` if they are unknown, or if there are more than `limit`.
+    pub(super) fn changed_since(&self, revision: u64, limit: usize) -> (u64, Option<Vec<PersonId>>) {
+        let state = self.state();
+        let count = usize::try_from(state.revision - revision).unwrap_or(usize::MAX);
+        let start = state.changes.len().checked_sub(count).filter(|_| count <= limit);
+        (state.revision, start.map(|start| state.changes.range(start..).copied().collect()))
+    }
+
+    /// Whether `revision` covers every entry of meta that this node has applied.
+    pub(super) fn is_latest(&self, revision: u64) -> Result<bool, StoreError> {
+        let Some(rows) = self.meta()? else { return Ok(false) };
+        let applied = record_size(&rows)?;
+        let state = self.state();
+        Ok(state.revision == revision && state.processed >= applied)
+    }
+
+    /// When a user's approval for an entire room expires, or `None` if the user has no valid approval.
+    pub(super) fn approved_until(&self, room: RoomId, user: PersonId, now_us: i64) -> Result<Option<i64>, StoreError> {
+        let Some(rows) = self.meta()? else { return Ok(None) };
+        let approval = book::contact(&rows, [user, book::as_contact(room)])?.filter(|contact| contact.holds(now_us));
+        Ok(approval.map(|contact| if contact.until_us == 0 { i64::MAX } else { contact.until_us }))
     }
 
     /// Whether two people may talk. Everything that brings people together or shows them to each other asks this.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
@@ -16,6 +17,8 @@ struct Rows {
     map: Arc<Map>,
     /// Keys that cannot be read: every read that meets one fails.
     damaged: Arc<BTreeSet<Vec<u8>>>,
+    /// Counts the rows read from the engine and all its views.
+    reads: Arc<AtomicU64>,
 }
 
 #[derive(Default)]
@@ -77,11 +80,20 @@ impl SimEngine {
         self.inner().struck
     }
 
+    /// How many rows have been looked up or scanned since the last crash.
+    pub fn rows_read(&self) -> u64 {
+        self.inner().live.reads.load(Ordering::Relaxed)
+    }
+
     /// The engine as it comes back after a crash: what was flushed, and a prefix (drawn from `dice`) of what was
     /// not, since a real engine may flush by itself at any time. `self` stays a dead copy.
     pub fn crash(&self, dice: u64) -> Self {
         let inner = self.inner();
-        let mut rows = Rows { map: Arc::new(inner.durable.clone()), damaged: Arc::clone(&inner.live.damaged) };
+        let mut rows = Rows {
+            map: Arc::new(inner.durable.clone()),
+            damaged: Arc::clone(&inner.live.damaged),
+            reads: Arc::default(),
+        };
         let kept = (dice % (inner.unflushed.len() as u64 + 1)) as usize;
         inner.unflushed[..kept].iter().for_each(|batch| rows.apply(batch));
         let inner = Inner { durable: Map::clone(&rows.map), live: rows, ..Inner::default() };
@@ -142,6 +154,7 @@ impl View for Rows {
         if self.damaged.contains(key) {
             return Err(rotten());
         }
+        self.reads.fetch_add(1, Ordering::Relaxed);
         Ok(self.map.get(key).cloned())
     }
 
@@ -155,6 +168,7 @@ impl View for Rows {
             if self.damaged.contains(key) {
                 return Err(rotten());
             }
+            self.reads.fetch_add(1, Ordering::Relaxed);
             if !visit(key, value) {
                 break;
             }

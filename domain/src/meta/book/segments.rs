@@ -40,7 +40,7 @@ impl Zone {
 }
 
 /// A set of segments and zones: of a person those that they are in, of a room those of everybody in it.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Segments {
     named: u128,
     /// A bit for each zone, by its number.

@@ -7,6 +7,7 @@ mod forgetting;
 mod levels;
 mod log_bound;
 mod net;
+mod policy_cost;
 mod proposals;
 mod returned;
 mod succession;
