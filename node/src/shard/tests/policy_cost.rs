@@ -163,7 +163,6 @@ fn policy_checks_cost_the_same_in_a_room_of_ten_times_the_size() {
     }
 }
 
-// Promise walls-hold.
 #[test]
 fn cached_rosters_decide_like_a_check_of_every_member() {
     let mut room = Fixture::new();
