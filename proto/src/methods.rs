@@ -44,6 +44,7 @@ macro_rules! with_methods {
             ListHistoryRequest: Chat, Page, Router;
             MarkReadRequest: Chat, Small, Router;
             ListUnreadRequest: Chat, List, Shards;
+            SyncRoomsRequest: Chat, List, ShardByShard(rooms by id);
             ListThreadRequest: Chat, Page, Room, texts;
             PinMessageRequest: Chat, Small, Router;
             ListPinsRequest: Chat, Page, Room, texts;

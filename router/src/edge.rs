@@ -29,6 +29,7 @@ use crate::admission::CallSlots;
 use crate::file_store::{self, Store};
 use crate::hellos::HelloQueue;
 use crate::presence::PresenceRelay;
+use crate::room_sync::RoomSync;
 
 /// The router's parts, as connections and request handlers use them.
 pub(crate) struct Edge {
@@ -46,6 +47,8 @@ pub(crate) struct Edge {
     pub(crate) hubs: Arc<Hubs>,
     /// Presence.
     pub(crate) presence: PresenceRelay,
+    /// Pushes changes to room lists.
+    pub(crate) room_sync: RoomSync,
     /// Tokens and accounts.
     pub(crate) identity: Arc<Identity>,
     /// How people sign in by a browser.

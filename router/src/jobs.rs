@@ -79,7 +79,7 @@ const JOBS: &[Row] = &[
     },
     Row {
         name: "watch",
-        purpose: "updates readiness and gauges, expires calls and sessions, wakes idle sessions, and forwards presence",
+        purpose: "updates readiness and gauges, expires calls and sessions, wakes idle sessions, forwards presence, and syncs room lists",
         period: Some(WATCH_INTERVAL),
         start: |inputs| Box::pin(watch(inputs.edge.clone(), inputs.health.clone())),
     },
@@ -187,6 +187,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         edge.sweep.run(Instant::now());
         edge.upstream.expire_calls(Instant::now());
         edge.presence.tick();
+        edge.room_sync.tick(&edge.upstream, &edge.sessions, Instant::now());
         let (links, calls) = edge.upstream.load();
         edge.metrics.links.set(links as i64);
         edge.metrics.link_calls.set(calls as i64);

@@ -27,6 +27,7 @@ mod jobs;
 mod links;
 mod notice;
 mod presence;
+mod room_sync;
 mod run;
 mod unary;
 mod websocket;

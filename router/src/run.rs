@@ -226,6 +226,7 @@ pub(crate) async fn build(
         store,
         call_slots,
         hellos: HelloQueue::new(),
+        room_sync: Default::default(),
         sessions,
         sweep: Sweep::default(),
         refusals,

@@ -95,6 +95,7 @@ const CALLS: &[(&str, &str)] = &[
     ("MessageService/ListHistory", r#"{"room":"ROOM"}"#),
     ("MessageService/MarkRead", r#"{"room":"ROOM","seq":"1"}"#),
     ("MessageService/ListUnread", r#"{"rooms":["ROOM"]}"#),
+    ("MessageService/SyncRooms", r#"{}"#),
     ("MessageService/ListThread", r#"{"room":"ROOM","rootSeq":"SEQ"}"#),
     ("MessageService/PinMessage", r#"{"room":"ROOM","targetSeq":"SEQ"}"#),
     ("MessageService/ListPins", r#"{"room":"ROOM"}"#),
@@ -206,6 +207,7 @@ const SECRETS: [(&str, &str); 10] = [
 const MATRIX: &str = "\
 member, ListNotifications: id later-text
 member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic later-name
+member, SyncRooms: id later-topic later-name
 member, ListThread: text reply later-reply later-reaction
 member, ListPins: text
 member, ListMentions: id later-text
@@ -218,6 +220,7 @@ member, ListFollowedThreads: id text later-reply
 member, GetRoom: later-topic later-name
 member, ListRooms: id later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
+leaver's bot, SyncRooms: id later-name
 leaver's bot, GetRoom: later-name
 leaver's bot, ListRooms: id later-name
 operator, ListDeeds: id
@@ -264,7 +267,9 @@ fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
 /// Whether a method changes nothing.
 fn only_looks(method: &str) -> bool {
     let name = method.split('/').nth(1).unwrap();
-    ["Get", "List", "Find", "Search", "Check", "Explain", "Measure", "Read"].iter().any(|verb| name.starts_with(verb))
+    ["Get", "List", "Find", "Search", "Check", "Explain", "Measure", "Read", "Sync"]
+        .iter()
+        .any(|verb| name.starts_with(verb))
 }
 
 /// How somebody stands to the room.

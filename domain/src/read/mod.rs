@@ -30,6 +30,7 @@ pub mod replay;
 pub mod retries;
 pub mod reviews;
 pub mod room_files;
+pub mod room_list;
 pub mod rooms;
 pub mod saved;
 pub mod scheduled;

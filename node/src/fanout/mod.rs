@@ -7,6 +7,7 @@
 //!
 //! Only a serving leader feeds; when it ceases to be one, its subscriptions end.
 
+mod changes;
 mod pump;
 mod shard;
 mod sink;
@@ -95,6 +96,8 @@ impl LinkFeed {
 /// All shards' feeds.
 #[derive(Default)]
 pub(crate) struct Fanout {
+    /// Recent changes to users' room lists.
+    pub(crate) changes: changes::ChangeLogs,
     shards: RwLock<HashMap<ShardId, Arc<ShardFeed>>>,
     gauges: Arc<Gauges>,
 }
@@ -144,6 +147,7 @@ impl Fanout {
         for (room, shard) in rooms {
             self.feed(shard).unsubscribe(link.id, &room);
         }
+        self.changes.drop_link(link.id);
         link.outbox.close();
         link.wake.notify_one();
     }
@@ -151,6 +155,7 @@ impl Fanout {
     /// Whether this node serves the shard; if not, its subscriptions end and point to the leader.
     pub(crate) fn set_serving(&self, shard: ShardId, serving: bool, leader: Option<u64>) {
         self.feed(shard).set_serving(serving, leader);
+        self.changes.report_position(shard);
     }
 
     fn feed(&self, shard: ShardId) -> Arc<ShardFeed> {
@@ -163,6 +168,7 @@ impl Fanout {
 
     /// The shard stopped: what it fed ends, and it is forgotten.
     pub(crate) fn forget(&self, shard: ShardId) {
+        self.changes.restart(shard, (0, 0));
         let feed = self.shards.write().expect("no panic under the lock").remove(&shard);
         if let Some(feed) = feed {
             feed.set_serving(false, None);

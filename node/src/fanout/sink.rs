@@ -1,6 +1,6 @@
 //! Receives applied entries from the state machine, and passes them to the rooms' feeds.
 
-use hansard_domain::{RoomEvent, ShardId};
+use hansard_domain::{RoomEvent, ShardId, read::room_list::ListChange};
 use hansard_proto::cluster::v1::Entry;
 
 use super::Fanout;
@@ -20,6 +20,14 @@ impl ApplySink for Fanout {
                 feed.applied(room, &entries);
             }
         }
+    }
+
+    fn loaded(&self, shard: ShardId, position: (u64, u64)) {
+        self.changes.restart(shard, position);
+    }
+
+    fn advanced(&self, shard: ShardId, position: (u64, u64), changes: &[ListChange]) {
+        self.changes.append(shard, position, changes);
     }
 
     fn replaced(&self, shard: ShardId) {

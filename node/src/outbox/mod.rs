@@ -12,8 +12,8 @@ use bytes::Bytes;
 use hansard_domain::{RoomId, meta::MetaView};
 use hansard_proto::{
     cluster::v1::{
-        Committed, Directory, Entry, LinkResponse, LinkWelcome, NodeReply, Proposed, RoomFeed, Signal, SubscribedAt,
-        node_reply::Outcome,
+        Committed, Directory, Entry, LinkResponse, LinkWelcome, NodeReply, Proposed, RoomFeed, ShardChanges, Signal,
+        SubscribedAt, node_reply::Outcome,
     },
     rpc::Status,
 };
@@ -93,6 +93,7 @@ struct State {
     feed_bytes: usize,
     directory: PendingDirectory,
     signals: VecDeque<Signal>,
+    changes: VecDeque<ShardChanges>,
     closed: bool,
 }
 
@@ -179,6 +180,14 @@ impl Outbox {
             if state.signals.len() < SIGNALS {
                 state.signals.push_back(signal);
             }
+        });
+    }
+
+    /// Queues the response to a watch. It replaces an unsent response for the same shard, which it covers.
+    pub(crate) fn changes(&self, changes: ShardChanges) {
+        self.change(|state| {
+            state.changes.retain(|queued| queued.shard != changes.shard);
+            state.changes.push_back(changes);
         });
     }
 
@@ -281,6 +290,12 @@ impl State {
             bytes += signal.encoded_len();
             response.signals.push(signal);
         }
+        while bytes < RESPONSE_BYTES
+            && let Some(changes) = self.changes.pop_front()
+        {
+            bytes += changes.encoded_len();
+            response.changes.push(changes);
+        }
         bytes += self.permits.len() * COMMIT_BYTES;
         if !self.permits.is_empty() {
             self.permits.clear();
@@ -297,6 +312,7 @@ impl State {
             && response.committed.is_none()
             && response.replies.is_empty()
             && response.feeds.is_empty()
+            && response.changes.is_empty()
             && response.signals.is_empty();
         (!empty).then_some(response)
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{Batch, News, RoomEvent, ShardId};
+use hansard_domain::{Batch, News, RoomEvent, ShardId, read::room_list::ListChange};
 
 /// The result of an apply, from which events are built on demand.
 #[derive(Debug, Default)]
@@ -25,6 +25,10 @@ pub trait ApplySink: Send + Sync + 'static {
     fn applied(&self, shard: ShardId, applied: &Applied);
     /// A snapshot replaced the shard's rows: subscribers must read again from the rows.
     fn replaced(&self, shard: ShardId);
+    /// The replica loaded rows that include the log up to this term and index, at its start or from a snapshot.
+    fn loaded(&self, _shard: ShardId, _position: (u64, u64)) {}
+    /// The log was applied up to this term and index, with these changes to room lists.
+    fn advanced(&self, _shard: ShardId, _position: (u64, u64), _changes: &[ListChange]) {}
 }
 
 /// Drops everything: for shards that nobody follows, and for tests.

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt, Stream, StreamExt};
 use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
+use hansard_domain::read::room_list::ListChange;
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_storage::{AppliedMark, ShardRows, ShardStore};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
@@ -104,6 +105,7 @@ impl StateMachine {
             self.membership = membership::decode_stored(&mark.membership)?;
             self.membership_bytes = mark.membership;
             self.applied = Some(log_id(mark.term, mark.index));
+            self.sink.loaded(self.shard, (mark.term, mark.index));
             self.progress.advance(mark.term, mark.index, self.machine.record());
             self.progress.begin(self.machine.record().size(), self.rows.written());
         }
@@ -154,6 +156,7 @@ impl StateMachine {
             tracing::info!(shard = %self.shard, feature_level = level, why, "new feature level is active");
             blocking(|| self.store.raise_level(level)).map_err(io::Error::other)?;
         }
+        let list_changes: Vec<ListChange> = effects.changes.iter().filter_map(ListChange::from_row).collect();
         let mark = AppliedMark { term, index, membership: self.membership_bytes.clone() };
         self.rows.commit_erasing(effects.changes, mark, &effects.erased).map_err(io::Error::other)?;
         self.applied = Some(last);
@@ -170,6 +173,7 @@ impl StateMachine {
                 responder.send(outcome);
             }
         }
+        self.sink.advanced(self.shard, (term, index), &list_changes);
         if !effects.applied.news.is_empty() {
             self.sink.applied(self.shard, &effects.applied);
         }

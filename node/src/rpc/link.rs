@@ -143,6 +143,12 @@ impl Reader<'_> {
                 self.node.routers.fanout.unsubscribe(feed, &room);
             }
         }
+        for watch in request.watches {
+            // The router may have a newer placement than this node, so the shard need not be hosted yet.
+            if let Ok(shard) = ShardId::from_slice(&watch.shard) {
+                self.node.routers.fanout.changes.watch(feed, shard, (watch.term, watch.index));
+            }
+        }
         for signal in request.signals {
             self.node.routers.links.signal(&self.link, signal);
         }

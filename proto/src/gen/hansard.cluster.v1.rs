@@ -3521,6 +3521,9 @@ pub struct LinkRequest {
     /// Typing and presence.
     #[prost(message, repeated, tag = "5")]
     pub signals: ::prost::alloc::vec::Vec<Signal>,
+    /// Requests for changes to room lists. Releases up to 0.3 ignore them.
+    #[prost(message, repeated, tag = "40")]
+    pub watches: ::prost::alloc::vec::Vec<WatchChanges>,
 }
 impl ::prost::Name for LinkRequest {
     const NAME: &'static str = "LinkRequest";
@@ -3553,6 +3556,9 @@ pub struct LinkResponse {
     /// The replies to committed proposals.
     #[prost(message, optional, tag = "6")]
     pub committed: ::core::option::Option<Committed>,
+    /// The responses to `watches`.
+    #[prost(message, repeated, tag = "40")]
+    pub changes: ::prost::alloc::vec::Vec<ShardChanges>,
 }
 impl ::prost::Name for LinkResponse {
     const NAME: &'static str = "LinkResponse";
@@ -7954,6 +7960,58 @@ impl ::prost::Name for RehearsedRule {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.RehearsedRule".into()
+    }
+}
+/// Requests a shard's next changes to room lists. The node responds once, as soon as it has something to report.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WatchChanges {
+    /// The shard, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The `term` of the last response; 0 if there was none.
+    #[prost(uint64, tag = "2")]
+    pub term: u64,
+    /// The `index` of the last response.
+    #[prost(uint64, tag = "3")]
+    pub index: u64,
+}
+impl ::prost::Name for WatchChanges {
+    const NAME: &'static str = "WatchChanges";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.WatchChanges".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.WatchChanges".into()
+    }
+}
+/// The response to WatchChanges.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ShardChanges {
+    /// The shard, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The term of the last Raft entry that this response covers.
+    #[prost(uint64, tag = "2")]
+    pub term: u64,
+    /// The index of that entry.
+    #[prost(uint64, tag = "3")]
+    pub index: u64,
+    /// The changes after the requested position, oldest first.
+    #[prost(message, repeated, tag = "4")]
+    pub changes: ::prost::alloc::vec::Vec<OwnNews>,
+    /// True if the node does not have all of those changes. `changes` is then empty.
+    #[prost(bool, tag = "5")]
+    pub lost: bool,
+}
+impl ::prost::Name for ShardChanges {
+    const NAME: &'static str = "ShardChanges";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ShardChanges".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ShardChanges".into()
     }
 }
 /// Generated client implementations.

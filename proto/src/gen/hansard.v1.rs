@@ -1127,6 +1127,12 @@ pub enum OwnState {
     UnreadMark = 4,
     /// Scheduled messages. See ListScheduled.
     Scheduled = 5,
+    /// The user's membership of a room. See GetRoom. Sent only to sessions that have called SyncRooms.
+    Room = 6,
+    /// A room's unread counts. See ListUnread. Sent only to sessions that have called SyncRooms.
+    UnreadCounts = 7,
+    /// Any room may have changed: call SyncRooms again. Sent only to sessions that have called it.
+    RoomList = 8,
 }
 impl OwnState {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1141,6 +1147,9 @@ impl OwnState {
             Self::Saved => "OWN_STATE_SAVED",
             Self::UnreadMark => "OWN_STATE_UNREAD_MARK",
             Self::Scheduled => "OWN_STATE_SCHEDULED",
+            Self::Room => "OWN_STATE_ROOM",
+            Self::UnreadCounts => "OWN_STATE_UNREAD_COUNTS",
+            Self::RoomList => "OWN_STATE_ROOM_LIST",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1152,6 +1161,9 @@ impl OwnState {
             "OWN_STATE_SAVED" => Some(Self::Saved),
             "OWN_STATE_UNREAD_MARK" => Some(Self::UnreadMark),
             "OWN_STATE_SCHEDULED" => Some(Self::Scheduled),
+            "OWN_STATE_ROOM" => Some(Self::Room),
+            "OWN_STATE_UNREAD_COUNTS" => Some(Self::UnreadCounts),
+            "OWN_STATE_ROOM_LIST" => Some(Self::RoomList),
             _ => None,
         }
     }
@@ -6511,11 +6523,86 @@ impl ::prost::Name for Unread {
         "/hansard.v1.Unread".into()
     }
 }
+/// See SyncRooms.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SyncRoomsRequest {
+    /// At most 1,000 rooms that the client has, each as "ID.HEAD_SEQ.READ_SEQ.VERSION". Repeat them for every page.
+    #[prost(string, repeated, tag = "1")]
+    pub known: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The maximum number of results: 100 by default, at most 1,000.
+    #[prost(int32, tag = "2")]
+    pub page_size: i32,
+    /// The `next_page_token` of the previous response. Empty for the first page.
+    #[prost(string, tag = "3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for SyncRoomsRequest {
+    const NAME: &'static str = "SyncRoomsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SyncRoomsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SyncRoomsRequest".into()
+    }
+}
+/// See SyncRooms.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SyncRoomsResponse {
+    /// A page of the rooms that differ from `known`.
+    #[prost(message, repeated, tag = "1")]
+    pub rooms: ::prost::alloc::vec::Vec<SyncedRoom>,
+    /// The token for the next page. Empty on the last page.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// True if rooms were omitted because a network partition makes them unreachable.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
+}
+impl ::prost::Name for SyncRoomsResponse {
+    const NAME: &'static str = "SyncRoomsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SyncRoomsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SyncRoomsResponse".into()
+    }
+}
+/// A room that is new, has changed, or has left the caller's room list.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SyncedRoom {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// The room. Absent if it is not in the caller's room list.
+    #[prost(message, optional, tag = "2")]
+    pub room: ::core::option::Option<Room>,
+    /// The caller's unread counts.
+    #[prost(message, optional, tag = "3")]
+    pub unread: ::core::option::Option<Unread>,
+    /// An opaque value for `known`. It covers the state that does not follow from the newest seq and the read mark.
+    #[prost(uint64, tag = "4")]
+    pub version: u64,
+}
+impl ::prost::Name for SyncedRoom {
+    const NAME: &'static str = "SyncedRoom";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SyncedRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SyncedRoom".into()
+    }
+}
 /// See ReadAsOf.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadAsOfRequest {
     /// The read to perform.
-    #[prost(oneof = "read_as_of_request::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10")]
+    #[prost(
+        oneof = "read_as_of_request::Read",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11"
+    )]
     pub read: ::core::option::Option<read_as_of_request::Read>,
 }
 /// Nested message and enum types in `ReadAsOfRequest`.
@@ -6553,6 +6640,9 @@ pub mod read_as_of_request {
         /// See ListInbox.
         #[prost(message, tag = "10")]
         ListInbox(super::ListInboxRequest),
+        /// See SyncRooms.
+        #[prost(message, tag = "11")]
+        SyncRooms(super::SyncRoomsRequest),
     }
 }
 impl ::prost::Name for ReadAsOfRequest {
@@ -6573,7 +6663,10 @@ pub struct ReadAsOfResponse {
     #[prost(message, optional, tag = "20")]
     pub as_of: ::core::option::Option<::prost_types::Timestamp>,
     /// The result of the read.
-    #[prost(oneof = "read_as_of_response::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10")]
+    #[prost(
+        oneof = "read_as_of_response::Read",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11"
+    )]
     pub read: ::core::option::Option<read_as_of_response::Read>,
 }
 /// Nested message and enum types in `ReadAsOfResponse`.
@@ -6611,6 +6704,9 @@ pub mod read_as_of_response {
         /// See ListInbox.
         #[prost(message, tag = "10")]
         ListInbox(super::ListInboxResponse),
+        /// See SyncRooms.
+        #[prost(message, tag = "11")]
+        SyncRooms(super::SyncRoomsResponse),
     }
 }
 impl ::prost::Name for ReadAsOfResponse {
@@ -7250,6 +7346,32 @@ pub mod message_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "ListUnread"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the caller's rooms and unread counts, omitting those that the client already has. If called over a
+        /// session, it also subscribes that session to later changes. Use it from feature level 4.
+        pub async fn sync_rooms(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SyncRoomsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SyncRoomsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/SyncRooms",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "SyncRooms"));
             self.inner.unary(req, path, codec).await
         }
         /// Lists a thread's root message and replies, paging forwards or backwards by seq.
@@ -8044,6 +8166,15 @@ pub mod message_service_server {
             tonic::Response<super::ListUnreadResponse>,
             tonic::Status,
         >;
+        /// Returns the caller's rooms and unread counts, omitting those that the client already has. If called over a
+        /// session, it also subscribes that session to later changes. Use it from feature level 4.
+        async fn sync_rooms(
+            &self,
+            request: tonic::Request<super::SyncRoomsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SyncRoomsResponse>,
+            tonic::Status,
+        >;
         /// Lists a thread's root message and replies, paging forwards or backwards by seq.
         async fn list_thread(
             &self,
@@ -8654,6 +8785,51 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListUnreadSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/SyncRooms" => {
+                    #[allow(non_camel_case_types)]
+                    struct SyncRoomsSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::SyncRoomsRequest>
+                    for SyncRoomsSvc<T> {
+                        type Response = super::SyncRoomsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SyncRoomsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::sync_rooms(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SyncRoomsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -111,6 +111,10 @@ impl Unary for v1::ListUnreadRequest {
     type Response = v1::ListUnreadResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListUnread";
 }
+impl Unary for v1::SyncRoomsRequest {
+    type Response = v1::SyncRoomsResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/SyncRooms";
+}
 impl Unary for v1::ListThreadRequest {
     type Response = v1::ListThreadResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListThread";

@@ -42,6 +42,9 @@ pub enum OwnNews {
 }
 
 impl OwnNews {
+    /// Asks a client to call `SyncRooms` again.
+    pub const RESYNC: Self = Self::Changed { state: OwnState::RoomList, room: None };
+
     /// The signal that tells other routers.
     pub fn to_signal(self, person: PersonId) -> Signal {
         // Releases up to 0.2 know these as read marks. They drop the rest, which names no person in their field.
@@ -65,6 +68,11 @@ impl OwnNews {
             let news = if signal.left { Self::Left { room, seq } } else { Self::ReadMark { room, seq } };
             return Some((convert::person(&signal.person)?, news));
         };
+        Self::from_wire(own)
+    }
+
+    /// Decodes a change. Returns `None` for kinds that only later releases know.
+    pub fn from_wire(own: &wire::OwnNews) -> Option<(PersonId, Self)> {
         let room = convert::room(&own.room);
         let news = match own.what? {
             What::ReadSeq(seq) => Self::ReadMark { room: room?, seq },

@@ -28,6 +28,10 @@ pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
     for (person, epoch) in &changes.renewed {
         edge.sessions.renew_person(*person, *epoch);
     }
+    if !changes.renewed.is_empty() {
+        // A user may have become external, which changes `Room.outside` without an event in their rooms.
+        edge.room_sync.resync();
+    }
     for (shard, leader) in &changes.leaders {
         edge.upstream.leader_changed(*shard, *leader);
     }

@@ -89,6 +89,9 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkErr
         for feed in batch.feeds {
             dispatch::feed(edge, conn.id, feed);
         }
+        for changes in &batch.changes {
+            edge.room_sync.receive(&edge.sessions, conn.id, changes);
+        }
         for signal in batch.signals {
             dispatch::signal(edge, signal);
         }

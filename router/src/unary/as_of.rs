@@ -43,6 +43,10 @@ pub(super) async fn read(cx: &Cx<'_>, asked: v1::ReadAsOfRequest) -> Result<v1::
         Some(Asked::ListMentions(asked)) => Answer::ListMentions(Box::pin(asked.serve(cx)).await?),
         Some(Asked::ListSaved(asked)) => Answer::ListSaved(Box::pin(asked.serve(cx)).await?),
         Some(Asked::ListInbox(asked)) => Answer::ListInbox(Box::pin(asked.serve(cx)).await?),
+        Some(Asked::SyncRooms(asked)) => {
+            cx.edge.sessions.start_room_sync(cx.session);
+            Answer::SyncRooms(Box::pin(asked.serve(cx)).await?)
+        }
         None => return Err(field(reason::INVALID_ARGUMENT, "read", "specify one read, such as `list_history`")),
     };
     let as_of = Some(oldest.0.load(Ordering::Relaxed)).filter(|time_us| *time_us < i64::MAX).map(timestamp);

@@ -148,7 +148,13 @@ pub(crate) fn answers_at_length(path: &str) -> bool {
 
 async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Status> {
     let called = match admitted(&cx, path).await {
-        Ok(method) => dispatch::dispatch(&cx, method, body).await,
+        Ok(method) => {
+            if method.path == v1::SyncRoomsRequest::PATH {
+                // Subscribing before the read leaves no gap between the two.
+                cx.edge.sessions.start_room_sync(cx.session);
+            }
+            dispatch::dispatch(&cx, method, body).await
+        }
         Err(refused) => Err(Fault::Here(refused)),
     };
     called.map_err(|fault| {

@@ -16,6 +16,21 @@ use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, event, next_token, time_position, token_of};
 
+/// Converts a room's counts to their public form.
+pub(super) fn unread_counts(unread: read::Unread) -> v1::Unread {
+    v1::Unread {
+        room: unread.room.to_string(),
+        read_seq: unread.read,
+        head_seq: unread.head,
+        messages: unread.messages,
+        mentions: unread.mentions.len() as u64,
+        thread_messages: unread.thread_messages,
+        mention_seqs: unread.mentions,
+        reply_seqs: unread.replies,
+        marked_seq: unread.marked,
+    }
+}
+
 impl Read for v1::ListUnreadRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListUnreadResponse, Status> {
         let (rooms, size) = (fields::rooms(&self.rooms)?, fields::page_size(self.page_size)? as usize);
@@ -31,17 +46,7 @@ impl Read for v1::ListUnreadRequest {
         };
         let Listing { items, more } = cx.rows(look).await?;
         let next_page_token = next_token(&items, more, |unread| unread.room.to_string());
-        let unread = items.into_iter().map(|unread| v1::Unread {
-            room: unread.room.to_string(),
-            read_seq: unread.read,
-            head_seq: unread.head,
-            messages: unread.messages,
-            mentions: unread.mentions.len() as u64,
-            thread_messages: unread.thread_messages,
-            mention_seqs: unread.mentions,
-            reply_seqs: unread.replies,
-            marked_seq: unread.marked,
-        });
+        let unread = items.into_iter().map(unread_counts);
         Ok(v1::ListUnreadResponse { unread: unread.collect(), next_page_token, incomplete: false })
     }
 }

@@ -17,6 +17,7 @@ mod proofs;
 mod push;
 mod rooms;
 mod social;
+mod sync_rooms;
 
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ use super::{Read, ReadContext, next_token};
 use crate::shard::ShardHandle;
 
 /// A room as the caller sees it. A bot without an owner needs its name to post there, but reads no topic.
-fn room(
+pub(super) fn room(
     shard: &ShardHandle,
     rows: &ShardRows,
     reader: PersonId,

@@ -52,12 +52,20 @@ impl SoftEvent {
         }
     }
 
+    fn read_seq(&self) -> Option<u64> {
+        match self {
+            Self::Own(OwnNews::ReadMark { seq, .. }) => Some(*seq),
+            _ => None,
+        }
+    }
+
     /// Priority when the inbox overflows; the lowest is dropped first. Typing is short-lived and presence changes
     /// again, but own news are never resent.
     fn rank(&self) -> u8 {
         match self {
             Self::Typing { .. } => 0,
             Self::Presence { .. } => 1,
+            Self::Own(news) if *news == OwnNews::RESYNC => 3,
             Self::Own(_) => 2,
         }
     }
@@ -98,6 +106,8 @@ struct State {
     left: InboxContents,
     /// Whoever wakes the session takes this, so that it is woken once however much arrives.
     waker: Option<Waker>,
+    /// The session has called `SyncRooms`.
+    syncs_rooms: bool,
 }
 
 impl Inbox {
@@ -126,17 +136,34 @@ impl Inbox {
         wake(state);
     }
 
+    /// Subscribes the session to changes of the user's room list.
+    pub fn start_room_sync(&self) {
+        self.lock().syncs_rooms = true;
+    }
+
+    /// Whether the session is subscribed to changes of the user's room list.
+    pub fn syncs_rooms(&self) -> bool {
+        self.lock().syncs_rooms
+    }
+
     /// Queues a soft event, replacing one that it supersedes. On overflow, drops the oldest event of the lowest rank.
     pub fn soft(&self, soft: SoftEvent) {
         let mut state = self.lock();
-        let left = &mut state.left;
+        let (syncs_rooms, left) = (state.syncs_rooms, &mut state.left);
         if let Some(before) = left.soft.iter_mut().find(|before| soft.replaces(before)) {
-            *before = soft;
+            // Read marks arrive both from routers and from nodes, so they may be out of order.
+            if soft.read_seq() >= before.read_seq() {
+                *before = soft;
+            }
         } else {
             left.soft.push_back(soft);
             if left.soft.len() > INBOX_SIGNALS {
                 let least = (0..left.soft.len()).min_by_key(|at| left.soft[*at].rank());
-                least.and_then(|at| left.soft.remove(at));
+                let dropped = least.and_then(|at| left.soft.remove(at));
+                let resync = SoftEvent::Own(OwnNews::RESYNC);
+                if syncs_rooms && matches!(dropped, Some(SoftEvent::Own(_))) && !left.soft.contains(&resync) {
+                    left.soft[0] = resync;
+                }
             }
         }
         wake(state);
@@ -217,6 +244,27 @@ mod tests {
             [presence(1, 1_000), presence(2, 1_000), SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: 1_000 })];
         assert_eq!(inbox.take().soft, last);
         assert!(inbox.take().soft.is_empty());
+    }
+
+    #[test]
+    fn a_dropped_change_becomes_one_resync() {
+        let inbox = Inbox::new(1);
+        inbox.start_room_sync();
+        for room in 0..=u8::MAX {
+            inbox.soft(SoftEvent::Own(OwnNews::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 2 }));
+        }
+        let soft = inbox.take().soft;
+        let resyncs = soft.iter().filter(|event| **event == SoftEvent::Own(OwnNews::RESYNC)).count();
+        assert_eq!((soft.len(), resyncs), (INBOX_SIGNALS, 1));
+    }
+
+    #[test]
+    fn a_late_read_mark_does_not_replace_a_newer_one() {
+        let inbox = Inbox::new(1);
+        let mark = |seq| SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq });
+        inbox.soft(mark(9));
+        inbox.soft(mark(8));
+        assert_eq!(inbox.take().soft, [mark(9)]);
     }
 
     #[test]

@@ -150,6 +150,23 @@ impl Sessions {
         }
     }
 
+    /// Subscribes a session to changes of its user's room list. Does nothing for calls outside a session.
+    pub fn start_room_sync(&self, session: u64) {
+        if let Some(here) = self.lock().here.get(&session) {
+            here.inbox.start_room_sync();
+        }
+    }
+
+    /// Sends an event to those of a user's sessions that are subscribed to changes of the room list.
+    pub fn tell_syncing(&self, person: PersonId, soft: &SoftEvent) {
+        let state = self.lock();
+        for session in state.by_person.get(&person) {
+            if let Some(here) = state.here.get(session).filter(|here| here.inbox.syncs_rooms()) {
+                here.inbox.soft(soft.clone());
+            }
+        }
+    }
+
     /// Cuts the sessions of a revoked token.
     pub fn revoke_token(&self, token_id: &str) {
         let state = self.lock();

@@ -5,7 +5,7 @@ use std::task::Waker;
 
 use bytes::{Bytes, BytesMut};
 use hansard_domain::PersonId;
-use hansard_proto::cluster::v1::{LinkRequest, NodeCall, Signal, Subscribe};
+use hansard_proto::cluster::v1::{LinkRequest, NodeCall, Signal, Subscribe, WatchChanges};
 use hansard_proto::hot::{ProposeCall, put_call};
 use prost::Message;
 
@@ -19,6 +19,7 @@ pub(super) enum Item<'a> {
     Subscribe(Subscribe),
     Unsubscribe(Bytes),
     Signal(Signal),
+    Watch(WatchChanges),
 }
 
 impl Item<'_> {
@@ -41,6 +42,7 @@ impl Item<'_> {
             Item::Call(call) => LinkRequest { calls: vec![*call], ..LinkRequest::default() },
             Item::Subscribe(subscribe) => LinkRequest { subscribe: vec![subscribe], ..LinkRequest::default() },
             Item::Unsubscribe(room) => LinkRequest { unsubscribe: vec![room], ..LinkRequest::default() },
+            Item::Watch(watch) => LinkRequest { watches: vec![watch], ..LinkRequest::default() },
             Item::Signal(signal) => LinkRequest { signals: vec![signal], ..LinkRequest::default() },
         };
         request.encode(out).expect("a buffer that grows has room");

@@ -1,7 +1,7 @@
 //! Subscriptions to the entries of rooms, at the nodes that lead their shards.
 
 use hansard_domain::{NodeId, RoomId};
-use hansard_proto::cluster::v1::Subscribe;
+use hansard_proto::cluster::v1::{Subscribe, WatchChanges};
 use hansard_proto::convert::bytes;
 
 use super::Upstream;
@@ -26,6 +26,18 @@ pub enum Start {
     Now,
     /// After this seq.
     After(u64),
+}
+
+impl Upstream {
+    /// The id of the open link to a node.
+    pub fn link_to(&self, node: NodeId) -> Option<ConnId> {
+        self.conn(node).map(|conn| conn.id)
+    }
+
+    /// Requests a shard's next changes to room lists. Returns false if the link is closed or full.
+    pub fn watch_changes(&self, link: ConnId, watch: WatchChanges) -> bool {
+        self.conn(link.node).is_some_and(|conn| conn.id == link && conn.send(Item::Watch(watch)).is_ok())
+    }
 }
 
 impl Feeds for Upstream {

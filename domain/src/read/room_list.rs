@@ -1,0 +1,63 @@
+//! Detects changes to a user's room list that following the rooms does not reveal (ADR 40).
+
+use crate::base::ids::{PersonId, RoomId};
+use crate::crypto::hash::sha256;
+use crate::lookup::mark::{self, Mark};
+use crate::store::keys;
+use crate::store::rows::{Change, Rows, Table};
+
+/// The tables, keyed by user and room, that change unread counts without an event or a new read mark.
+const COUNT_TABLES: [Table; 3] = [Table::UnreadMark, Table::Replied, Table::MentionsRead];
+
+/// A change to one room in one user's list.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ListChange {
+    /// The user.
+    pub person: PersonId,
+    /// The room.
+    pub room: RoomId,
+    /// What changed.
+    pub kind: ListChangeKind,
+}
+
+/// The part of a room's state that changed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ListChangeKind {
+    /// The membership, including whether the room is hidden and its notification preference.
+    Membership,
+    /// The read mark, which is now at this seq.
+    ReadMark(u64),
+    /// Other state that unread counts depend on.
+    Counts,
+}
+
+impl ListChange {
+    /// Interprets a changed row. Using rows instead of commands covers every way to gain or lose a room.
+    pub fn from_row(row: &Change) -> Option<Self> {
+        let kind = match row.table {
+            Table::Member => ListChangeKind::Membership,
+            Table::ReadMark => ListChangeKind::ReadMark(Mark::decode(row.value.as_ref()?).ok()?.seq),
+            table if COUNT_TABLES.contains(&table) => ListChangeKind::Counts,
+            _ => return None,
+        };
+        let (first, second) = row.key.split_at_checked(16)?;
+        let (person, room) = if row.table == Table::Member { (second, first) } else { (first, second) };
+        Some(Self { person: PersonId::from_slice(person).ok()?, room: RoomId::from_slice(room).ok()?, kind })
+    }
+}
+
+/// The user's read mark in a room; 0 if there is none.
+pub fn read_seq<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u64, R::Error> {
+    mark::of(rows, person, room)
+}
+
+/// Hashes `details`, the encoded room as the user sees it, with the user's own state apart from the read mark.
+pub fn version<R: Rows>(rows: &R, person: PersonId, room: RoomId, mut details: Vec<u8>) -> Result<u64, R::Error> {
+    for table in COUNT_TABLES {
+        let row = rows.get(table, &keys::person_room(person, room))?.unwrap_or_default();
+        details.extend_from_slice(&row);
+        details.extend_from_slice(&(row.len() as u64).to_be_bytes());
+    }
+    let hash = sha256(&details);
+    Ok(u64::from_be_bytes(std::array::from_fn(|at| hash[at])))
+}

@@ -1,0 +1,179 @@
+//! Recent changes to users' room lists, by Raft log position (ADR 40).
+//!
+//! Every replica keeps them, so a router can resume at a new leader. A watch gets one response, so none is ever dropped
+//! for lack of space.
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
+
+use hansard_domain::{
+    ShardId,
+    read::room_list::{ListChange, ListChangeKind},
+};
+use hansard_proto::{
+    cluster::v1::{OwnNews, ShardChanges, own_news::What},
+    convert::bytes,
+    v1::OwnState,
+};
+
+use super::LinkFeed;
+use crate::{outbox::Outbox, sync::Mutex};
+
+/// The changes kept per shard. They take 512 KiB, and fit into one response.
+const CAPACITY: usize = 8_192;
+
+/// A watch is answered after this many log entries even without changes. A recent position lets the router resume at a
+/// replica that has restarted in the meantime.
+const PROGRESS_ENTRIES: u64 = 64;
+
+/// A term and an index. The term keeps positions ascending across a forced failover.
+type Position = (u64, u64);
+
+/// The change logs of all shards on this node.
+#[derive(Default)]
+pub(crate) struct ChangeLogs(Mutex<BTreeMap<ShardId, Log>>);
+
+#[derive(Default)]
+struct Log {
+    /// All changes after this position are in `changes`.
+    start: Position,
+    end: Position,
+    /// Each change has the position of the last entry that was applied with it. Replicas group entries differently, so
+    /// a router that switches replicas may receive a change twice.
+    changes: VecDeque<(Position, ListChange)>,
+    /// Unanswered watches, by link.
+    watches: BTreeMap<u64, (Position, Arc<Outbox>)>,
+}
+
+impl ChangeLogs {
+    /// Registers a link's watch, replacing its previous one for this shard.
+    pub(crate) fn watch(&self, link: &LinkFeed, shard: ShardId, after: Position) {
+        self.update(shard, PROGRESS_ENTRIES, |log| {
+            log.watches.insert(link.id, (after, link.outbox.clone()));
+        });
+    }
+
+    pub(super) fn append(&self, shard: ShardId, position: Position, changes: &[ListChange]) {
+        self.update(shard, PROGRESS_ENTRIES, |log| {
+            log.end = position;
+            for change in changes {
+                if log.changes.len() == CAPACITY
+                    && let Some((evicted, _)) = log.changes.pop_front()
+                {
+                    log.start = evicted;
+                }
+                log.changes.push_back((position, *change));
+            }
+        });
+    }
+
+    /// Empties the log, which continues after `position`.
+    pub(super) fn restart(&self, shard: ShardId, position: Position) {
+        self.update(shard, PROGRESS_ENTRIES, |log| {
+            (log.start, log.end, log.changes) = (position, position, VecDeque::new());
+        });
+    }
+
+    /// Brings all routers up to date, because they may be about to switch to another leader.
+    pub(super) fn report_position(&self, shard: ShardId) {
+        self.update(shard, 0, |_| {});
+    }
+
+    pub(super) fn drop_link(&self, link: u64) {
+        for log in self.0.lock().values_mut() {
+            log.watches.remove(&link);
+        }
+    }
+
+    /// Edits a log, then answers the watches that have changes or are at least `max_lag` entries behind.
+    fn update(&self, shard: ShardId, max_lag: u64, edit: impl FnOnce(&mut Log)) {
+        let mut logs = self.0.lock();
+        let log = logs.entry(shard).or_default();
+        edit(log);
+        let (start, (term, index), changes) = (log.start, log.end, &log.changes);
+        log.watches.retain(|_, (after, outbox)| {
+            let after = *after;
+            let lost = after < start;
+            let has_changes = changes.back().is_some_and(|(position, _)| *position > after);
+            let is_behind = after < (term, index) && (after.0 < term || index - after.1 >= max_lag);
+            if !(lost || has_changes || is_behind) {
+                return true;
+            }
+            let first = changes.partition_point(|(position, _)| lost || *position <= after);
+            let changes = changes.range(first..).map(|(_, change)| to_wire(change)).collect();
+            outbox.changes(ShardChanges { shard: bytes(shard), term, index, changes, lost });
+            false
+        });
+    }
+}
+
+fn to_wire(change: &ListChange) -> OwnNews {
+    let what = match change.kind {
+        ListChangeKind::Membership => What::Changed(OwnState::Room.into()),
+        ListChangeKind::ReadMark(seq) => What::ReadSeq(seq),
+        ListChangeKind::Counts => What::Changed(OwnState::UnreadCounts.into()),
+    };
+    OwnNews { person: bytes(change.person), room: bytes(change.room), what: Some(what) }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+    use hansard_domain::{PersonId, RoomId};
+
+    use super::*;
+
+    const SHARD: ShardId = ShardId::from_bytes([3; 16]);
+    const CHANGE: ListChange = ListChange {
+        person: PersonId::from_bytes([1; 16]),
+        room: RoomId::from_bytes([2; 16]),
+        kind: ListChangeKind::Membership,
+    };
+
+    /// The index, number of changes and `lost` flag of the queued response.
+    fn response(link: &LinkFeed) -> Option<(u64, usize, bool)> {
+        let response = link.outbox.next().now_or_never()??.changes.pop()?;
+        Some((response.index, response.changes.len(), response.lost))
+    }
+
+    #[test]
+    fn a_watch_replays_missed_changes_and_otherwise_waits() {
+        let (logs, link) = (ChangeLogs::default(), LinkFeed::new(1, Arc::default()));
+        logs.append(SHARD, (1, 5), &[CHANGE]);
+        logs.append(SHARD, (2, 8), &[CHANGE; 2]);
+        logs.watch(&link, SHARD, (1, 6));
+        assert_eq!(response(&link), Some((8, 2, false)));
+
+        logs.watch(&link, SHARD, (2, 8));
+        logs.append(SHARD, (2, 9), &[]);
+        assert_eq!(response(&link), None);
+        logs.append(SHARD, (2, 10), &[CHANGE]);
+        logs.append(SHARD, (2, 11), &[CHANGE]);
+        assert_eq!(response(&link), Some((10, 1, false)));
+
+        logs.watch(&link, SHARD, (2, 12));
+        logs.report_position(SHARD);
+        assert_eq!(response(&link), None, "this replica is behind the router");
+        logs.append(SHARD, (2, 13), &[]);
+        logs.report_position(SHARD);
+        assert_eq!(response(&link), Some((13, 0, false)));
+    }
+
+    #[test]
+    fn eviction_and_snapshots_are_reported_as_a_loss() {
+        let (logs, link) = (ChangeLogs::default(), LinkFeed::new(1, Arc::default()));
+        for index in 1..=CAPACITY as u64 + 2 {
+            logs.append(SHARD, (1, index), &[CHANGE]);
+        }
+        let end = CAPACITY as u64 + 2;
+        logs.watch(&link, SHARD, (1, 2));
+        assert_eq!(response(&link), Some((end, CAPACITY, false)));
+        logs.watch(&link, SHARD, (1, 1));
+        assert_eq!(response(&link), Some((end, 0, true)));
+        logs.watch(&link, SHARD, (1, end));
+        logs.restart(SHARD, (1, end + 1));
+        assert_eq!(response(&link), Some((end + 1, 0, true)));
+    }
+}

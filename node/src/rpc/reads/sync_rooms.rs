@@ -1,0 +1,117 @@
+//! `SyncRooms`: compares a client's room list with one shard, and counts unread messages only where they differ.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hansard_domain::{
+    PersonId, RoomId,
+    limits::MAX_PAGE,
+    read::{self, room_list},
+};
+use hansard_proto::{convert::timestamp, fields, reason, rpc::Status, v1};
+use hansard_storage::{ShardRows, StoreError};
+use prost::Message;
+
+use super::{Read, ReadContext, messages::unread_counts, rooms, token_of};
+use crate::shard::ShardHandle;
+
+/// A room's newest seq, read mark and version.
+type RoomState = [u64; 3];
+
+fn parse_known(text: &str) -> Option<(RoomId, RoomState)> {
+    let mut parts = text.splitn(4, '.');
+    let room = parts.next()?.parse().ok()?;
+    let mut number = || parts.next()?.parse::<u64>().ok();
+    Some((room, [number()?, number()?, number()?]))
+}
+
+impl Read for v1::SyncRoomsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::SyncRoomsResponse, Status> {
+        let size = fields::page_size(self.page_size)? as usize;
+        let after: Option<RoomId> = fields::page_token(&self.page_token)?;
+        fields::items("known", self.known.len())?;
+        let (shard, mut known) = (cx.shard()?, BTreeMap::new());
+        for text in &self.known {
+            let expected = "each item of `known` must have the form ID.HEAD_SEQ.READ_SEQ.VERSION";
+            let (room, state) =
+                parse_known(text).ok_or_else(|| fields::field(reason::INVALID_ARGUMENT, "known", expected))?;
+            if Some(room) > after && cx.view.shard_of(room).is_some_and(|place| place.shard == shard.id()) {
+                known.insert(room, state);
+            }
+        }
+        let place = cx.view.place(shard.id());
+        let comparison = Comparison {
+            home: place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone()).unwrap_or_default(),
+            as_of_us: cx.as_of_us,
+            person: cx.who.person,
+            is_ownerless: cx.is_ownerless,
+            shard,
+            known,
+        };
+        cx.rows(move |rows| comparison.page(rows, after, size)).await
+    }
+}
+
+struct Comparison {
+    shard: ShardHandle,
+    home: String,
+    as_of_us: Option<i64>,
+    person: PersonId,
+    is_ownerless: bool,
+    /// The client's rooms in this shard, after the page token.
+    known: BTreeMap<RoomId, RoomState>,
+}
+
+impl Comparison {
+    fn page(&self, rows: &ShardRows, after: Option<RoomId>, size: usize) -> Result<v1::SyncRoomsResponse, StoreError> {
+        let listed = read::room_ids(rows, Some(self.person), after, MAX_PAGE.min(size + self.known.len()))?;
+        let mut next = listed.items.last().copied().filter(|_| listed.more);
+        let known = self.known.keys().filter(|id| next.is_none_or(|last| **id <= last));
+        let ids: BTreeSet<RoomId> = known.chain(&listed.items).copied().collect();
+        let mut changed: BTreeMap<RoomId, v1::SyncedRoom> = BTreeMap::new();
+        for id in ids {
+            if changed.len() == size {
+                next = changed.keys().next_back().copied();
+                break;
+            }
+            changed.extend(self.compare(rows, id)?.map(|synced| (id, synced)));
+        }
+        let counted: Vec<RoomId> = if self.is_ownerless { Vec::new() } else { changed.keys().copied().collect() };
+        for unread in read::unread(rows, self.person, &counted)? {
+            let Some(synced) = changed.get_mut(&unread.room) else { continue };
+            // The client follows the room from the head of the counts, so the room must not be older than they are.
+            if synced.room.as_ref().is_none_or(|room| room.head_seq < unread.head) {
+                synced.room = self.room(rows, unread.room)?;
+            }
+            synced.unread = Some(unread_counts(unread));
+        }
+        let rooms = changed.into_values().collect();
+        Ok(v1::SyncRoomsResponse { rooms, next_page_token: token_of(next), incomplete: false })
+    }
+
+    /// Returns the room without counts, or `None` if the client's copy is current.
+    fn compare(&self, rows: &ShardRows, id: RoomId) -> Result<Option<v1::SyncedRoom>, StoreError> {
+        let Some(mut room) = self.room(rows, id)? else {
+            return Ok(Some(v1::SyncedRoom { id: id.to_string(), ..Default::default() }));
+        };
+        let head = std::mem::take(&mut room.head_seq);
+        let version = room_list::version(rows, self.person, id, room.encode_to_vec())?;
+        if let Some(known) = self.known.get(&id)
+            && *known == [head, room_list::read_seq(rows, self.person, id)?, version]
+        {
+            return Ok(None);
+        }
+        room.head_seq = head;
+        Ok(Some(v1::SyncedRoom { id: id.to_string(), room: Some(room), unread: None, version }))
+    }
+
+    /// The room, if it is in the user's list. All other ids look alike, whether or not the room exists.
+    fn room(&self, rows: &ShardRows, id: RoomId) -> Result<Option<v1::Room>, StoreError> {
+        let view = read::room_view(rows, self.person, id)?.ok();
+        // A direct message stays listed after the policy has ended it.
+        let Some(view) = view.filter(|view| (view.role.is_some() || view.peer.is_some()) && !view.hidden) else {
+            return Ok(None);
+        };
+        let room = rooms::room(&self.shard, rows, self.person, view, self.is_ownerless)?;
+        Ok(Some(v1::Room { home: self.home.clone(), as_of: self.as_of_us.map(timestamp), ..room }))
+    }
+}
