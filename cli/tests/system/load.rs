@@ -11,7 +11,7 @@ sockets = 10
 duration = "2s"
 thresholds = ["send.count > 1000000"]
 rooms = [{ name = "open", speak_every = "25%" }, { name = "closed", private = true }]
-habits = [{ think = "1s", actions = { write = 4, history = 1, probe = 1 }, read_marks = 0.2 }]
+habits = [{ think = "1s", actions = { write = 4, history = 1, probe = 1 }, read_marks = 0.2, inbox_every = "2s" }]
 offices = [{ name = "staff", share = 4 }, { name = "partners", zone = "outside" }]
 storms = [{ at = "30%", share = 0.5, lasts = "500ms" }]
 hooks = [{ at = "60%", kill = "router1" }]
@@ -44,6 +44,13 @@ fn staff_and_outsiders_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_
     assert_eq!((most("on_trunks"), most("on_sockets")), (Some(40), Some(10)));
     for operation in ["connect", "join", "resume", "send", "delivery", "history"] {
         assert!(all("phases").any(|phase| phase["operations"][operation]["count"].as_u64() > Some(0)), "{operation}");
+    }
+    for name in ["sign_in", "open_room", "resync", "inbox", "read_mark"] {
+        let figures: Vec<_> = all("phases").filter_map(|phase| phase["operations"].get(name)).collect();
+        assert!(figures.iter().any(|phase| phase["count"].as_u64() > Some(0)), "{name} was not timed");
+        for phase in figures {
+            assert_eq!(phase["errors"], 0, "{name}: {}", phase["errors_by_reason"]);
+        }
     }
     let caught_up = results["totals"]["operations"]["catch_up"]["count"].as_u64().unwrap_or(0);
     let untimed = |reason: &str| results["untimed_deliveries"][reason].as_u64().unwrap();

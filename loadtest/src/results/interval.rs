@@ -42,10 +42,22 @@ pub enum Operation {
     Upload,
     /// A file, down.
     Download,
+    /// A new page, until all its lists are loaded.
+    SignIn,
+    /// A reconnect or a poll, until the lists are current.
+    Resync,
+    /// Opening a room, until its history and members are loaded.
+    OpenRoom,
+    /// Opening the inbox.
+    Inbox,
+    /// A change of status, until it is stored.
+    Presence,
+    /// A ping, until its pong.
+    Ping,
 }
 
 impl Operation {
-    pub(super) const ALL: [Self; 12] = [
+    pub(super) const ALL: [Self; 18] = [
         Self::Connect,
         Self::Resume,
         Self::Join,
@@ -58,6 +70,12 @@ impl Operation {
         Self::Search,
         Self::Upload,
         Self::Download,
+        Self::SignIn,
+        Self::Resync,
+        Self::OpenRoom,
+        Self::Inbox,
+        Self::Presence,
+        Self::Ping,
     ];
 
     /// Whether this is the arrival of a message at a reader, rather than a request.
@@ -80,6 +98,12 @@ impl Operation {
             Self::Search => "search",
             Self::Upload => "upload",
             Self::Download => "download",
+            Self::SignIn => "sign_in",
+            Self::Resync => "resync",
+            Self::OpenRoom => "open_room",
+            Self::Inbox => "inbox",
+            Self::Presence => "presence",
+            Self::Ping => "ping",
         }
     }
 }

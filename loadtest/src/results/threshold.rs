@@ -156,8 +156,8 @@ impl Figure {
             Self::Count(operation) => Some(totals.operations.get(&operation).map_or(0.0, |all| all.count as f64)),
             Self::Rate(operation) => Some(totals.operations.get(&operation).map_or(0.0, |all| all.rate)),
             Self::Failures { operation, refusals, share } => {
-                // Nobody asks for a delivery, and their great number would hide the failures of all else.
-                let asked_for = |of: Operation| !of.is_delivery();
+                // Deliveries and pings are so numerous that they would hide the failures of other operations.
+                let asked_for = |of: Operation| !of.is_delivery() && of != Operation::Ping;
                 let chosen = || totals.operations.iter().filter(|(of, _)| operation.is_none_or(|one| one == **of));
                 let failures = |all: &OperationFigures| if refusals { all.refusals } else { all.errors };
                 let count: u64 = chosen().map(|(_, all)| failures(all)).sum();

@@ -19,6 +19,10 @@ pub(super) enum Draw {
     Text,
     File,
     Vocabulary,
+    KeepAlive,
+    OpenRoom,
+    RoomToOpen,
+    Inbox,
 }
 
 /// SplitMix64.

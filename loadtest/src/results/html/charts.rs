@@ -24,6 +24,14 @@ const READS_AND_FILES: [(Operation, &str); 5] = [
     (Operation::Upload, "c4"),
     (Operation::Download, "c5"),
 ];
+const WEB_CLIENT: [(Operation, &str); 6] = [
+    (Operation::SignIn, "c1"),
+    (Operation::Resync, "c2"),
+    (Operation::OpenRoom, "c3"),
+    (Operation::Inbox, "c4"),
+    (Operation::Presence, "c5"),
+    (Operation::Ping, "faint"),
+];
 
 fn grid(plots: impl IntoIterator<Item = Markup>) -> Markup {
     let plots: Markup = plots.into_iter().collect();
@@ -57,6 +65,12 @@ fn latency(run: &Results, operation: Operation) -> Markup {
         Operation::Search => ("Search", "until the results"),
         Operation::Upload => ("Upload", "one complete file"),
         Operation::Download => ("Download", "one complete file"),
+        Operation::SignIn => ("Sign-in", "until a new page has loaded its lists"),
+        Operation::Resync => ("Resync", "until the lists are current again"),
+        Operation::OpenRoom => ("Open room", "loading history and members"),
+        Operation::Inbox => ("Inbox", "loading the first page"),
+        Operation::Presence => ("Presence", "until the new status is stored"),
+        Operation::Ping => ("Ping", "until the pong"),
     };
     let series = |name, style, pick: fn(&PointFigures) -> f64| {
         Series::over_time(run, name, style, |point| point.operations.get(&operation).map(pick))
@@ -95,7 +109,7 @@ pub(super) fn headline(run: &Results) -> Markup {
 
 pub(super) fn latencies(run: &Results) -> Markup {
     let headline = headline_operation(run);
-    let all = MESSAGES.into_iter().chain(SESSIONS).chain(READS_AND_FILES);
+    let all = MESSAGES.into_iter().chain(SESSIONS).chain(READS_AND_FILES).chain(WEB_CLIENT);
     grid(all.filter(|(of, _)| Some(*of) != headline).map(|(operation, _)| latency(run, operation)))
 }
 
@@ -111,8 +125,12 @@ pub(super) fn percentiles(run: &Results) -> Markup {
     let mut messages = latencies(&MESSAGES);
     let service = figures(&Operation::Send).and_then(|sends| sends.service.as_ref());
     messages.extend(service.map(|times| Series::by_percentile("send, service time", "c2 dashed", &times.histogram)));
-    let plots =
-        [("Messages", messages), ("Sessions", latencies(&SESSIONS)), ("Reads and files", latencies(&READS_AND_FILES))];
+    let plots = [
+        ("Messages", messages),
+        ("Sessions", latencies(&SESSIONS)),
+        ("Reads and files", latencies(&READS_AND_FILES)),
+        ("Web client", latencies(&WEB_CLIENT)),
+    ];
     grid(plots.map(|(title, series)| axis.plot(title, "by percentile", Quantity::Time, series)))
 }
 
@@ -140,6 +158,7 @@ pub(super) fn rates(run: &Results, time: &Axis) -> Markup {
         rates("Messages", &[(Operation::Send, "c2 area")]),
         rates("Deliveries", &[(Operation::Delivery, "c1 area")]),
         rates("Reads and files", &READS_AND_FILES),
+        rates("Web client", &WEB_CLIENT),
         time.plot("Failures", "per second", Quantity::Rate, failures),
     ])
 }

@@ -14,8 +14,9 @@ pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 use crate::results::Threshold;
 
 /// The scenarios that are built in, by name.
-pub(crate) const READY: [(&str, &str); 6] = [
+pub(crate) const READY: [(&str, &str); 7] = [
     ("office-day", include_str!("ready/office-day.toml")),
+    ("peak-hour", include_str!("ready/peak-hour.toml")),
     ("monday-morning", include_str!("ready/monday-morning.toml")),
     ("all-hands", include_str!("ready/all-hands.toml")),
     ("reconnect-storm", include_str!("ready/reconnect-storm.toml")),
@@ -96,6 +97,8 @@ pub(crate) struct Scenario {
     sockets: Option<u32>,
     pub(crate) duration: Span,
     #[serde(default)]
+    pub(crate) client: Client,
+    #[serde(default)]
     pub(crate) pace: Pace,
     pub(crate) day: Option<Day>,
     #[serde(default = "one_default")]
@@ -112,6 +115,17 @@ pub(crate) struct Scenario {
     pub(crate) hooks: Vec<Hook>,
     #[serde(default)]
     pub(crate) thresholds: Vec<Threshold>,
+}
+
+/// The program that simulated users imitate.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Client {
+    /// Makes the calls of the web client.
+    #[default]
+    Web,
+    /// Only follows its rooms and performs the scenario's actions.
+    Minimal,
 }
 
 fn one_default<T: Default>() -> Vec<T> {
@@ -266,9 +280,20 @@ pub(crate) struct Habit {
     /// The part of their messages that is announced by typing.
     pub(crate) typing: Fraction,
     /// The part of the messages that they get after which they move their read mark.
-    pub(crate) read_marks: Fraction,
+    read_marks: Option<Fraction>,
+    /// The mean time until the web client opens a room that it has not cached.
+    pub(crate) open_room_every: Span,
+    /// The mean time until the web client opens the inbox.
+    pub(crate) inbox_every: Span,
     /// Slow readers: they stop reading now and then.
     pub(crate) stalls: Option<Interruption>,
+}
+
+impl Habit {
+    /// The fraction of received messages that move the read mark.
+    pub(crate) fn read_marks(&self, client: Client) -> f64 {
+        self.read_marks.map_or(if client == Client::Web { 0.1 } else { 0.0 }, |share| share.0)
+    }
 }
 
 impl Default for Habit {
@@ -281,7 +306,9 @@ impl Default for Habit {
             text_bytes: [60, 300],
             file_bytes: 100_000,
             typing: Fraction(0.0),
-            read_marks: Fraction(0.0),
+            read_marks: None,
+            open_room_every: Span(600 * SECOND),
+            inbox_every: Span(900 * SECOND),
             stalls: None,
         }
     }

@@ -47,11 +47,17 @@ impl Crowd {
     }
 
     fn on_frame(&mut self, person: u32, frame: &wire::Frame, now: u64) -> Result<()> {
+        self.note_frame(person, now);
         match frame.view() {
             View::Event(event) => self.on_event(person, &event, now),
             View::Ack(ack) => self.on_success(person, ack.request as u32, ack.seq, &[], now)?,
             View::Other => match frame.decode()? {
-                Some(Frame::Welcome(_)) => self.on_welcome(person, now),
+                Some(Frame::Welcome(welcome)) => {
+                    self.note_welcome(person, &welcome.person, welcome.feature_level)?;
+                    self.on_welcome(person, now);
+                }
+                Some(Frame::Pong(pong)) => self.on_pong(person, pong.nonce, now),
+                Some(Frame::ReadMark(mark)) => self.note_read_mark(person, &mark.room, mark.seq),
                 Some(Frame::Followed(followed)) => {
                     if let Some(follow) =
                         self.follows.permit(person, &followed.room, "a subscription to the events", &mut self.recorder)
@@ -93,12 +99,17 @@ impl Crowd {
     }
 
     fn on_success(&mut self, person: u32, number: u32, seq: u64, body: &[u8], now: u64) -> Result<()> {
-        let Some(Request { kind, room, intended, sent, .. }) = self.requests.remove(&(person, number)) else {
-            return Ok(());
-        };
-        self.recorder.record(kind.operation(), between(intended, now), between(sent.unwrap_or(intended), now));
+        let Some(request) = self.requests.remove(&(person, number)) else { return Ok(()) };
+        let Request { kind, room, intended, sent, .. } = request;
+        if !matches!(kind, Kind::Recorded(..)) {
+            self.recorder.record(kind.operation(), between(intended, now), between(sent.unwrap_or(intended), now));
+        }
         match kind {
-            Kind::Send => self.receipts.push(Receipt { room, person, number, seq: NonZeroU64::new(seq) }),
+            Kind::Send => {
+                let seq = if self.is_web() { self.on_message_committed(person, room, body, now)? } else { seq };
+                self.receipts.push(Receipt { room, person, number, seq: NonZeroU64::new(seq) });
+            }
+            Kind::Recorded(..) => self.on_recorded_reply(person, request, body, now)?,
             Kind::History(_) | Kind::Probe => {
                 self.follows.on_page(person, room, &ListHistoryResponse::decode(body)?, &mut self.recorder);
             }
@@ -131,6 +142,9 @@ impl Crowd {
         let Some(request) = self.requests.get_mut(&(person, number)) else { return Ok(()) };
         request.is_under_way = false;
         let Request { kind, room, intended, .. } = *request;
+        if kind.is_answered_by(status) {
+            return self.on_success(person, number, 0, &[], now);
+        }
         if kind == Kind::Probe && pause_before_retry(status).is_none() {
             self.tally.refused_probes += 1;
         } else if let Some(pause) = self.note_failure(kind.operation(), status) {

@@ -6,6 +6,7 @@ use hansard_client::v1::{Availability, Follow, SetPresence, SetTyping, connect_r
 use super::{
     crowd::{Crowd, Timer},
     requests::Kind,
+    web::Situation,
 };
 use crate::users::{
     dice::{Dice, Draw},
@@ -36,11 +37,12 @@ impl Crowd {
             self.schedule_interruption(self.plan.scenario.churn, Draw::Churn, person, 0, Timer::Churn(person));
             self.schedule_interruption(self.plan.habit(person).stalls, Draw::Stall, person, 0, Timer::Stall(person));
             self.schedule(self.plan.next_action(person, 0), Timer::Act(person));
+            self.start_page_timers(person);
         }
     }
 
     /// Sets a timer by the scenario's time, unless that is after its end.
-    fn schedule(&mut self, time: u64, timer: Timer) {
+    pub(super) fn schedule(&mut self, time: u64, timer: Timer) {
         if time < self.plan.scenario.duration.0 {
             self.set_timer(self.start + time, timer);
         }
@@ -59,6 +61,9 @@ impl Crowd {
     }
 
     pub(super) fn come_or_go(&mut self, person: u32, due: u64) {
+        if !self.plan.is_present(person, due - self.start) {
+            self.close_page(person);
+        }
         self.reconsider(person, due);
         self.schedule_change(person, due - self.start);
     }
@@ -150,7 +155,17 @@ impl Crowd {
     /// Who wants to be online and is not writes all the same, and the message waits for their session.
     pub(super) fn write(&mut self, person: u32, room: u32, due: u64) {
         if self.person(person).is_wanted {
-            self.request(person, Kind::Send, room, due);
+            self.perform(person, Kind::Send, room, due);
+        }
+    }
+
+    /// Makes a request in the way that the scenario's client does.
+    fn perform(&mut self, person: u32, kind: Kind, room: u32, due: u64) {
+        match (self.is_web(), kind) {
+            (true, Kind::Send) => self.replay(person, Situation::Send, room, 0, due),
+            (true, Kind::ReadMark(seq)) => self.replay(person, Situation::Read, room, seq, due),
+            (true, Kind::History(before)) => self.replay(person, Situation::ScrollBack, room, before - 1, due),
+            _ => self.request(person, kind, room, due),
         }
     }
 
@@ -160,7 +175,7 @@ impl Crowd {
         let cursor = self.follows.cursor(follow);
         // Most pages are recent ones.
         let back = (cursor as f64 * dice.unit().powi(4)) as u64;
-        self.request(person, Kind::History(cursor + 1 - back), self.follows.room(follow), due);
+        self.perform(person, Kind::History(cursor + 1 - back), self.follows.room(follow), due);
         Some(())
     }
 
@@ -169,8 +184,12 @@ impl Crowd {
         Some(())
     }
 
-    fn change_presence(&mut self, person: u32, dice: &mut Dice, _: u64) -> Option<()> {
+    fn change_presence(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
         let availability = [Availability::Available, Availability::Busy, Availability::Away][dice.below(3) as usize];
+        if self.is_web() {
+            self.replay(person, Situation::SetStatus, 0, availability as u64, due);
+            return Some(());
+        }
         self.tell(person, Frame::Presence(SetPresence { availability: availability.into(), answer_at: None }))
     }
 
@@ -183,13 +202,13 @@ impl Crowd {
     }
 
     /// Sends a frame that is not sent again.
-    fn tell(&self, person: u32, frame: Frame) -> Option<()> {
+    pub(super) fn tell(&self, person: u32, frame: Frame) -> Option<()> {
         self.session(person)?.send(person, frame).ok()
     }
 
     /// A person has got the message that was intended at this time.
     pub(super) fn on_read(&mut self, person: u32, follow: usize, intended: u64, now: u64) {
-        let share = self.plan.habit(person).read_marks.0;
+        let share = self.plan.habit(person).read_marks(self.plan.scenario.client);
         let may = self.is_playing && share > 0.0 && !self.follow_states[follow].will_mark;
         let mut dice = self.plan.dice(Draw::ReadMark, person, intended - self.start);
         if may && dice.chance(share) {
@@ -201,7 +220,7 @@ impl Crowd {
     pub(super) fn mark_read(&mut self, person: u32, follow: usize, due: u64) {
         self.follow_states[follow].will_mark = false;
         if self.person(person).is_online() {
-            self.request(person, Kind::ReadMark(self.follows.cursor(follow)), self.follows.room(follow), due);
+            self.perform(person, Kind::ReadMark(self.follows.cursor(follow)), self.follows.room(follow), due);
         }
     }
 }

@@ -16,6 +16,7 @@ use super::{
     files::Transfer,
     requests::Request,
     sessions::{FollowState, Person},
+    web::{CALLS_PER_SIGN_IN, PageTimer, WebState},
 };
 use crate::{
     results::{Recorder, Sessions},
@@ -58,6 +59,7 @@ pub(super) enum Timer {
     Resend(u32, u32),
     /// They ask again for the rooms that they don't follow.
     Refollow(u32),
+    Page(u32, PageTimer),
 }
 
 /// A worker's share of the people. The other files of this folder have what they do.
@@ -74,6 +76,7 @@ pub(super) struct Crowd {
     pub(super) attendance: Attendance,
     pub(super) follows: Follows,
     pub(super) follow_states: Vec<FollowState>,
+    pub(super) web: WebState,
     /// All that have no final answer, by person and number.
     pub(super) requests: BTreeMap<(u32, u32), Request>,
     pub(super) transfers: JoinSet<Transfer>,
@@ -120,6 +123,7 @@ impl Crowd {
             people: vec![Person::default(); numbers.len()],
             attendance: Attendance::new(numbers.clone(), |user| plan.is_present(user, 0)),
             follow_states: vec![FollowState::default(); follows.count()],
+            web: WebState::new(plan.scenario.client, numbers.len(), follows.count()),
             requests: BTreeMap::new(),
             transfers: JoinSet::new(),
             transfer_starts: BTreeMap::new(),
@@ -201,7 +205,11 @@ impl Crowd {
 
     fn can_give_turn(&self) -> bool {
         let pace = &self.plan.scenario.pace;
-        let all = if matches!(self.step, Step::Run(_) | Step::CatchUp) { pace.sign_ins } else { pace.setup };
+        let all = match self.step {
+            Step::Run(_) | Step::CatchUp => pace.sign_ins,
+            Step::Follow if self.is_web() => pace.setup.div_ceil(CALLS_PER_SIGN_IN),
+            Step::Join | Step::Follow | Step::Check => pace.setup,
+        };
         !self.queue.is_empty() && self.turns < all.div_ceil(self.job.workers)
     }
 
@@ -219,6 +227,7 @@ impl Crowd {
             Timer::Schedule(person) => self.come_or_go(person, due),
             Timer::Churn(person) => self.churn(person, due),
             Timer::Stall(person) => self.stall(person, due),
+            Timer::Page(person, timer) => self.on_page_timer(person, timer, due),
             Timer::Act(person) => self.act(person, due),
             Timer::Write(person, room) => self.write(person, room, due),
             Timer::MarkRead(person, follow) => self.mark_read(person, follow as usize, due),

@@ -9,6 +9,7 @@ mod deliveries;
 mod files;
 mod requests;
 mod sessions;
+mod web;
 
 use std::{net::IpAddr, time::Duration};
 

@@ -11,6 +11,7 @@ use hansard_client::{
 use super::{
     crowd::{Crowd, Timer},
     sessions::RETRY,
+    web::TemplateId,
 };
 use crate::{
     results::Operation,
@@ -39,6 +40,8 @@ pub(super) enum Kind {
     Search,
     /// The history of a private room of others.
     Probe,
+    /// A call of the web client, with the operation that it is part of, and its argument.
+    Recorded(TemplateId, Operation, u64),
 }
 
 impl Kind {
@@ -49,6 +52,7 @@ impl Kind {
             Self::ReadMark(_) => Operation::ReadMark,
             Self::History(_) | Self::Probe => Operation::History,
             Self::Search => Operation::Search,
+            Self::Recorded(_, operation, _) => operation,
         }
     }
 }
@@ -65,7 +69,7 @@ pub(super) struct Request {
     pub(super) is_under_way: bool,
 }
 
-fn all_of(person: u32) -> RangeInclusive<(u32, u32)> {
+pub(super) fn all_of(person: u32) -> RangeInclusive<(u32, u32)> {
     (person, 0)..=(person, u32::MAX)
 }
 
@@ -109,14 +113,17 @@ impl Crowd {
         let (Some(&request), Some(session)) = (request, self.session(person)) else { return };
         // The last 32 bits of an id are the request's number, by which its answer finds it.
         let id = u128::from(self.job.run) << 64 | u128::from(person) << 32 | u128::from(number);
-        let (room_id, intended) = (self.follows.room_id(request.room), request.intended.saturating_sub(self.start));
-        let (request_id, room) = (|| format!("{id:032x}"), || room_id.to_owned());
+        let (room_id, intended) = (|| self.follows.room_id(request.room), request.intended.saturating_sub(self.start));
+        let (request_id, room) = (|| format!("{id:032x}"), || room_id().to_owned());
         let history = |before_seq| {
             let request = ListHistoryRequest { room: room(), before_seq, page_size: PAGE, ..Default::default() };
             call(number, "MessageService/ListHistory", &request)
         };
         let outcome = match request.kind {
-            Kind::Send => session.send_text(person, id, room_id, &Stamp { person, number, intended }.text(&self.plan)),
+            Kind::Send if !self.is_web() => {
+                session.send_text(person, id, room_id(), &Stamp { person, number, intended }.text(&self.plan))
+            }
+            Kind::Send | Kind::Recorded(..) => session.send(person, self.recorded_frame(person, id, &request)),
             Kind::ReadMark(seq) => {
                 session.send(person, Frame::ReadMark(SetReadMark { request_id: request_id(), room: room(), seq }))
             }

@@ -179,6 +179,7 @@ impl Crowd {
             Connection::Waiting => self.sign_in(person),
             Connection::Online => {
                 self.person_mut(person).asked = now;
+                self.load_page(person, now);
                 self.follow_rooms(person);
                 self.settle(person);
             }
@@ -216,7 +217,8 @@ impl Crowd {
         let Some((carrier, sessions)) = self.choose_carrier(person) else {
             return self.back_off(person, Duration::ZERO);
         };
-        let follows = if self.step == Step::Join { 0..0 } else { self.follows.of(person) };
+        // The web client follows its rooms after the welcome.
+        let follows = if self.step == Step::Join || self.is_web() { 0..0 } else { self.follows.of(person) };
         let cursors = follows.clone().map(|follow| Cursor {
             room: self.follows.room_id(self.follows.room(follow)).to_owned(),
             after_seq: self.follows.cursor(follow),
@@ -271,6 +273,7 @@ impl Crowd {
             self.join_rooms(person, now);
         }
         self.transmit_all(person);
+        self.load_page(person, due);
         self.follow_rooms(person);
         self.settle(person);
     }
