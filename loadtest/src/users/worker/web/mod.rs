@@ -10,7 +10,7 @@ use std::collections::HashMap;
 use hansard_proto::v1::connect_request::Frame;
 use recording::{Placeholder, SEND_MESSAGE, SYNC_ROOMS, Template};
 pub(super) use recording::{Situation, TemplateId};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{
     crowd::{Crowd, Timer},
@@ -33,7 +33,7 @@ const PUSH_LEVEL: u32 = 4;
 /// The interval of that poll, in microseconds.
 const POLL_INTERVAL: u64 = 15 * SECOND;
 /// The most rooms that a `SyncRooms` request may list as known.
-const MAX_KNOWN_ROOMS: usize = 400;
+const MAX_KNOWN_ROOMS: usize = 800;
 /// Roughly the calls of a page that starts. Setup admits fewer users at once by this factor, so that none times out.
 pub(super) const CALLS_PER_SIGN_IN: u32 = 16;
 
@@ -234,7 +234,7 @@ impl Crowd {
         let describe = |follow: usize| {
             let CachedRoom { version, read_seq } = self.web.rooms[follow];
             let (room, head_seq) = (self.follows.room_id(self.follows.room(follow)), self.follows.cursor(follow));
-            json!({ "room": room, "headSeq": head_seq, "readSeq": read_seq, "version": version })
+            format!("{room}.{head_seq}.{read_seq}.{version}")
         };
         self.follows.of(person).take(MAX_KNOWN_ROOMS).map(describe).collect()
     }

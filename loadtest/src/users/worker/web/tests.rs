@@ -212,7 +212,7 @@ async fn users_send_the_recorded_frames_by_default() {
 
     user.disconnect().await;
     let bodies = user.expect(recorded(&[Situation::Reconnect])).await;
-    assert_eq!(bodies[SYNC_ROOMS]["known"], json!([{ "room": ROOM, "headSeq": "5", "readSeq": "3", "version": "9" }]));
+    assert_eq!(bodies[SYNC_ROOMS]["known"], json!([format!("{ROOM}.5.3.9")]));
     user.expect_timed(&["sign_in", "open_room", "inbox", "read_mark", "send", "ping", "resync"]);
 }
 
