@@ -58,6 +58,7 @@ mod record;
 mod releases;
 mod requests;
 mod retention;
+mod room_sync;
 mod rooms;
 mod sealed;
 mod search;

@@ -6,7 +6,7 @@ import { ALONE, type Fault, faultOf, isPassing, NOTICE, Refused, UNAUTHENTICATED
 /** The router takes 64. */
 const UNDER_WAY = 48;
 /** What may be answered as of an earlier time, where a room can't be reached. */
-const OF_ROOMS = /\/(GetRoom|List(?:Rooms|Members|History|Unread|Thread|Pins|Mentions|Inbox|Saved))$/;
+const OF_ROOMS = /\/(GetRoom|SyncRooms|List(?:Rooms|Members|History|Unread|Thread|Pins|Mentions|Inbox|Saved))$/;
 /** What was written waits for the line, however long that takes. */
 const WRITTEN = /\/(Send|Edit)Message$/;
 

@@ -1,15 +1,17 @@
 // The person's rooms: their heads, read marks and unread counts, kept by following each of them.
 
-import type { ListUnreadResponseJson, UnreadJson } from '../gen/hansard/v1/message_pb.ts';
+import type { ListUnreadResponseJson, SyncedRoomJson, UnreadJson } from '../gen/hansard/v1/message_pb.ts';
 import type { ListRoomsResponseJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectRequestJson, ConnectResponseJson } from '../gen/hansard/v1/session_pb.ts';
 import type { EventJson, GapJson, Room } from '../shared/news.ts';
 import type { Calls } from './calls.ts';
-import { Refused } from './fault.ts';
+import { PERMISSION_DENIED, Refused } from './fault.ts';
 
 /** A page that lags by more than this reads its history again instead of being told all. */
 const MOST_MISSED = 500;
 const PAGE = 1000;
+/** The most rooms that fit into one SyncRooms request. Others are sent again in full. */
+const MAX_KNOWN = 800;
 /** All others may change the room itself. */
 const OF_MESSAGES = new Set([
   'message',
@@ -59,6 +61,14 @@ export class Rooms {
   private readonly known = new Map<string, Known>();
   private readonly recounts = new Map<string, ReturnType<typeof setTimeout>>();
   private reading: Promise<void> | undefined;
+  private mustRepeat = false;
+  /** Reads are numbered, so that a slow response cannot overwrite that of a later read. */
+  private reads = 0;
+  private readonly appliedRead = new Map<string, number>();
+  /** The server supports SyncRooms, and pushes changes. */
+  canSync = false;
+  /** Pushes do not keep the list current: the server is too old, something failed, or a room is unreachable. */
+  isStale = false;
   me = '';
 
   constructor(
@@ -82,6 +92,7 @@ export class Rooms {
 
   clear(): void {
     this.known.clear();
+    this.appliedRead.clear();
     this.reading = undefined;
   }
 
@@ -95,43 +106,82 @@ export class Rooms {
     for (const known of this.known.values()) known.followed = false;
   }
 
-  /** Reads which rooms there are and what is unread, and follows those that are not followed yet. */
-  refresh(): Promise<void> {
-    this.reading ??= this.read().finally(() => {
-      this.reading = undefined;
-    });
+  /** Updates the rooms and counts, and follows all rooms. With `repeat`, a refresh in progress is too old to count. */
+  refresh(repeat = true): Promise<void> {
+    this.mustRepeat ||= repeat;
+    this.reading ??= this.readUntilCurrent();
     return this.reading;
   }
 
-  private async read(): Promise<void> {
-    const before = new Set(this.known.keys());
+  private async readUntilCurrent(): Promise<void> {
+    try {
+      do {
+        this.mustRepeat = false;
+        this.isStale = !this.canSync;
+        await this.read(
+          this.list()
+            .filter(room => this.canSync && room.version && !room.asOf)
+            .slice(0, MAX_KNOWN),
+        );
+      } while (this.mustRepeat);
+    } catch (error) {
+      this.isStale = true;
+      throw error;
+    } finally {
+      this.reading = undefined;
+    }
+  }
+
+  private async read(cached: Room[]): Promise<void> {
+    const read = ++this.reads;
+    const known = cached.map(room => [room.id, room.head, room.read, room.version].join('.'));
+    const [changed, isIncomplete] = await (this.canSync
+      ? this.pages<SyncedRoomJson>('MessageService/SyncRooms', 'rooms', { known })
+      : this.listAll());
+    // Unreachable rooms would pass for unchanged ones.
+    if (isIncomplete && known.length) return this.read([]);
+    this.isStale ||= isIncomplete;
+    const listed = new Set(cached.map(room => room.id));
+    for (const { id = '', room, unread, version } of changed) {
+      listed[room ? 'add' : 'delete'](id);
+      if (room && this.accept(id, read)) this.learn(room, unread, version);
+      else if (room) this.recount(id);
+    }
+    for (const [id, entry] of this.known) {
+      if (listed.has(id)) {
+        if (!entry.followed && !entry.room.asOf) this.follow(entry, entry.room.head);
+      } else if (this.accept(id, read)) {
+        if (!isIncomplete) this.lose(id);
+        else if (!entry.room.asOf) this.change(entry, { asOf: -1 });
+      }
+    }
+  }
+
+  /** Whether no later read of the room has been applied. If so, this one counts as applied. */
+  private accept(id: string, read: number): boolean {
+    if (read < (this.appliedRead.get(id) ?? 0)) return false;
+    this.appliedRead.set(id, read);
+    return true;
+  }
+
+  /** The substitute for SyncRooms below feature level 4. */
+  private async listAll(): Promise<[SyncedRoomJson[], boolean]> {
     const [[rooms, isIncomplete], [unread]] = await Promise.all([
       this.pages<RoomJson>('RoomService/ListRooms', 'rooms'),
       this.pages<UnreadJson>('MessageService/ListUnread', 'unread'),
     ]);
     const counts = new Map(unread.map(count => [count.room, count]));
-    const gone = new Set(this.known.keys());
-    for (const room of rooms) {
-      gone.delete(room.id as string);
-      this.learn(room, counts.get(room.id));
-    }
-    for (const id of gone) {
-      const known = this.known.get(id);
-      // The list may be older than the invitation to this room.
-      if (!isIncomplete && !before.has(id)) void this.reread(id);
-      else if (!isIncomplete) this.lose(id);
-      else if (known && !known.room.asOf) this.change(known, { asOf: -1 });
-    }
+    return [rooms.map(room => ({ id: room.id, room, unread: counts.get(room.id) }) as SyncedRoomJson), isIncomplete];
   }
 
   /** All items, and whether those of some rooms are left out, as they can't be reached. */
-  private async pages<Item>(method: string, field: string): Promise<[Item[], boolean]> {
+  private async pages<Item>(method: string, field: string, request?: object): Promise<[Item[], boolean]> {
     const all: Item[] = [];
     let isIncomplete = false;
     let pageToken = '';
     do {
       type Page = (ListRoomsResponseJson | ListUnreadResponseJson) & Record<string, Item[]>;
-      const page: Page = await this.calls.call<Page>(method, { pageSize: PAGE, pageToken });
+      const page: Page = await this.calls.call<Page>(method, { ...request, pageSize: PAGE, pageToken });
       all.push(...(page[field] ?? []));
       isIncomplete ||= page.incomplete ?? false;
       pageToken = page.nextPageToken ?? '';
@@ -139,7 +189,7 @@ export class Rooms {
     return [all, isIncomplete];
   }
 
-  private learn(json: RoomJson, count?: UnreadJson): void {
+  private learn(json: RoomJson, count?: UnreadJson, version?: string): void {
     const id = json.id as string;
     const before = this.known.get(id);
     const last = before?.room;
@@ -173,6 +223,7 @@ export class Rooms {
         : { unread: last.unread, mentions: last.mentions, replies: last.replies, inThreads: last.inThreads }),
       marked: count ? Number(count.markedSeq ?? 0) : last?.marked,
       notify: json.notify ?? 'ROOM_NOTIFY_UNSPECIFIED',
+      version: counted && version,
       // What was said unheard was said by now at the latest.
       active: (last ? head > last.head : Number(counted?.messages)) ? Date.now() : (last?.active ?? 0),
     };
@@ -181,7 +232,9 @@ export class Rooms {
     this.known.set(id, known);
     if (JSON.stringify(last) !== JSON.stringify(room)) this.on.changed(room);
     // The follow begins at the head, and something may have been said between the invitation and now.
-    if (!last && !counted) this.recount(id);
+    // Counts that were overtaken by an event may also have carried other changes.
+    if ((!last || (count && version)) && !counted) this.recount(id);
+    if (room.asOf) this.isStale = true;
     // A follow that the cut has broken is begun anew when the room is back.
     if (room.asOf) known.followed = false;
     else if (!known.followed || last?.asOf) this.follow(known, head);
@@ -214,12 +267,25 @@ export class Rooms {
   }
 
   hear(frame: ConnectResponseJson): void {
+    const { state, room = '' } = frame.ownChange ?? {};
+    const ended = frame.unfollowed ?? frame.refusal;
     if (frame.event) this.hearEvent(frame.event);
     else if (frame.gap) this.hearGap(frame.gap);
     else if (frame.readMark) void this.hearMark(frame.readMark.room ?? '', Number(frame.readMark.seq));
-    else if (frame.ownChange?.state === 'OWN_STATE_ROOM_NOTIFY') void this.reread(frame.ownChange.room ?? '');
-    else if (frame.ownChange?.state === 'OWN_STATE_UNREAD_MARK') this.recount(frame.ownChange.room ?? '');
-    else if (frame.unfollowed?.status) void this.refresh();
+    else if (state === 'OWN_STATE_ROOM' || state === 'OWN_STATE_ROOM_NOTIFY') void this.reread(room);
+    else if (state === 'OWN_STATE_UNREAD_COUNTS' || state === 'OWN_STATE_UNREAD_MARK') this.recount(room);
+    else if (ended?.status)
+      this.followFailed(ended.room ?? '', !frame.refusal && ended.status.code === PERMISSION_DENIED);
+  }
+
+  private followFailed(id: string, hasLeft: boolean): void {
+    const known = this.known.get(id);
+    if (!known) return;
+    known.followed = false;
+    // A direct message that the policy has ended stays listed, but cannot be followed.
+    if (known.room.role === 'ROLE_UNSPECIFIED') return;
+    if (hasLeft) void this.reread(id);
+    else this.isStale = true;
   }
 
   private hearEvent(event: EventJson): void {
@@ -234,7 +300,8 @@ export class Rooms {
     if (seq <= known.room.head) return;
     const isMessage = event.kind === 'message';
     const counts = isMessage && event.sender !== this.me && seq > known.room.read;
-    const isMentioned = counts && (event.mentionAll || event.mentions?.includes(this.me));
+    const namesMe = event.mentionAll || event.mentions?.includes(this.me);
+    const isMentioned = counts && namesMe;
     const isReply = counts && Number(event.threadSeq) > 0;
     this.change(known, {
       head: seq,
@@ -248,7 +315,8 @@ export class Rooms {
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
     const isDue = (isUnclear || event.threadSeq) && (known.room.unread || known.room.replies?.length);
     // All members ask after the same event, so they spread out to about one a millisecond.
-    if (isDue) this.recount(known.room.id, Math.random() * known.room.members);
+    if (isDue || (event.kind === 'edit' && (namesMe || event.mentionGroups?.length)))
+      this.recount(known.room.id, Math.random() * known.room.members);
     if (!OF_MESSAGES.has(event.kind ?? '')) void this.reread(known.room.id);
   }
 
@@ -276,13 +344,17 @@ export class Rooms {
   }
 
   private async reread(id: string): Promise<void> {
+    const read = ++this.reads;
+    delete this.get(id)?.version;
     try {
       const { room } = await this.calls.call<{ room: RoomJson }>('RoomService/GetRoom', { room: id });
-      if (room.role && room.role !== 'ROLE_UNSPECIFIED' && !room.hidden) this.learn(room);
+      if (!this.accept(id, read)) return;
+      if ((room.peer || (room.role && room.role !== 'ROLE_UNSPECIFIED')) && !room.hidden) this.learn(room);
       else this.lose(id);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      if (error.fault.reason === 'ROOM_UNKNOWN') this.lose(id);
+      if (error.fault.reason !== 'ROOM_UNKNOWN') this.isStale = true;
+      else if (this.accept(id, read)) this.lose(id);
     }
   }
 
@@ -312,6 +384,8 @@ export class Rooms {
 
   /** Reads the counts of a room anew, soon. */
   recount(id: string, laterMs = 0): void {
+    // If the count never arrives, the next sync must return this room.
+    delete this.get(id)?.version;
     if (this.recounts.has(id)) return;
     const count = async (): Promise<void> => {
       this.recounts.delete(id);
@@ -324,14 +398,17 @@ export class Rooms {
       // What was read since the answer was made is read, and what came since is counted by its event.
       if (!known || !found || known.room.asOf || Number(found.readSeq ?? 0) < known.room.read) return;
       if (Number(found.headSeq) === known.room.head) {
-        this.change(known, countsOf(found));
-      } else {
+        this.change(known, { ...countsOf(found), read: Number(found.readSeq ?? 0) });
+      } else if (known.followed) {
         this.recount(id);
       }
     };
+    const failed = (): void => {
+      this.isStale = true;
+    };
     this.recounts.set(
       id,
-      setTimeout(() => void count().catch(() => undefined), 200 + laterMs),
+      setTimeout(() => void count().catch(failed), 200 + laterMs),
     );
   }
 }

@@ -21,8 +21,10 @@ import { Provisional, REDACT } from './provisional.ts';
 import { Rooms } from './rooms.ts';
 import { TokenSource } from './token.ts';
 
-/** How often rooms are looked for that others have opened, while somebody looks. */
-const LOOK_MS = 15_000;
+/** How often a stale room list is refreshed while a page is visible. A current list is updated by pushes. */
+const RETRY_MS = 15_000;
+/** The first feature level with SyncRooms. */
+const SYNC_LEVEL = 4;
 /** Short breaks are not worth a word. */
 const QUIET_MS = 1500;
 const TOLD_TOGETHER_MS = 12;
@@ -138,8 +140,9 @@ export class Session {
     setInterval(() => {
       for (const { port, heard } of this.pages.values())
         if (performance.now() - heard > GONE_MS) this.pages.delete(port);
-      if (this.link.isUp && [...this.pages.values()].some(page => page.visible)) this.refresh();
-    }, LOOK_MS);
+      const isStale = this.rooms.isStale || this.office?.alone;
+      if (isStale && this.link.isUp && [...this.pages.values()].some(page => page.visible)) this.refresh(false);
+    }, RETRY_MS);
     self.addEventListener('online', () => this.link.wake());
   }
 
@@ -273,15 +276,15 @@ export class Session {
     }
   }
 
-  private refresh(): void {
+  private refresh(repeat = true): void {
     // The answer says whether the office is alone.
     if (this.office) this.link.say({ ping: {} });
-    this.rooms.refresh().then(
+    this.rooms.refresh(repeat).then(
       () => {
         this.listed = true;
         this.tell({ listed: true });
       },
-      // Signed out meanwhile.
+      // The list is now stale, and will be refreshed again.
       () => undefined,
     );
   }
@@ -291,7 +294,7 @@ export class Session {
     this.routers = alternates.map(address => new URL(address.replace(/^ws/, 'http')).origin);
     this.office = hasHomes ? { site, alone } : undefined;
     // The list of rooms says which of them are out of reach.
-    this.calls.onOld = this.office && (() => void this.rooms.refresh().catch(() => undefined));
+    this.calls.onOld = this.office && (() => void this.rooms.refresh(false).catch(() => undefined));
     this.tell({ routers: this.routers, office: this.office });
     if (person !== this.me) {
       // Somebody else may have been here without signing out.
@@ -355,6 +358,7 @@ export class Session {
   private learnLevel({ featureLevel = 0 }: { featureLevel?: number }): void {
     if (featureLevel !== this.level) this.tell({ level: featureLevel });
     this.level = featureLevel;
+    this.rooms.canSync = featureLevel >= SYNC_LEVEL;
   }
 
   private hear(frame: ConnectResponseJson): void {
@@ -371,6 +375,8 @@ export class Session {
       const told = { availability, until: answerAt ? Date.parse(answerAt) : 0 };
       this.presence.set(person, told);
       this.tell({ presence: [[person, told]] });
+    } else if (frame.ownChange?.state === 'OWN_STATE_ROOM_LIST') {
+      this.refresh();
     } else if (frame.ownChange?.state === 'OWN_STATE_SAVED') {
       this.tell({ savedChanged: true });
     } else if (frame.ownChange?.state === 'OWN_STATE_SCHEDULED') {

@@ -39,6 +39,8 @@ export interface Room {
   origin: string;
   /** It can't be reached, and is known as it stood then, milliseconds; -1 if nobody says when, 0 if it can be reached. */
   asOf: number;
+  /** From SyncRooms. Absent if the next sync must return the room. */
+  version?: string | undefined;
   /** The newest seq. */
   head: number;
   /** All up to here is read. */

@@ -7,7 +7,7 @@ import { hears, kept, People, PHONE, textsOf, write } from '../browser/people.ts
 import { startProxy } from './proxy.ts';
 
 const BANGALORE = 2;
-/** A cut is noticed by nodes, then by routers, and then by a page that looks every 15 s. */
+/** Nodes and routers must detect a partition first. While it lasts, a page retries every 15 s. */
 const LINE = { timeout: 120_000 };
 
 async function shoot(name: string, ...pages: Page[]): Promise<void> {

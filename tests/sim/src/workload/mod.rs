@@ -5,6 +5,7 @@ pub(crate) mod deeds;
 mod entering;
 mod following;
 mod reading;
+mod room_list;
 
 use std::time::Duration;
 
@@ -59,6 +60,7 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
         match index {
             0 => features::run(routers, history.clone(), plan.rng("features", 0)).await,
             1 => features::erasure::run(history.clone(), plan.rng("erasure", 0)).await,
+            _ if !stays(index) => room_list::watch(index, plan.rng("room list", index), history.clone()).await,
             _ => Ok(()),
         }
     };

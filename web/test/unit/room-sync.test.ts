@@ -1,0 +1,93 @@
+// Promise counts-are-right.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ConnectRequestJson } from '../../src/gen/hansard/v1/session_pb.ts';
+import { Calls } from '../../src/session/calls.ts';
+import { Rooms } from '../../src/session/rooms.ts';
+
+const ROOM = { id: 'r', headSeq: '3', role: 'ROLE_MEMBER' };
+const SYNCED = { id: 'r', room: ROOM, unread: { room: 'r', headSeq: '3' }, version: '7' };
+
+/** A client that has synced one room. The test responds to each further call. */
+async function synced() {
+  const pending: ConnectRequestJson['call'][] = [];
+  const follows: unknown[] = [];
+  const ignore = (): void => undefined;
+  const calls = new Calls(({ call }) => pending.push(call) > 0, ignore);
+  const on = { changed: ignore, gone: ignore, told: ignore, reset: ignore, settled: ignore, erased: ignore };
+  const rooms = new Rooms(
+    calls,
+    ({ follow }) => follows.push(follow?.afterSeq) > 0,
+    () => false,
+    on,
+  );
+  /** Responds to the newest call, and returns its `known`. */
+  const respond = async (body: object): Promise<unknown> => {
+    const call = pending.pop();
+    assert.ok(call);
+    calls.answer({ id: call.id ?? '', body: body as never });
+    await new Promise(setImmediate);
+    return (call.body as { known?: string[] }).known;
+  };
+  calls.begin();
+  rooms.canSync = true;
+  void rooms.refresh();
+  await respond({ rooms: [SYNCED] });
+  return { rooms, calls, pending, follows, respond };
+}
+
+test('a reconnect sends the known state, follows unchanged rooms and drops lost ones', async () => {
+  const { rooms, follows, respond } = await synced();
+  rooms.hear({ event: { room: 'r', seq: '4', kind: 'message', sender: 'bob' } });
+  rooms.pause();
+  void rooms.refresh();
+  assert.deepEqual(await respond({}), ['r.4.0.7']);
+  assert.deepEqual([rooms.get('r')?.unread, follows, rooms.isStale], [1, ['3', '4'], false]);
+  void rooms.refresh();
+  await respond({ rooms: [{ id: 'r' }] });
+  assert.deepEqual(rooms.list(), []);
+});
+
+test('a resync during a sync causes one more sync', async () => {
+  const { rooms, pending, respond } = await synced();
+  for (let count = 0; count < 3; count++) void rooms.refresh();
+  await respond({});
+  await respond({});
+  assert.deepEqual(pending, []);
+});
+
+test('a slow sync does not undo a pushed change', async () => {
+  const { rooms, respond } = await synced();
+  void rooms.refresh();
+  rooms.hear({ ownChange: { state: 'OWN_STATE_ROOM', room: 'r' } });
+  await respond({ room: { ...ROOM, hidden: true } });
+  await respond({ rooms: [SYNCED] });
+  assert.deepEqual(rooms.list(), []);
+});
+
+test('a failed follow, a failed sync and an unreachable room are retried', async () => {
+  const { rooms, calls, pending, follows, respond } = await synced();
+  rooms.hear({ refusal: { room: 'r', status: { code: 8 } } });
+  assert.ok(rooms.isStale);
+  const failing = rooms.refresh();
+  calls.answer({ id: pending.pop()?.id ?? '', status: { code: 12 } });
+  await assert.rejects(failing);
+  assert.ok(rooms.isStale);
+  void rooms.refresh();
+  await respond({});
+  assert.deepEqual([follows, rooms.isStale], [['3', '3'], false]);
+  void rooms.refresh();
+  await respond({ incomplete: true });
+  assert.deepEqual(await respond({ incomplete: true }), []);
+  assert.deepEqual([rooms.get('r')?.asOf, rooms.isStale], [-1, true]);
+});
+
+test('a direct message that the policy has ended stays listed without retries', async () => {
+  const { rooms, pending, respond } = await synced();
+  const ended = { unfollowed: { room: 'r', status: { code: 7 } } };
+  rooms.hear(ended);
+  await respond({ room: { id: 'r', peer: 'bob', closed: true } });
+  rooms.hear(ended);
+  assert.deepEqual([rooms.get('r')?.closed, rooms.isStale, pending], [true, false, []]);
+});
