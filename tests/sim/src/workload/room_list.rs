@@ -1,4 +1,4 @@
-//! Checks that pushes alone keep a user's room list correct under faults.
+//! Checks that pushed changes keep a user's room list correct under faults.
 
 use std::{collections::BTreeSet, time::Duration};
 
