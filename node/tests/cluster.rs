@@ -29,6 +29,8 @@ mod founding;
 mod homes;
 #[path = "cluster/keys.rs"]
 mod keys;
+#[path = "cluster/lists.rs"]
+mod lists;
 #[path = "cluster/lives.rs"]
 mod lives;
 #[path = "cluster/looks.rs"]

@@ -12,6 +12,7 @@ pub mod convert;
 pub mod fields;
 pub mod hot;
 pub mod json;
+pub mod lists;
 pub mod methods;
 pub mod pool;
 pub mod reason;

@@ -18,7 +18,7 @@ macro_rules! with_methods {
             OpenDirectRoomRequest: Chat, Small, Router;
             BranchRoomRequest: Chat, Small, Router;
             GetRoomRequest: Chat, Small, Room;
-            ListRoomsRequest: Chat, List, ShardByShard(rooms by id);
+            ListRoomsRequest: Chat, List, ShardByShard(rooms: Room by id);
             JoinRoomRequest: Chat, Small, Router;
             LeaveRoomRequest: Chat, Small, Router;
             InviteMemberRequest: Chat, Small, Router;
@@ -44,32 +44,32 @@ macro_rules! with_methods {
             ListHistoryRequest: Chat, Page, Router;
             MarkReadRequest: Chat, Small, Router;
             ListUnreadRequest: Chat, List, Shards;
-            SyncRoomsRequest: Chat, List, ShardByShard(rooms by id);
+            SyncRoomsRequest: Chat, List, ShardByShard(rooms: SyncedRoom by id);
             ListThreadRequest: Chat, Page, Room, texts;
             PinMessageRequest: Chat, Small, Router;
             ListPinsRequest: Chat, Page, Room, texts;
-            ListMentionsRequest: Chat, Page, NewestFirst(mentions by time), texts;
+            ListMentionsRequest: Chat, Page, NewestFirst(mentions: Mention by time), texts;
             SaveMessageRequest: Chat, Small, Router;
-            ListSavedRequest: Chat, Page, NewestFirst(messages by saved), texts;
+            ListSavedRequest: Chat, Page, NewestFirst(messages: SavedMessage by saved), texts;
             ReadAsOfRequest: Chat, Page, Router;
             CheckCommitsRequest: Chat, Small, Room;
             ListReactionsRequest: Chat, Page, Room, texts;
             MarkUnreadRequest: Chat, Small, Router;
-            ListInboxRequest: Chat, Page, NewestFirst(mentions by time), texts;
+            ListInboxRequest: Chat, Page, NewestFirst(mentions: Mention by time), texts;
             MarkRepliesReadRequest: Chat, Small, Router;
             MarkMentionReadRequest: Chat, Small, Router;
             ListFilesRequest: Chat, Page, Room, texts;
             ScheduleMessageRequest: Chat, Small, Router;
             CancelScheduledRequest: Chat, Small, Router;
-            ListScheduledRequest: Chat, Page, NewestFirst(messages by scheduled), texts;
+            ListScheduledRequest: Chat, Page, NewestFirst(messages: ScheduledMessage by scheduled), texts;
             AskAcknowledgementRequest: Chat, Small, Router;
             AcknowledgeRequest: Chat, Small, Router;
             ListAcknowledgementRequestsRequest: Chat, List, Room;
             ListAcknowledgementsRequest: Chat, List, Room;
-            ListUnacknowledgedRequest: Chat, Page, NewestFirst(requests by asked), texts;
+            ListUnacknowledgedRequest: Chat, Page, NewestFirst(requests: AcknowledgementRequest by asked), texts;
             RemindUnacknowledgedRequest: Chat, Small, Router;
             FollowThreadRequest: Chat, Small, Router;
-            ListFollowedThreadsRequest: Chat, Page, NewestFirst(threads by time), texts;
+            ListFollowedThreadsRequest: Chat, Page, NewestFirst(threads: FollowedThread by time), texts;
             GetCallSettingsRequest: Chat, Small, Router;
             StartCallRequest: Chat, Small, Router;
             JoinCallRequest: Chat, Small, Router;
@@ -116,7 +116,7 @@ macro_rules! with_methods {
             SubscribePushRequest: Unrestricted, Small, Router;
             UnsubscribePushRequest: Unrestricted, Small, Router;
             TestPushRequest: Unrestricted, Small, Router;
-            ListNotificationsRequest: Chat, Page, NewestFirst(notifications by time), texts;
+            ListNotificationsRequest: Chat, Page, NewestFirst(notifications: Notification by time), texts;
             GetQuietTimesRequest: Chat, Small, Room;
 
             // SearchService
@@ -171,7 +171,7 @@ macro_rules! with_methods {
             EraseMessagesRequest: Unrestricted, Small, Router;
             ErasePersonRequest: Unrestricted, Small, Router;
             ListQuarantineRequest: Unrestricted, LongList, Shards;
-            ListCutsRequest: Unrestricted, LongList, ShardByShard(cuts by alone_index);
+            ListCutsRequest: Unrestricted, LongList, ShardByShard(cuts: Cut by alone_index);
             ReleaseFileRequest: Unrestricted, Small, Router;
             PublishNoticeRequest: Unrestricted, Small, Router;
             GetNoticeRequest: Any, Small, Meta, before_notice;
@@ -206,6 +206,9 @@ macro_rules! with_methods {
 
 /// The version of the link's messages from which nodes answer public requests.
 pub const PUBLIC_READS: u32 = 4;
+
+/// The link protocol version from which a node reads several shards in one call.
+pub const BATCHED_READS: u32 = 5;
 
 /// Maximum bytes of a gRPC or HTTP request with a picture or a rule book: enough for 10,000 groups with 100-letter names.
 const LARGE_REQUEST_BYTES: usize = 1 << 20;
@@ -260,10 +263,10 @@ pub enum Placement {
     Room,
     /// The leader of `meta`.
     Meta,
-    /// One shard's list after the other. The row names the list, and the field of an item that is the page token after
-    /// it.
+    /// One shard's list after the other. The row names the list, its item type, and the field of an item that is the
+    /// page token after it.
     ShardByShard,
-    /// The lists of all shards, merged by time. The row names the list, and the field of an item that has its time.
+    /// The lists of all shards, merged by time. The row names the list, its item type, and the item's time field.
     NewestFirst,
     /// A handler of the router chooses the shards, and joins their responses.
     Shards,

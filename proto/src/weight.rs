@@ -47,6 +47,7 @@ impl Weight {
 pub fn answer_kib(call: &Call) -> u32 {
     match call {
         Call::Read(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()),
+        Call::ReadShards(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()).max(LISTING_KIB),
         Call::ReadHistory(wanted) => match wanted.limit_bytes {
             0 => page_kib(MAX_PAGE_BYTES),
             asked => page_kib(MAX_PAGE_BYTES.min(asked as usize)),

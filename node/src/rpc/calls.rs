@@ -23,7 +23,7 @@ use tonic::Code;
 use super::{
     abuse, accounts, audit, audit_search, branches, claims, coordination, deferrals, erasure, files, follower_reads,
     legacy, looks, operate, ownerless_bots, people, policy, quarantine,
-    reads::{self, ReadContext},
+    reads::{self, ReadContext, batch::Confirmed},
     refusals, rehearsal, reply, reviews, status_view, views,
 };
 use crate::{
@@ -147,9 +147,9 @@ pub(super) fn proposed(
 }
 
 /// Answers any call that is not a proposal.
-pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
+pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
-    match dispatch(node, call).await {
+    match dispatch(node, call, confirmed).await {
         // This is the right node to ask, so the leader that is missing is meta's.
         Err(why) if status::has_reason(&why, reason::NOT_LEADER) && serves_alone(node, shard) => {
             Err(status::office_alone(&node.member.local.site))
@@ -166,7 +166,7 @@ fn serves_alone(node: &Node, shard: ShardId) -> bool {
     }
 }
 
-async fn dispatch(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
+async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
     let principal = call.principal.as_ref().map(|principal| check(node, principal, &view)).transpose()?;
     let asked = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
@@ -193,12 +193,15 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Sta
     }
     let principal = principal.ok_or_else(nobody)?;
     let is_ownerless = ownerless_bots::is_ownerless(node, call.principal.as_ref()).await?;
-    let cx = ReadContext { node, view: &view, call: &call, who: principal, is_ownerless, as_of_us: None };
+    let cx = ReadContext { node, view: &view, call: &call, who: principal, is_ownerless, as_of_us: None, inline: None };
     if call.as_of {
         return Box::pin(as_of(cx, asked)).await.map(Outcome::AsOf);
     }
     if let Call::Read(read) = asked {
         return reads::answer(&cx, read).await.map(Outcome::Response);
+    }
+    if let Call::ReadShards(read) = asked {
+        return Box::pin(reads::batch::answer(&cx, read, confirmed)).await.map(Outcome::ShardResponses);
     }
     if is_ownerless && let Some(answer) = ownerless_bots::answer(asked) {
         return answer;

@@ -19,6 +19,7 @@ use tracing::Instrument;
 use super::{
     bounds::{Bounds, Page, kib},
     calls::{self, RoutedProposal},
+    reads,
 };
 use crate::{
     fanout::{self, StoredRooms},
@@ -30,7 +31,7 @@ use crate::{
 };
 
 /// The newest version of the link's messages that this node speaks.
-const PROTOCOL: u32 = hansard_proto::methods::PUBLIC_READS;
+const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
 
 /// The deadline of a call for which the router gives none.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
@@ -260,10 +261,12 @@ impl PendingCall {
     async fn answer(mut self, call: wire::NodeCall, page: Option<Page>) {
         let deadline = deadline(call.deadline_ms);
         let answer = async {
+            // This comes first, so that a stalled shard does not hold the page budget of another shard.
+            let confirmed = reads::batch::confirm(&self.node, &call).await;
             if let Some(page) = page {
                 self.permit._page = Some(page.wait().await);
             }
-            calls::answer(&self.node, call).await
+            calls::answer(&self.node, call, confirmed).await
         };
         let answer = tokio::time::timeout(deadline, answer).await;
         self.reply(answer.unwrap_or_else(|_| Err(late())));

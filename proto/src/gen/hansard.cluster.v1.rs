@@ -3728,7 +3728,7 @@ pub struct NodeCall {
     /// The request.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162, 220, 221, 222, 230"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 260, 161, 162, 220, 221, 222, 230"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -3878,6 +3878,9 @@ pub mod node_call {
         /// Forwards a public request to the shard that has the data.
         #[prost(message, tag = "90")]
         Read(super::Read),
+        /// Forwards a public request to several shards that this node leads. Any of them can be the call's `shard`.
+        #[prost(message, tag = "260")]
+        ReadShards(super::ReadShards),
         /// Creates or joins a branch. Sent to the branch's shard.
         #[prost(message, tag = "161")]
         EnterBranch(super::EnterBranch),
@@ -3917,7 +3920,7 @@ pub struct NodeReply {
     /// The outcome. The comments name the calls that each variant replies to.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 160, 161, 220"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 260, 160, 161, 220"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -4050,6 +4053,9 @@ pub mod node_reply {
         /// To `read`: the public response.
         #[prost(bytes, tag = "90")]
         Response(::prost::bytes::Bytes),
+        /// To `read_shards`.
+        #[prost(message, tag = "260")]
+        ShardResponses(super::ShardResponses),
         /// To a call with `as_of`.
         #[prost(message, tag = "160")]
         AsOf(super::AsOf),
@@ -6922,6 +6928,87 @@ impl ::prost::Name for Read {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Read".into()
+    }
+}
+/// A public request for several shards. Requires link protocol version 5.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadShards {
+    /// The method's path.
+    #[prost(string, tag = "1")]
+    pub method: ::prost::alloc::string::String,
+    /// The shards, in list order.
+    #[prost(message, repeated, tag = "2")]
+    pub shards: ::prost::alloc::vec::Vec<ShardRequest>,
+    /// For a paged list, the maximum number of items from all shards together. Otherwise 0.
+    #[prost(uint32, tag = "3")]
+    pub limit: u32,
+}
+impl ::prost::Name for ReadShards {
+    const NAME: &'static str = "ReadShards";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadShards".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadShards".into()
+    }
+}
+/// One shard of a ReadShards call.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShardRequest {
+    /// The shard.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The shard's placement epoch as the router knows it.
+    #[prost(uint64, tag = "2")]
+    pub epoch: u64,
+    /// The encoded request. If absent, the previous shard's request applies.
+    #[prost(bytes = "bytes", optional, tag = "3")]
+    pub request: ::core::option::Option<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for ShardRequest {
+    const NAME: &'static str = "ShardRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ShardRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ShardRequest".into()
+    }
+}
+/// The reply to ReadShards.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ShardResponses {
+    /// The responses, in request order. A list in shard order omits the shards after the end of the page. A list in time
+    /// order has the merged page in its first response, and its other responses are empty.
+    #[prost(message, repeated, tag = "1")]
+    pub shards: ::prost::alloc::vec::Vec<ShardResponse>,
+}
+impl ::prost::Name for ShardResponses {
+    const NAME: &'static str = "ShardResponses";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ShardResponses".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ShardResponses".into()
+    }
+}
+/// One shard's part of ShardResponses.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShardResponse {
+    /// The encoded public response. If absent, the router must ask this shard with `read`.
+    #[prost(bytes = "bytes", optional, tag = "1")]
+    pub response: ::core::option::Option<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for ShardResponse {
+    const NAME: &'static str = "ShardResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ShardResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ShardResponse".into()
     }
 }
 /// A change of a user's private state, for all of the user's sessions.

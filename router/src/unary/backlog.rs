@@ -2,20 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 use prost_types::Timestamp;
 
-use super::Cx;
-
-/// Shards that are asked at once.
-const AT_ONCE: usize = 4;
+use super::{Cx, lists};
 
 pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetBacklogRequest) -> Result<v1::GetBacklogResponse, Fault> {
-    let reads = (0..cx.edge.directory.shards()).map(|shard| cx.read(Target::Ordinal(shard), &asked));
-    Ok(sum(stream::iter(reads).buffer_unordered(AT_ONCE).try_collect().await?))
+    let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
+    Ok(sum(lists::read_all(cx, targets, &asked).await?))
 }
 
 fn sum(shards: Vec<v1::GetBacklogResponse>) -> v1::GetBacklogResponse {

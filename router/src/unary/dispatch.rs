@@ -33,26 +33,8 @@ macro_rules! placed {
     ($request:ident, Meta) => {
         serve!($request, |asked, cx| cx.read(Target::Meta, &asked).await);
     };
-    ($request:ident, ShardByShard($items:ident by $token:ident)) => {
-        placed!($request, $items, shard_by_shard, |item| item.$token.clone());
-    };
-    ($request:ident, NewestFirst($items:ident by $time:ident)) => {
-        placed!($request, $items, newest_first, |item| lists::position(item.$time, &item.room));
-    };
-    ($request:ident, $items:ident, $join:ident, $key:expr) => {
-        serve!($request, |asked, cx| {
-            type Response = <v1::$request as Unary>::Response;
-            let (asked, size) = (&asked, fields::page_size(asked.page_size)? as usize);
-            let reach = &lists::Reach::default();
-            let read = |shard, page_token| async move {
-                let page =
-                    reach.read(cx, Target::Ordinal(shard), &v1::$request { page_token, ..asked.clone() }).await?;
-                Ok((page.$items, page.next_page_token))
-            };
-            let shards = cx.edge.directory.shards();
-            let ($items, next_page_token) = lists::$join(shards, size, &asked.page_token, read, $key).await?;
-            Ok(Response { $items, next_page_token, incomplete: reach.is_incomplete() })
-        });
+    ($request:ident, $order:ident($($list:tt)*)) => {
+        serve!($request, |asked, cx| lists::serve(cx, &asked).await);
     };
 }
 

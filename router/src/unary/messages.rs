@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashMap};
 
 use bytes::Bytes;
-use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::{Action, Refusal, RoomId, limits::MAX_PAGE_BYTES};
 use hansard_proto::cluster::v1::ReadHistory;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -165,40 +164,29 @@ pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveMessageRequest) -> Result<v
 }
 
 pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Result<v1::ListUnreadResponse, Fault> {
-    let size = fields::page_size(asked.page_size)? as usize;
-    let reach = &lists::Reach::default();
-    if !asked.rooms.is_empty() {
-        let unread = unread_of(cx, reach, fields::rooms(&asked.rooms)?).await?;
-        return Ok(v1::ListUnreadResponse {
-            unread,
-            next_page_token: String::new(),
-            incomplete: reach.is_incomplete(),
-        });
+    if asked.rooms.is_empty() {
+        return lists::serve(cx, &asked).await;
     }
-    let read = |shard, page_token| async move {
-        let request = v1::ListUnreadRequest { rooms: Vec::new(), page_size: asked.page_size, page_token };
-        let page = reach.read(cx, Target::Ordinal(shard), &request).await?;
-        Ok((page.unread, page.next_page_token))
-    };
-    let (shards, room) = (cx.edge.directory.shards(), |unread: &v1::Unread| unread.room.clone());
-    let (unread, next_page_token) = lists::shard_by_shard(shards, size, &asked.page_token, read, room).await?;
-    Ok(v1::ListUnreadResponse { unread, next_page_token, incomplete: reach.is_incomplete() })
+    fields::page_size(asked.page_size)?;
+    unread_of(cx, fields::rooms(&asked.rooms)?).await
 }
 
-/// Counts of these rooms, in this order; each shard is asked once.
-async fn unread_of(cx: &Cx<'_>, reach: &lists::Reach, rooms: Vec<RoomId>) -> Result<Vec<v1::Unread>, Fault> {
+/// Returns the counts of these rooms, in this order.
+async fn unread_of(cx: &Cx<'_>, rooms: Vec<RoomId>) -> Result<v1::ListUnreadResponse, Fault> {
     let mut by_shard: BTreeMap<_, Vec<RoomId>> = BTreeMap::new();
     for room in &rooms {
         let shard = cx.edge.directory.route(Target::Room(*room)).map(|route| route.shard);
         by_shard.entry(shard).or_default().push(*room);
     }
-    let reads = by_shard.into_values().map(|rooms| async move {
+    let mut requests = Vec::new();
+    for rooms in by_shard.into_values() {
         let request =
             v1::ListUnreadRequest { rooms: rooms.iter().map(RoomId::to_string).collect(), ..Default::default() };
-        reach.read(cx, Target::Room(rooms[0]), &request).await
-    });
-    let pages: Vec<_> = stream::iter(reads).buffered(lists::AT_ONCE).try_collect().await?;
+        requests.push((Target::Room(rooms[0]), request));
+    }
+    let (pages, incomplete) = lists::read_reachable(cx, requests).await?;
     let counts = pages.into_iter().flat_map(|page| page.unread);
     let counts: HashMap<String, v1::Unread> = counts.map(|unread| (unread.room.clone(), unread)).collect();
-    Ok(rooms.iter().filter_map(|room| counts.get(&room.to_string()).cloned()).collect())
+    let unread = rooms.iter().filter_map(|room| counts.get(&room.to_string()).cloned()).collect();
+    Ok(v1::ListUnreadResponse { unread, next_page_token: String::new(), incomplete })
 }

@@ -2,7 +2,6 @@
 
 use std::collections::HashMap;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
@@ -18,8 +17,8 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::{convert, reason};
 
-use super::Cx;
 use super::page::PageCursor;
+use super::{Cx, lists};
 
 /// Rooms that one call looks at.
 const LOOKED_AT: u32 = 200;
@@ -27,8 +26,6 @@ const LOOKED_AT: u32 = 200;
 const BUSY_US: i64 = 3_600 * 1_000_000;
 /// How many of the most active senders are returned.
 const BUSIEST: usize = 10;
-/// Shards that are asked at once.
-const AT_ONCE: usize = 16;
 /// The widest reach that can be set: a large company's staff.
 const MOST_TALKS: u32 = 100_000;
 
@@ -142,8 +139,8 @@ pub(super) async fn list_busiest(cx: &Cx<'_>, asked: v1::ListBusiestRequest) -> 
     };
     // Somebody may be among the busiest of all without being so in any one shard.
     let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
-    let reads = (0..cx.edge.directory.shards()).map(|shard| cx.read(Target::Ordinal(shard), &request));
-    let found: Vec<_> = stream::iter(reads).buffered(AT_ONCE).try_collect().await?;
+    let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
+    let found = lists::read_all(cx, targets, &request).await?;
     let estimated = found.iter().any(|found| found.estimated);
     let mut people: HashMap<&str, v1::BusyPerson> = HashMap::new();
     for written in found.iter().flat_map(|found| &found.people) {

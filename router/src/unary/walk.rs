@@ -2,10 +2,9 @@
 //! has no room for.
 
 use hansard_proto::fields;
+use hansard_proto::lists::Page;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
-
-use super::lists::Page;
 
 /// The most reads for one page, where each of them adds an entry to the record.
 pub(super) const RECORDED_READS: usize = 16;

@@ -16,13 +16,17 @@ use crate::{
 };
 
 impl Read for v1::ListCutsRequest {
-    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCutsResponse, Status> {
-        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token::<u64>(&self.page_token)?);
-        let (who, now_us) = (cx.who.person, cx.node.member.seams.clock.now_us());
-        let scopes = move |rows: &ShardRows| keeping::scopes(rows, who, &self.case, now_us, Grant::Reading);
+    async fn authorize(&self, cx: &ReadContext<'_>) -> Result<(), Status> {
+        let (who, case, now_us) = (cx.who.person, self.case.clone(), cx.node.member.seams.clock.now_us());
+        let scopes = move |rows: &ShardRows| keeping::scopes(rows, who, &case, now_us, Grant::Reading);
         if replica(cx.node)?.read_applied(scopes).await.map_err(reply::reading)?.is_empty() {
             audit::check_officer(cx.node, cx.who).await?;
         }
+        Ok(())
+    }
+
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCutsResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token::<u64>(&self.page_token)?);
         let shard = cx.shard()?.id();
         let shard_name = name_of(cx.view, shard);
         cx.rows(move |rows| {

@@ -14,7 +14,7 @@ use hansard_proto::{
 };
 use hansard_storage::ShardRows;
 
-use super::{Read, ReadContext, event, next_token, time_position, token_of};
+use super::{Read, ReadContext, event, next_token, nonempty_page, time_position, token_of};
 
 /// Converts a room's counts to their public form.
 pub(super) fn unread_counts(unread: read::Unread) -> v1::Unread {
@@ -40,7 +40,7 @@ impl Read for v1::ListUnreadRequest {
         }
         let look = move |rows: &ShardRows| {
             if rooms.is_empty() {
-                return read::unread_all(rows, person, after, size);
+                return nonempty_page(size, |size| read::unread_all(rows, person, after, size));
             }
             Ok(Listing { items: read::unread(rows, person, &rooms)?, more: false })
         };
@@ -90,7 +90,8 @@ impl Read for v1::ListFollowedThreadsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListFollowedThreadsResponse, Status> {
         let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
-        let Listing { items, more } = cx.rows(move |rows| read::followed_threads(rows, person, before, size)).await?;
+        let Listing { items, more } =
+            cx.rows(move |rows| nonempty_page(size, |size| read::followed_threads(rows, person, before, size))).await?;
         let next_page_token =
             next_token(&items, more, |last| TimePosition { time_us: last.time_us, room: last.room }.to_string());
         let threads = items.into_iter().map(|followed| v1::FollowedThread {
@@ -136,7 +137,9 @@ async fn inbox(
     with_replies: bool,
 ) -> Result<(Vec<v1::Mention>, String), Status> {
     let (person, size, before) = (cx.who.person, fields::page_size(size)? as usize, time_position(token)?);
-    let Listing { items, more } = cx.rows(move |rows| read::inbox(rows, person, before, size, with_replies)).await?;
+    let page =
+        move |rows: &ShardRows| nonempty_page(size, |size| read::inbox(rows, person, before, size, with_replies));
+    let Listing { items, more } = cx.rows(page).await?;
     let next = next_token(&items, more, |last| TimePosition { time_us: last.told_us, room: last.room }.to_string());
     let mentions = items.iter().map(|mention| v1::Mention {
         room: mention.room.to_string(),

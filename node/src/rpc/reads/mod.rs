@@ -4,6 +4,7 @@ pub(super) mod accounts;
 mod acknowledgements;
 mod audit;
 mod backlog;
+pub(super) mod batch;
 pub(super) mod contacts;
 mod cuts;
 mod looks;
@@ -22,7 +23,7 @@ mod sync_rooms;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use hansard_domain::{Entry, Refusal, RoomId, meta::MetaView};
+use hansard_domain::{Entry, Refusal, RoomId, limits::MAX_PAGE, meta::MetaView, read::Listing};
 use hansard_proto::{
     cluster::v1 as wire,
     convert,
@@ -44,6 +45,17 @@ use crate::{error::invalid, shard::ShardHandle, state::Node};
 
 /// A public request that nodes answer.
 pub(super) trait Read: Unary {
+    /// Checks permissions that are stored in `meta`, once for all shards of a call. A list that spans all shards must
+    /// check them here, because its `read` may await only [`ReadContext::rows`].
+    fn authorize(&self, _cx: &ReadContext<'_>) -> impl Future<Output = Result<(), Status>> + Send {
+        std::future::ready(Ok(()))
+    }
+
+    /// Returns one request for each of these shards. A large request gives each shard only the part that concerns it.
+    fn split(self, _view: &MetaView, shards: &[ShardHandle]) -> Result<Vec<Self>, Status> {
+        Ok(vec![self; shards.len()])
+    }
+
     /// Validates the request, and answers it for the shard that the call is addressed to. A list's page tokens are that
     /// shard's own: the router joins the shards.
     fn read(self, cx: &ReadContext<'_>) -> impl Future<Output = Result<Self::Response, Status>> + Send;
@@ -59,12 +71,25 @@ pub(super) struct ReadContext<'a> {
     pub(super) is_ownerless: bool,
     /// The shard can't be reached, and the caller accepts this replica's rows, which are as of then, microseconds UTC.
     pub(super) as_of_us: Option<i64>,
+    /// Set if the read is part of a batch that is already confirmed and runs on a reader thread.
+    pub(super) inline: Option<batch::Inline<'a>>,
 }
 
 impl ReadContext<'_> {
     /// The shard of rooms that the call is addressed to.
     pub(super) fn shard(&self) -> Result<ShardHandle, Status> {
-        calls::addressed(self.node, self.view, self.call)
+        match self.inline {
+            Some(inline) => Ok(inline.shard.clone()),
+            None => calls::addressed(self.node, self.view, self.call),
+        }
+    }
+
+    /// Refuses a bot without an owner if the method returns message text.
+    fn check_owner(&self, method: &str) -> Result<(), Status> {
+        if self.is_ownerless && Method::find(method).is_some_and(|method| method.flags.texts) {
+            return Err(status::from_refusal(Refusal::OwnerGone));
+        }
+        Ok(())
     }
 
     /// Reads the shard's rows as a quorum has confirmed them, unless the caller accepts them as they are here.
@@ -95,6 +120,9 @@ impl ReadContext<'_> {
         shard: &ShardHandle,
         read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
     ) -> Result<T, Status> {
+        if let Some(inline) = self.inline {
+            return inline.read(read)?.map_err(status::from_refusal);
+        }
         match self.as_of_us {
             Some(_) => follower_reads::read_as_of(shard, read).await,
             None => calls::read(shard, read).await,
@@ -115,9 +143,7 @@ macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
         /// Returns the public response, encoded.
         pub(super) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
-            if cx.is_ownerless && Method::find(&read.method).is_some_and(|method| method.flags.texts) {
-                return Err(status::from_refusal(Refusal::OwnerGone));
-            }
+            cx.check_owner(&read.method)?;
             match read.method.as_str() {
                 $(v1::$request::PATH => placed!($place, $request, cx, read),)*
                 later => Err(unknown(later)),
@@ -129,8 +155,31 @@ macro_rules! dispatch {
 with_methods!(dispatch);
 
 async fn decode_and_read<M: Read>(cx: &ReadContext<'_>, request: Bytes) -> Result<Bytes, Status> {
-    let request = M::decode(request).map_err(|error| invalid(format!("invalid request for {}: {error}", M::PATH)))?;
+    let request: M = decode(request)?;
+    request.authorize(cx).await?;
     Ok(request.read(cx).await?.encode_to_vec().into())
+}
+
+fn decode<M: Unary>(request: Bytes) -> Result<M, Status> {
+    M::decode(request).map_err(|error| invalid(format!("invalid request for {}: {error}", M::PATH)))
+}
+
+/// Reads a page of at most `size` items, and reads further if all its candidates were filtered out. An empty page has
+/// no item to take a token from, and would end the list early.
+fn nonempty_page<T>(
+    size: usize,
+    read: impl Fn(usize) -> Result<Listing<T>, StoreError>,
+) -> Result<Listing<T>, StoreError> {
+    let mut limit = size;
+    loop {
+        let mut page = read(limit)?;
+        if !page.items.is_empty() || !page.more || limit >= MAX_PAGE {
+            page.more |= page.items.len() > size;
+            page.items.truncate(size);
+            return Ok(page);
+        }
+        limit = MAX_PAGE.min(4 * limit + 1);
+    }
 }
 
 fn unknown(method: &str) -> Status {
@@ -159,4 +208,16 @@ fn token_of(next: Option<impl ToString>) -> String {
 /// Where a list that is ordered by time goes on.
 fn time_position(token: &str) -> Result<Option<(i64, RoomId)>, Status> {
     Ok(fields::page_token(token)?.map(|TimePosition { time_us, room }| (time_us, room)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn filtered_candidates_do_not_end_a_list() {
+        let read = |limit: usize| Ok(Listing { items: (7..limit.min(10)).collect(), more: limit < 10 });
+        let page = nonempty_page(1, read).unwrap();
+        assert_eq!((page.items, page.more), (vec![7], true));
+    }
 }

@@ -15,7 +15,7 @@ use hansard_proto::{
     v1,
 };
 
-use super::{Read, ReadContext, event, next_token, time_position};
+use super::{Read, ReadContext, event, next_token, nonempty_page, time_position};
 use crate::rpc::people::read_meta;
 
 impl Read for v1::ListPushSubscriptionsRequest {
@@ -38,7 +38,8 @@ impl Read for v1::ListNotificationsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListNotificationsResponse, Status> {
         let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
         let before = time_position(&self.page_token)?;
-        let Listing { items, more } = cx.rows(move |rows| notifications(rows, person, before, size)).await?;
+        let Listing { items, more } =
+            cx.rows(move |rows| nonempty_page(size, |size| notifications(rows, person, before, size))).await?;
         let next_page_token =
             next_token(&items, more, |(room, entry)| TimePosition { time_us: entry.time_us, room: *room }.to_string());
         let found = items.iter().map(|(room, entry)| v1::Notification {

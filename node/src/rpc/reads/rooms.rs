@@ -8,7 +8,7 @@ use hansard_domain::{
 use hansard_proto::{convert::timestamp, fields, reason, rpc::Status, v1};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{Read, ReadContext, next_token};
+use super::{Read, ReadContext, next_token, nonempty_page};
 use crate::shard::ShardHandle;
 
 /// A room as the caller sees it. A bot without an owner needs its name to post there, but reads no topic.
@@ -81,7 +81,7 @@ impl Read for v1::ListRoomsRequest {
         loop {
             let shard = cx.shard()?;
             let look = move |rows: &ShardRows| {
-                let listing = read::list_rooms(rows, person, filter, after, scanned)?;
+                let listing = nonempty_page(scanned, |size| read::list_rooms(rows, person, filter, after, size))?;
                 let last = listing.items.last().filter(|_| listing.more).map(|view| view.room);
                 let mut rooms = Vec::new();
                 for view in listing.items {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hansard_domain::{
     PersonId, RoomId,
     limits::MAX_PAGE,
+    meta::MetaView,
     read::{self, room_list},
 };
 use hansard_proto::{convert::timestamp, fields, reason, rpc::Status, v1};
@@ -24,16 +25,33 @@ fn parse_known(text: &str) -> Option<(RoomId, RoomState)> {
     Some((room, [number()?, number()?, number()?]))
 }
 
+fn invalid_known() -> Status {
+    let expected = "each item of `known` must have the form ID.HEAD_SEQ.READ_SEQ.VERSION";
+    fields::field(reason::INVALID_ARGUMENT, "known", expected).into()
+}
+
 impl Read for v1::SyncRoomsRequest {
+    fn split(mut self, view: &MetaView, shards: &[ShardHandle]) -> Result<Vec<Self>, Status> {
+        fields::items("known", self.known.len())?;
+        let known = std::mem::take(&mut self.known);
+        let indices: BTreeMap<_, _> = shards.iter().enumerate().map(|(index, shard)| (shard.id(), index)).collect();
+        let mut requests = vec![self; shards.len()];
+        for text in known {
+            let (room, _) = parse_known(&text).ok_or_else(invalid_known)?;
+            if let Some(index) = view.shard_of(room).and_then(|place| indices.get(&place.shard)) {
+                requests[*index].known.push(text);
+            }
+        }
+        Ok(requests)
+    }
+
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::SyncRoomsResponse, Status> {
         let size = fields::page_size(self.page_size)? as usize;
         let after: Option<RoomId> = fields::page_token(&self.page_token)?;
         fields::items("known", self.known.len())?;
         let (shard, mut known) = (cx.shard()?, BTreeMap::new());
         for text in &self.known {
-            let expected = "each item of `known` must have the form ID.HEAD_SEQ.READ_SEQ.VERSION";
-            let (room, state) =
-                parse_known(text).ok_or_else(|| fields::field(reason::INVALID_ARGUMENT, "known", expected))?;
+            let (room, state) = parse_known(text).ok_or_else(invalid_known)?;
             if Some(room) > after && cx.view.shard_of(room).is_some_and(|place| place.shard == shard.id()) {
                 known.insert(room, state);
             }

@@ -31,7 +31,7 @@ use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
 /// What people are told of an unknown outcome.
-const UNKNOWN: &str =
+pub(super) const UNKNOWN: &str =
     "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
 
 /// How a failed attempt ended, which decides whether to retry.
@@ -283,7 +283,7 @@ impl Upstream {
     }
 
     /// Adds the name of the target's office to an error, if that office is unreachable.
-    fn naming_office(&self, target: Target, mut error: Status) -> Status {
+    pub(super) fn naming_office(&self, target: Target, mut error: Status) -> Status {
         if let Some(office) = self.directory.home_site(target).filter(|_| self.has_lost_home_of(target)) {
             error.message = format!("the office {office} is unreachable: {}", error.message);
         }

@@ -12,7 +12,7 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{self as wire, LinkHello, LinkRequest, NodeCall, NodeReply};
 use hansard_proto::hot::ProposeCall;
-use hansard_proto::methods::PUBLIC_READS;
+use hansard_proto::methods::{BATCHED_READS, PUBLIC_READS};
 use hansard_proto::{convert, status};
 use prost::Message;
 use tokio::sync::oneshot;
@@ -92,6 +92,11 @@ impl Conn {
     /// Whether the node knows the actions of later feature levels than the first.
     pub(super) fn knows_later_actions(&self) -> bool {
         self.protocol >= convert::ENCODED_ACTIONS
+    }
+
+    /// Whether the node can read several shards in one call.
+    pub(super) fn supports_batched_reads(&self) -> bool {
+        self.protocol >= BATCHED_READS
     }
 
     /// Queues a proposal, whose answer comes to `caller`; it is on its way after the next [`Conn::kick`]. Returns the call's id.

@@ -22,7 +22,7 @@ use crate::conn_id::ConnId;
 /// The link's path.
 const LINK: PathAndQuery = PathAndQuery::from_static("/hansard.cluster.v1.EdgeService/Link");
 /// The newest version of the link's messages that this router speaks.
-const PROTOCOL: u32 = hansard_proto::methods::PUBLIC_READS;
+const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
 /// How long a node may take to say welcome.
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(5);
 /// Largest batch from a node: pages and feeds of up to 1 MiB each, several to a batch.

@@ -8,6 +8,7 @@ mod feeds;
 mod link;
 mod near;
 mod pages;
+mod shards;
 mod waiting;
 mod window;
 
@@ -30,6 +31,7 @@ pub use caller::Caller;
 pub use conn::Conn;
 pub use feeds::{Feeds, Start};
 pub use link::{LinkError, OpenLink};
+pub use shards::{BatchedRead, ShardReply};
 
 use crate::conn_id::ConnId;
 use crate::directory::{Directory, Target};

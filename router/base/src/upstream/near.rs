@@ -23,7 +23,7 @@ use crate::principal::Principal;
 /// a shorter timeout.
 const NEAR: Duration = Duration::from_millis(1_500);
 /// How long a leader is waited for before the nearest replica is asked whether it has lost it, and again each time.
-const HEAD_START: Duration = Duration::from_millis(700);
+pub(super) const HEAD_START: Duration = Duration::from_millis(700);
 /// Pings of one measurement. The quickest counts, since the others have waited behind something.
 const PINGS: usize = 3;
 /// The least pause between two measurements of a link.
