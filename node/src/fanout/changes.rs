@@ -24,10 +24,6 @@ use crate::{outbox::Outbox, sync::Mutex};
 /// The changes kept per shard. They take 512 KiB, and fit into one response.
 const CAPACITY: usize = 8_192;
 
-/// A watch is answered after this many log entries even without changes. A recent position lets the router resume at a
-/// replica that has restarted in the meantime.
-const PROGRESS_ENTRIES: u64 = 64;
-
 /// A term and an index. The term keeps positions ascending across a forced failover.
 type Position = (u64, u64);
 
@@ -50,13 +46,13 @@ struct Log {
 impl ChangeLogs {
     /// Registers a link's watch, replacing its previous one for this shard.
     pub(crate) fn watch(&self, link: &LinkFeed, shard: ShardId, after: Position) {
-        self.update(shard, PROGRESS_ENTRIES, |log| {
+        self.update(shard, false, |log| {
             log.watches.insert(link.id, (after, link.outbox.clone()));
         });
     }
 
     pub(super) fn append(&self, shard: ShardId, position: Position, changes: &[ListChange]) {
-        self.update(shard, PROGRESS_ENTRIES, |log| {
+        self.update(shard, false, |log| {
             log.end = position;
             for change in changes {
                 if log.changes.len() == CAPACITY
@@ -71,14 +67,14 @@ impl ChangeLogs {
 
     /// Empties the log, which continues after `position`.
     pub(super) fn restart(&self, shard: ShardId, position: Position) {
-        self.update(shard, PROGRESS_ENTRIES, |log| {
+        self.update(shard, false, |log| {
             (log.start, log.end, log.changes) = (position, position, VecDeque::new());
         });
     }
 
     /// Brings all routers up to date, because they may be about to switch to another leader.
     pub(super) fn report_position(&self, shard: ShardId) {
-        self.update(shard, 0, |_| {});
+        self.update(shard, true, |_| {});
     }
 
     pub(super) fn drop_link(&self, link: u64) {
@@ -87,8 +83,9 @@ impl ChangeLogs {
         }
     }
 
-    /// Edits a log, then answers the watches that have changes or are at least `max_lag` entries behind.
-    fn update(&self, shard: ShardId, max_lag: u64, edit: impl FnOnce(&mut Log)) {
+    /// Edits a log, then answers the watches that have changes or are from an earlier term. Other entries, such as
+    /// plain messages, cause a response only with `report_position`.
+    fn update(&self, shard: ShardId, report_position: bool, edit: impl FnOnce(&mut Log)) {
         let mut logs = self.0.lock();
         let log = logs.entry(shard).or_default();
         edit(log);
@@ -97,7 +94,7 @@ impl ChangeLogs {
             let after = *after;
             let lost = after < start;
             let has_changes = changes.back().is_some_and(|(position, _)| *position > after);
-            let is_behind = after < (term, index) && (after.0 < term || index - after.1 >= max_lag);
+            let is_behind = after < (term, index) && (after.0 < term || report_position);
             if !(lost || has_changes || is_behind) {
                 return true;
             }
@@ -156,9 +153,10 @@ mod tests {
         logs.watch(&link, SHARD, (2, 12));
         logs.report_position(SHARD);
         assert_eq!(response(&link), None, "this replica is behind the router");
-        logs.append(SHARD, (2, 13), &[]);
+        logs.append(SHARD, (2, 10_000), &[]);
+        assert_eq!(response(&link), None, "plain messages cause no traffic");
         logs.report_position(SHARD);
-        assert_eq!(response(&link), Some((13, 0, false)));
+        assert_eq!(response(&link), Some((10_000, 0, false)));
     }
 
     #[test]
