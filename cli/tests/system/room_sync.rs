@@ -2,7 +2,8 @@
 
 use hansard_proto::v1::{
     LeaveRoomRequest, LeaveRoomResponse, MarkReadRequest, MarkReadResponse, MarkUnreadRequest, MarkUnreadResponse,
-    OwnState, SyncRoomsRequest, SyncRoomsResponse, SyncedRoom, Visibility, connect_response::Frame,
+    OwnState, SaveMessageRequest, SaveMessageResponse, SyncRoomsRequest, SyncRoomsResponse, SyncedRoom, Visibility,
+    connect_response::Frame,
 };
 
 use crate::harness::{Over, Person, reason, request_id, shared};
@@ -55,6 +56,15 @@ async fn changes_are_pushed_and_a_sync_returns_only_differences() {
     let _: MarkReadResponse = phone.call("MessageService/MarkRead", &request).await.unwrap();
     phone.frame(|frame| matches!(frame, Frame::ReadMark(mark) if mark.seq == seq).then_some(())).await;
     assert_eq!(sync(&mut phone, &known(seq, 0)).await.len(), 1);
+    assert!(sync(&mut phone, &known(seq, seq)).await.is_empty());
+
+    let save = SaveMessageRequest { request_id: request_id(), room: room.clone(), seq, ..Default::default() };
+    let _: SaveMessageResponse = desk.call("MessageService/SaveMessage", &save).await.unwrap();
+    let saved = sync(&mut phone, &known(seq, seq)).await.remove(0);
+    assert!(matches!(saved.list_versions[..], [1..=u64::MAX, 0, 0]));
+    assert!(sync(&mut phone, &[format!("{room}.{seq}.{seq}.{}", saved.version)]).await.is_empty());
+    let remove = SaveMessageRequest { request_id: request_id(), remove: true, ..save };
+    let _: SaveMessageResponse = desk.call("MessageService/SaveMessage", &remove).await.unwrap();
     assert!(sync(&mut phone, &known(seq, seq)).await.is_empty());
 
     let request = MarkUnreadRequest { request_id: request_id(), room: room.clone(), seq };

@@ -6584,6 +6584,10 @@ pub struct SyncedRoom {
     /// An opaque value for `known`. It covers the state that does not follow from the newest seq and the read mark.
     #[prost(uint64, tag = "4")]
     pub version: u64,
+    /// Opaque versions of the room's items in ListSaved, ListScheduled and ListUnacknowledged, in that order; 0 for no
+    /// items. Empty if all are 0. A room that has items but is not in the room list is returned by every sync.
+    #[prost(uint64, repeated, tag = "5")]
+    pub list_versions: ::prost::alloc::vec::Vec<u64>,
 }
 impl ::prost::Name for SyncedRoom {
     const NAME: &'static str = "SyncedRoom";

@@ -109,10 +109,15 @@ function lookAtClock(isNews = true): void {
   void notifyOfReminder(text, fresh, come.at(-1)?.remindAt ?? 0);
 }
 
+/** The value of `savedChanges` at the last read. A reconnect alone is no reason to read again. */
+let changesRead = 0;
+
 effect(() => {
-  savedChanges.value;
   if (!me.value) untracked(() => learn(undefined));
-  else if (link.value === 'up') void readSaved();
+  else if (link.value === 'up' && changesRead !== savedChanges.value) {
+    changesRead = savedChanges.value;
+    void readSaved();
+  }
 });
 
 effect(() => {

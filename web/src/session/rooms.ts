@@ -69,6 +69,8 @@ export class Rooms {
   canSync = false;
   /** Pushes do not keep the list current: the server is too old, something failed, or a room is unreachable. */
   isStale = false;
+  /** The `listVersions` of all rooms at the last sync. Absent if that sync cannot vouch for the lists. */
+  listVersions: (string[] | undefined)[] | undefined;
   me = '';
 
   constructor(
@@ -117,6 +119,7 @@ export class Rooms {
     try {
       do {
         this.mustRepeat = false;
+        this.listVersions = undefined;
         this.isStale = !this.canSync;
         await this.read(
           this.list()
@@ -142,11 +145,14 @@ export class Rooms {
     if (isIncomplete && known.length) return this.read([]);
     this.isStale ||= isIncomplete;
     const listed = new Set(cached.map(room => room.id));
-    for (const { id = '', room, unread, version } of changed) {
+    const lists = new Map(cached.map(room => [room.id, room.lists]));
+    for (const { id = '', room, unread, version, listVersions } of changed) {
+      lists.set(id, listVersions);
       listed[room ? 'add' : 'delete'](id);
-      if (room && this.accept(id, read)) this.learn(room, unread, version);
+      if (room && this.accept(id, read)) this.learn(room, unread, version, listVersions);
       else if (room) this.recount(id);
     }
+    if (!this.isStale) this.listVersions = [...lists.values()];
     for (const [id, entry] of this.known) {
       if (listed.has(id)) {
         if (!entry.followed && !entry.room.asOf) this.follow(entry, entry.room.head);
@@ -189,7 +195,7 @@ export class Rooms {
     return [all, isIncomplete];
   }
 
-  private learn(json: RoomJson, count?: UnreadJson, version?: string): void {
+  private learn(json: RoomJson, count?: UnreadJson, version?: string, lists?: string[]): void {
     const id = json.id as string;
     const before = this.known.get(id);
     const last = before?.room;
@@ -224,6 +230,7 @@ export class Rooms {
       marked: count ? Number(count.markedSeq ?? 0) : last?.marked,
       notify: json.notify ?? 'ROOM_NOTIFY_UNSPECIFIED',
       version: counted && version,
+      lists,
       // What was said unheard was said by now at the latest.
       active: (last ? head > last.head : Number(counted?.messages)) ? Date.now() : (last?.active ?? 0),
     };

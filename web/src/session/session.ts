@@ -16,6 +16,7 @@ import {
 import { Calls } from './calls.ts';
 import { type Fault, Refused, UNAUTHENTICATED } from './fault.ts';
 import { Link, type Token } from './link.ts';
+import { changedLists, forgetChanged, type ListVersions } from './lists.ts';
 import { Outbox } from './outbox.ts';
 import { Provisional, REDACT } from './provisional.ts';
 import { Rooms } from './rooms.ts';
@@ -36,7 +37,7 @@ const GONE_MS = 300_000;
 /** So soon a page that lives says that it will notify. */
 const ANSWER_MS = 2000;
 const NOBODY: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
-/** The person's own lists, which pages read anew whenever a change may have gone by. */
+/** The user's own lists, which a new page reads. */
 const LISTS: News = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true, threadsChanged: true };
 
 export interface Port {
@@ -82,6 +83,7 @@ export class Session {
   private routers: string[] = [];
   private office: News['office'];
   private level = 0;
+  private lists: ListVersions = {};
   private begun = false;
   private listed = false;
   private own: SetPresenceJson = { availability: 'AVAILABILITY_AVAILABLE' };
@@ -127,21 +129,26 @@ export class Session {
         erased: (room, seqs) => {
           void forgetMessages(room, seqs).catch(() => undefined);
           // A failover puts the room's scheduled messages on hold.
-          if (!seqs) this.tell({ scheduledChanged: true });
+          if (!seqs && this.lists.scheduledChanged !== '') this.tell({ scheduledChanged: true });
         },
       },
     );
     this.outbox = new Outbox(
       this.calls,
       room => this.rooms.cursor(room),
-      () => this.tell({ unsent: this.outbox.list() }),
+      () => {
+        const unsent = this.outbox.list();
+        // Pages read their scheduled messages again when one has passed through the outbox.
+        if (unsent.some(({ body }) => body.sendAt || body.cancels)) delete this.lists.scheduledChanged;
+        this.tell({ unsent });
+      },
       this.provisional,
     );
     setInterval(() => {
       for (const { port, heard } of this.pages.values())
         if (performance.now() - heard > GONE_MS) this.pages.delete(port);
       const isStale = this.rooms.isStale || this.office?.alone;
-      if (isStale && this.link.isUp && [...this.pages.values()].some(page => page.visible)) this.refresh(false);
+      if (isStale && this.link.isUp && [...this.pages.values()].some(page => page.visible)) void this.refresh(false);
     }, RETRY_MS);
     self.addEventListener('online', () => this.link.wake());
   }
@@ -249,12 +256,16 @@ export class Session {
 
   private async callFor(page: Page, said: Extract<ToWorker, { do: 'call' }>): Promise<void> {
     const { id, method, body, once } = said;
+    const isList = /\/List(Saved|Scheduled|Unacknowledged)$/.test(method);
     try {
       const { room = '', requestId = '', ...fields } = body as Record<string, string>;
       const { seq, targetSeq } = fields;
       // A failover may come before the answer, and must not bring the message back.
       if (method === REDACT) this.provisional.deleted(room, [targetSeq]);
-      const answer = await this.calls.call<{ commit?: CommitJson; events?: EventJson[] }>(method, body, once);
+      type Answer = { commit?: CommitJson; events?: EventJson[]; nextPageToken?: string; incomplete?: boolean };
+      const answer = await this.calls.call<Answer>(method, body, once);
+      // Versions cover only a list's first page.
+      if (isList && (answer.nextPageToken || answer.incomplete)) this.lists = {};
       if (/\/List(History|Thread)$/.test(method)) this.provisional.observe(answer);
       if (answer.commit?.provisional) {
         const sent = { id: requestId, person: this.me, room, method, body: fields, written: Date.now() };
@@ -272,14 +283,23 @@ export class Session {
       if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
+      if (isList) this.lists = {};
       page.port.post({ answer: id, fault: error.fault });
     }
   }
 
-  private refresh(repeat = true): void {
+  /** Catches up after changes may have been missed. */
+  private async resync(): Promise<void> {
+    await this.refresh();
+    const news = changedLists(this.lists, this.rooms.listVersions);
+    // Threads are read only while a page shows them.
+    for (const page of this.pages.values()) this.tellPage(page, { ...news, threadsChanged: true });
+  }
+
+  private refresh(repeat = true): Promise<void> {
     // The answer says whether the office is alone.
     if (this.office) this.link.say({ ping: {} });
-    this.rooms.refresh(repeat).then(
+    return this.rooms.refresh(repeat).then(
       () => {
         this.listed = true;
         this.tell({ listed: true });
@@ -303,11 +323,9 @@ export class Session {
     }
     this.calls.begin();
     this.link.say({ presence: this.own });
-    this.refresh();
+    void this.resync();
     await this.outbox.load(person);
     this.become('up');
-    // Pages are not told of a short break, in which a change may have gone by.
-    this.tell(LISTS);
   }
 
   /** Somebody else is here now, or nobody: what waits is not theirs to say. */
@@ -315,6 +333,7 @@ export class Session {
     // What pages have asked before anybody was known is asked by whoever comes.
     if (this.me || !person) this.calls.refuseAll(fault);
     this.rooms.clear();
+    this.lists = {};
     this.outbox.clear(person);
     this.provisional.clear();
     this.listed = false;
@@ -376,7 +395,7 @@ export class Session {
       this.presence.set(person, told);
       this.tell({ presence: [[person, told]] });
     } else if (frame.ownChange?.state === 'OWN_STATE_ROOM_LIST') {
-      this.refresh();
+      void this.resync();
     } else if (frame.ownChange?.state === 'OWN_STATE_SAVED') {
       this.tell({ savedChanged: true });
     } else if (frame.ownChange?.state === 'OWN_STATE_SCHEDULED') {
@@ -414,6 +433,7 @@ export class Session {
   }
 
   private tell(news: News): void {
+    forgetChanged(this.lists, news);
     for (const page of this.pages.values()) this.tellPage(page, news);
   }
 

@@ -41,6 +41,8 @@ export interface Room {
   asOf: number;
   /** From SyncRooms. Absent if the next sync must return the room. */
   version?: string | undefined;
+  /** The `listVersions` that came with `version`. */
+  lists?: string[] | undefined;
   /** The newest seq. */
   head: number;
   /** All up to here is read. */

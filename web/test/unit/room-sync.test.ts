@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConnectRequestJson } from '../../src/gen/hansard/v1/session_pb.ts';
 import { Calls } from '../../src/session/calls.ts';
+import { changedLists, forgetChanged } from '../../src/session/lists.ts';
 import { Rooms } from '../../src/session/rooms.ts';
 
 const ROOM = { id: 'r', headSeq: '3', role: 'ROLE_MEMBER' };
@@ -47,6 +48,25 @@ test('a reconnect sends the known state, follows unchanged rooms and drops lost 
   void rooms.refresh();
   await respond({ rooms: [{ id: 'r' }] });
   assert.deepEqual(rooms.list(), []);
+});
+
+test('only the lists that changed are read again', async () => {
+  const { rooms, respond } = await synced();
+  const known = {};
+  const sync = async (...changed: object[]): Promise<string[]> => {
+    void rooms.refresh();
+    await respond({ rooms: changed });
+    return Object.keys(changedLists(known, rooms.listVersions));
+  };
+  assert.equal((await sync()).length, 3);
+  assert.deepEqual(await sync(SYNCED), []);
+  assert.deepEqual(await sync({ ...SYNCED, listVersions: ['0', '5', '0'] }), ['scheduledChanged']);
+  assert.deepEqual(await sync(), []);
+  const left = { id: 'left', listVersions: ['9', '0', '0'] };
+  assert.deepEqual([await sync(left), await sync(left), await sync()], [['savedChanged'], [], ['savedChanged']]);
+  forgetChanged(known, { unacknowledgedChanged: true });
+  assert.deepEqual(await sync(), ['unacknowledgedChanged']);
+  assert.equal(Object.keys(changedLists(known)).length, 3, 'after a failed sync, or with an old server');
 });
 
 test('a resync during a sync causes one more sync', async () => {

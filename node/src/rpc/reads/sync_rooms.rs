@@ -1,9 +1,13 @@
 //! `SyncRooms`: compares a client's room list with one shard, and counts unread messages only where they differ.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Debug,
+    hash::{DefaultHasher, Hash, Hasher},
+};
 
 use hansard_domain::{
-    PersonId, RoomId,
+    Entry, PersonId, RoomId,
     limits::MAX_PAGE,
     meta::MetaView,
     read::{self, room_list},
@@ -69,6 +73,28 @@ impl Read for v1::SyncRoomsRequest {
     }
 }
 
+/// Hashes the first page of the user's saved, scheduled and unacknowledged messages, by room. No message text is hashed.
+/// Another release may compute other hashes, which only makes clients read the lists once more.
+fn list_versions(rows: &ShardRows, user: PersonId) -> Result<BTreeMap<RoomId, [u64; 3]>, StoreError> {
+    let mut versions: BTreeMap<RoomId, [u64; 3]> = BTreeMap::new();
+    let mut add = |list: usize, room: RoomId, item: &dyn Debug, entry: Option<&Entry>| {
+        let entry = entry.map(|entry| (entry.seq, entry.changed_by, entry.content.is_empty(), &entry.files));
+        let (version, mut hasher) = (&mut versions.entry(room).or_default()[list], DefaultHasher::new());
+        format!("{version} {room} {item:?} {entry:?}").hash(&mut hasher);
+        *version = hasher.finish();
+    };
+    for item in read::saved::saved(rows, user, None, MAX_PAGE)?.items {
+        add(0, item.room, &(item.bookmark.saved_us, item.bookmark.remind_us), item.entry.as_ref());
+    }
+    for item in read::scheduled::scheduled(rows, user, None, MAX_PAGE)?.items {
+        add(1, item.room, &item.schedule, item.entry.as_ref());
+    }
+    for item in read::acknowledgements::unacknowledged(rows, user, None, MAX_PAGE)?.items {
+        add(2, item.room, &item.request.asked_seq, Some(&item.entry));
+    }
+    Ok(versions)
+}
+
 struct Comparison {
     shard: ShardHandle,
     home: String,
@@ -83,15 +109,18 @@ impl Comparison {
     fn page(&self, rows: &ShardRows, after: Option<RoomId>, size: usize) -> Result<v1::SyncRoomsResponse, StoreError> {
         let listed = read::room_ids(rows, Some(self.person), after, MAX_PAGE.min(size + self.known.len()))?;
         let mut next = listed.items.last().copied().filter(|_| listed.more);
-        let known = self.known.keys().filter(|id| next.is_none_or(|last| **id <= last));
-        let ids: BTreeSet<RoomId> = known.chain(&listed.items).copied().collect();
+        let mut lists = if self.is_ownerless { BTreeMap::new() } else { list_versions(rows, self.person)? };
+        let others = self.known.keys().chain(lists.keys());
+        let others = others.filter(|id| Some(**id) > after && next.is_none_or(|last| **id <= last));
+        let ids: BTreeSet<RoomId> = others.chain(&listed.items).copied().collect();
         let mut changed: BTreeMap<RoomId, v1::SyncedRoom> = BTreeMap::new();
         for id in ids {
             if changed.len() == size {
                 next = changed.keys().next_back().copied();
                 break;
             }
-            changed.extend(self.compare(rows, id)?.map(|synced| (id, synced)));
+            let versions = lists.remove(&id).map(Vec::from).unwrap_or_default();
+            changed.extend(self.compare(rows, id, versions)?.map(|synced| (id, synced)));
         }
         let counted: Vec<RoomId> = if self.is_ownerless { Vec::new() } else { changed.keys().copied().collect() };
         for unread in read::unread(rows, self.person, &counted)? {
@@ -107,19 +136,26 @@ impl Comparison {
     }
 
     /// Returns the room without counts, or `None` if the client's copy is current.
-    fn compare(&self, rows: &ShardRows, id: RoomId) -> Result<Option<v1::SyncedRoom>, StoreError> {
+    fn compare(
+        &self,
+        rows: &ShardRows,
+        id: RoomId,
+        list_versions: Vec<u64>,
+    ) -> Result<Option<v1::SyncedRoom>, StoreError> {
         let Some(mut room) = self.room(rows, id)? else {
-            return Ok(Some(v1::SyncedRoom { id: id.to_string(), ..Default::default() }));
+            return Ok(Some(v1::SyncedRoom { id: id.to_string(), list_versions, ..Default::default() }));
         };
         let head = std::mem::take(&mut room.head_seq);
-        let version = room_list::version(rows, self.person, id, room.encode_to_vec())?;
+        let mut details = room.encode_to_vec();
+        details.extend(list_versions.iter().flat_map(|version| version.to_be_bytes()));
+        let version = room_list::version(rows, self.person, id, details)?;
         if let Some(known) = self.known.get(&id)
             && *known == [head, room_list::read_seq(rows, self.person, id)?, version]
         {
             return Ok(None);
         }
         room.head_seq = head;
-        Ok(Some(v1::SyncedRoom { id: id.to_string(), room: Some(room), unread: None, version }))
+        Ok(Some(v1::SyncedRoom { id: id.to_string(), room: Some(room), unread: None, version, list_versions }))
     }
 
     /// The room, if it is in the user's list. All other ids look alike, whether or not the room exists.
