@@ -1,5 +1,5 @@
-const CACHE = 'hansard-' + "52ae6108c3e4";
-const FILES = ["/","/icon.svg","/assets/common-7lFO4jXe.js","/assets/common-C-CCa8e6.js","/assets/files-DVBRaIK3.css","/assets/files-Dd10b_cV.js","/assets/index-D0O8oJ1e.js","/assets/opening-KQpwclr5.css","/assets/worker-BEN9Z2QE.js"];
+const CACHE = 'hansard-' + "fbc7089bfe1d";
+const FILES = ["/","/icon.svg","/assets/common-CaXHXh-L.js","/assets/common-_fn-LMGa.js","/assets/files-B3Qm5NgI.js","/assets/index-CbapqTJI.js","/assets/opening-CjXQJF60.css","/assets/worker-CwjZp0jD.js"];
 const WORDS = {"de":["/assets/files-de-BKbgO6UJ.js","/assets/words-de-aPVdzDjR.js"],"en":["/assets/files-en-CBOn5yUv.js","/assets/words-en-BCNrql-6.js"]};
 const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 const PATIENCE_MS = 4000;

@@ -1,5 +1,4 @@
 // What is loaded once somebody sends or sees a file.
-import '../../styles/files.css';
 import { learnWords } from '../words.ts';
 
 export { copiesOf } from './opened.ts';

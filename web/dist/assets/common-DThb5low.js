@@ -1,1 +1,0 @@
-import{wn as e}from"./common-7lFO4jXe.js";var t=t=>e(t).replace(/(^|[ -])\p{Ll}/gu,e=>e.toUpperCase());export{t};

@@ -1,1 +1,0 @@
-import{ri as e,si as t}from"./common-7lFO4jXe.js";export{o as Files,t as Tray,n as add,r as addSent,c as copiesOf,i as go,a as restore}from"./common-C-CCa8e6.js";await e(Object.assign({"./words/de.ftl":()=>t(()=>import(`./files-de-BKbgO6UJ.js`).then(e=>e.default),[]),"./words/en.ftl":()=>t(()=>import(`./files-en-CBOn5yUv.js`).then(e=>e.default),[])}));

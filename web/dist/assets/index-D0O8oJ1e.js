@@ -1,1 +1,0 @@
-import{$r as e,Bt as t,Ea as n,Hn as r,L as i,Sr as a,ei as o,ii as s,li as c,n as l,oa as u,t as d,ti as f}from"./common-7lFO4jXe.js";var p=t.peek().language,m=o(p?[p]:navigator.languages);await s(m),a(sessionStorage.getItem(`hansard.token`)??void 0),addEventListener(`click`,c),u(),d(),i(),n(r(l,{}),document.body),navigator.serviceWorker?.register(e(f())).catch(()=>void 0);
