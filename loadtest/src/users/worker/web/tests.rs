@@ -73,7 +73,7 @@ impl Fixture {
         let (sessions, events) = Sockets::new(None, Vec::new()).connect(&address).await.unwrap();
         let mut crowd = Crowd::new(job(settings), Clock::new()).unwrap();
         crowd.carriers.fill(Some(sessions.clone()));
-        crowd.follows.update_rooms(0, vec![RoomState { id: ROOM.into(), head: 5, digest: 0 }]);
+        crowd.follows.update_rooms(0, vec![RoomState { id: ROOM.into(), head: 5, digest: 0, last_send: 0 }]);
         let mut fixture = Self { crowd, level, listener, socket: None, sessions, events, received: Vec::new() };
         for step in [Step::Join, Step::Follow] {
             fixture.crowd.begin(step);
