@@ -50,6 +50,8 @@ struct State {
     bytes: usize,
     /// No operation is taken any more: the store closes or failed.
     closed: bool,
+    /// A submitter waits for room. Notifying costs a system call even if none does.
+    has_waiter: bool,
 }
 
 /// The queue.
@@ -90,6 +92,7 @@ impl Queue {
         let mut state = self.state();
         let full = |s: &State| s.ops.len() >= self.max_ops || s.bytes + size > self.max_bytes && !s.ops.is_empty();
         while self.blocking && !state.closed && full(&state) {
+            state.has_waiter = true;
             state = self.drained.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
         if state.closed {
@@ -98,6 +101,8 @@ impl Queue {
         state.bytes += size;
         state.ops.push_back(op);
         if state.ops.len() == 1 {
+            // Unlock first, or the writer would wake only to wait for the lock.
+            drop(state);
             self.filled.notify_one();
         }
         Ok(())
@@ -133,7 +138,9 @@ impl Queue {
             ops.extend(state.ops.pop_front());
         }
         state.bytes -= bytes;
-        self.drained.notify_all();
+        if std::mem::take(&mut state.has_waiter) {
+            self.drained.notify_all();
+        }
         if ops.is_empty() { Drained::Closed } else { Drained::Ops(ops) }
     }
 
