@@ -33,6 +33,7 @@ mod search_workers;
 mod state;
 mod sync;
 mod throttles;
+mod ticks;
 mod timers;
 
 pub mod raft;

@@ -12,7 +12,6 @@ use hansard_domain::read::scheduled::{Sending, due_timers, sending};
 use hansard_domain::{Outcome, PersonId, Refusal, RoomId, ShardId, Task, Timer, TokenHash};
 use hansard_proto::cluster::v1::{OwnNews, Signal, own_news::What};
 use hansard_proto::{convert::bytes, v1::OwnState};
-use tokio::time::MissedTickBehavior;
 
 use crate::shard::{ProposeError, ProposeRequest, ShardHandle, unreadable};
 use crate::state::Node;
@@ -28,8 +27,7 @@ const ROOMS_AT_ONCE: usize = 64;
 /// Runs until the node stops. A shard that can't commit holds up no other.
 pub(crate) async fn run(node: &Node) {
     let (mut rounds, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
-    let mut ticks = tokio::time::interval(PERIOD);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut timer = std::pin::pin!(node.member.host.tick(PERIOD));
     loop {
         tokio::select! {
             biased;
@@ -37,7 +35,7 @@ pub(crate) async fn run(node: &Node) {
                 busy.remove(&shard);
                 continue;
             }
-            _ = ticks.tick() => {}
+            () = &mut timer => timer.set(node.member.host.tick(PERIOD)),
         }
         let Some(view) = node.member.view() else { continue };
         let led = view.shards.iter().filter_map(|place| node.member.host.get(place.shard)).filter(|it| it.is_leader());

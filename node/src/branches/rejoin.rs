@@ -28,7 +28,7 @@ const AT_ONCE: usize = 8;
 pub(crate) async fn run(member: &ClusterMember) {
     let mut resume_after: HashMap<(ShardId, bool), Option<RoomId>> = HashMap::new();
     loop {
-        tokio::time::sleep(PERIOD).await;
+        member.host.tick(PERIOD).await;
         // A restore forgets the offices, and keeps their branches.
         let Some(view) = member.view().filter(|view| !view.offices.is_empty() || !view.before.is_empty()) else {
             continue;

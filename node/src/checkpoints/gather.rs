@@ -9,13 +9,12 @@ use futures_util::{StreamExt, stream::FuturesUnordered};
 use hansard_domain::{NodeId, ShardId, level::PROOFS, meta::MetaView};
 use hansard_evidence::{Checkpoint, Note, Signature, Verifier};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
-use tokio::time::{MissedTickBehavior, interval};
 
 use super::{Keys, origin};
 use crate::{member::ClusterMember, sync::Mutex};
 
 /// The interval between checks for records that have grown. With a round trip to the next site it stays below a second.
-pub(crate) const PERIOD: Duration = Duration::from_millis(400);
+pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// How long an answer may take. More than half of them are enough; the others are added when they come.
 const ANSWER: Duration = Duration::from_secs(1);
@@ -124,12 +123,12 @@ impl Checkpoints {
 
 /// Runs until it is aborted.
 pub(crate) async fn run(node: &ClusterMember, checkpoints: &Checkpoints) {
-    let mut ticks = interval(PERIOD);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut timer = std::pin::pin!(node.host.tick(PERIOD));
     let mut rounds = FuturesUnordered::new();
     loop {
         tokio::select! {
-            _ = ticks.tick() => {
+            () = &mut timer => {
+                timer.set(node.host.tick(PERIOD));
                 let due = due(node, checkpoints);
                 checkpoints.wait(&due);
                 if !due.is_empty() && rounds.len() < ROUNDS {

@@ -72,7 +72,7 @@ impl Keys {
 /// Tells `meta` of the newest key until it knows it. Runs until it is aborted.
 pub(crate) async fn announce(node: &ClusterMember, keys: &Keys) {
     loop {
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
         let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { continue };
         let (Some(cluster), Some(row)) = (view.cluster, view.nodes.get(&node.local.id)) else { continue };
         let Some(news) = keys.news(cluster, row.key.as_ref()) else { continue };

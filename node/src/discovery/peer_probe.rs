@@ -14,7 +14,7 @@ use crate::{
 
 /// The time between two greetings of a node, and how long an answer may take: a dead node must not delay the news of
 /// others.
-pub(crate) const PERIOD: Duration = Duration::from_millis(700);
+pub(crate) const PERIOD: Duration = Duration::from_millis(750);
 
 /// Greets all nodes that meta knows, to know which are reachable, where, and what time it is there; says so to meta
 /// when this node's address has changed. Runs until it is aborted.
@@ -35,7 +35,7 @@ pub(crate) async fn run(node: &ClusterMember) {
                 }
             }
         }
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
     }
 }
 

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// How often readiness is looked at.
-pub(crate) const PERIOD: Duration = Duration::from_millis(200);
+pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 /// A replica counts as caught up when it is within this many entries of the end of its log.
 pub(crate) const BEHIND: u64 = 64;
 /// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
@@ -32,7 +32,7 @@ pub(crate) async fn run(node: &ClusterMember) {
             node.lifecycle.health.set_remark(remark(standing));
             node.lifecycle.health.set_ready(readiness(node, &view, standing).map_err(|why| unless_expired(node, why)));
         }
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
     }
 }
 
@@ -74,7 +74,7 @@ fn readiness(node: &ClusterMember, view: &MetaView, standing: Option<Standing>) 
         let lacks = |what: &str| Err(format!("shard {} ({shard}) {what}", name_of(view, shard)));
         match node.host.replica(shard) {
             None => lacks("is assigned to this node but not open yet"),
-            Some(replica) if replica.status().leadership.leader.is_none() => lacks("has no known leader"),
+            Some(replica) if replica.leads().leader.is_none() => lacks("has no known leader"),
             Some(replica) if replica.is_behind(BEHIND) => lacks("is still catching up with its leader"),
             Some(_) => Ok(()),
         }

@@ -187,7 +187,7 @@ pub(crate) async fn tell_meta(node: &ClusterMember, routers: &Arc<Routers>) {
                 }
             }
             () = tokio::time::sleep_until(next) => {
-                next = Instant::now() + HEARTBEAT;
+                next = node.peers.ticks.after(Instant::now(), HEARTBEAT);
                 if meta.leadership().borrow().serving && !node.is_draining() {
                     tokio::spawn(confirm(routers.clone(), meta.clone()));
                 }

@@ -21,7 +21,7 @@ pub(crate) async fn renew(node: &ClusterMember) {
     let (lease, mut was_silent) = (node.host.lease(), false);
     loop {
         let (Some(silence), Some(meta)) = (lease.shortest_silence(), node.host.meta()) else {
-            sleep(PERIOD).await;
+            node.host.tick(PERIOD).await;
             continue;
         };
         let next = Instant::now() + PERIOD.min(silence / 4);
@@ -48,7 +48,7 @@ async fn catch_up(node: &ClusterMember, meta: &MetaShard) -> Option<()> {
 pub(crate) async fn keep_durable(node: &ClusterMember) {
     let mut flushed = 0;
     loop {
-        let mut pause = PERIOD;
+        let mut pause = node.host.tick(PERIOD);
         let alone_s = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.alone_s));
         let applied = node.host.meta().map_or(0, |meta| meta.progress().applied().borrow().1);
         // A failure ends the node, and is told there.
@@ -56,8 +56,8 @@ pub(crate) async fn keep_durable(node: &ClusterMember) {
             && applied > flushed
             && blocking(|| node.store.flush()).is_ok()
         {
-            (flushed, pause) = (applied, silence(alone_s));
+            (flushed, pause) = (applied, sleep(silence(alone_s)));
         }
-        sleep(pause).await;
+        pause.await;
     }
 }

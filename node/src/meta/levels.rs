@@ -64,7 +64,7 @@ pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
 pub(crate) async fn rise(node: &ClusterMember) {
     let mut said = None;
     loop {
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
         let view = meta.view().borrow().clone();
         if view.cluster.is_none() || node.is_draining() {

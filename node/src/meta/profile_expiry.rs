@@ -16,7 +16,7 @@ pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 pub(crate) async fn run(node: &ClusterMember) {
     let (mut known, mut next, mut next_us) = (Vec::new(), 0, 0);
     loop {
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
         let Ok(rules) = meta.read_applied(retention).await else { continue };
         if rules != known {

@@ -34,7 +34,7 @@ pub(crate) async fn run(node: &ClusterMember) {
             }
             log_doubt(node, &mut believes);
         }
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
     }
 }
 

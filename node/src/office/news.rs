@@ -21,7 +21,7 @@ const CONFIRM: Duration = Duration::from_secs(1);
 /// Keeps `deferrals` up to date, and tells routers while this node leads the first shard. Runs until it is aborted.
 pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) {
     loop {
-        let _ = tokio::time::timeout(HEARTBEAT, deferrals.changed.notified()).await;
+        let _ = tokio::time::timeout_at(node.host.tick(HEARTBEAT).deadline(), deferrals.changed.notified()).await;
         tell(node, deferrals, directory).await;
     }
 }

@@ -38,7 +38,7 @@ pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals) {
     // For each shard, the index at which the last cut began that was looked through.
     let mut checked: BTreeMap<ShardId, u64> = BTreeMap::new();
     loop {
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
         if node.view().is_none_or(|view| view.offices.is_empty()) || !node.host.lease().hears_meta() {
             continue;
         }

@@ -32,7 +32,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     let mut before = BTreeMap::new();
     let (mut stable, mut tries, mut wrong, mut pause) = (0, 0, 0, PERIOD);
     loop {
-        tokio::time::sleep(pause).await;
+        if pause == PERIOD { node.host.tick(PERIOD) } else { tokio::time::sleep(pause) }.await;
         pause = PERIOD;
         wrong = if node.clocks.wrong().is_some() { wrong + 1 } else { 0 };
         let leaves = node.is_full() || wrong >= CERTAIN;

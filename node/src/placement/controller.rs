@@ -32,13 +32,13 @@ use crate::{
 };
 
 /// The interval between checks for placement work.
-pub(crate) const PERIOD: Duration = Duration::from_millis(300);
+pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
 /// The pause between two steps. It is short because filling or emptying a node takes one step per shard.
 const BREATH: Duration = Duration::from_millis(20);
 
 /// Rounds in an hour.
-const HOURLY: usize = 12_000;
+const HOURLY: usize = 7_200;
 
 /// How long to look for a shard's leader when making a step.
 const SEARCH: Duration = Duration::from_secs(8);
@@ -50,7 +50,7 @@ const AUDIT: Duration = Duration::from_secs(1);
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
     let (mut turn, mut pause) = (0, PERIOD);
     loop {
-        tokio::time::sleep(pause).await;
+        if pause == PERIOD { node.host.tick(PERIOD) } else { tokio::time::sleep(pause) }.await;
         pause = PERIOD;
         let Some(meta) = node.host.meta() else { continue };
         let _alone = move_lock.lock().await;

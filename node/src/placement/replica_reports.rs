@@ -31,7 +31,7 @@ pub(crate) async fn run(node: &ClusterMember) {
     loop {
         let due = applied(node);
         // A healthy follower learns of a commit in a fraction of this period.
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
         let others = node.registry.all().into_iter().map(|other| other.id);
         let others = others.filter(|id| *id != node.local.id && node.registry.is_heard(*id));
         join_all(others.map(|id| ask(node, id, &due))).await;

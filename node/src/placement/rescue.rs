@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// The interval between checks for rescues.
-pub(crate) const PERIOD: Duration = Duration::from_millis(300);
+pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 
 /// How long a node may take to stop its replicas. It is asked again after that.
 const ANSWER: Duration = Duration::from_secs(10);
@@ -162,7 +162,7 @@ pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
 pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
     let mut warned = BTreeSet::new();
     loop {
-        tokio::time::sleep(PERIOD).await;
+        node.host.tick(PERIOD).await;
         let Some(meta) = node.host.meta() else { continue };
         let view = meta.view().borrow().clone();
         if view.is_fenced(node.local.id) {

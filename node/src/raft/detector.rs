@@ -1,52 +1,54 @@
 //! The failure detector: which other nodes are lost.
 //!
 //! A node is lost when it has ended (no stream from it is open, and its address refuses connections), or when nothing
-//! has come from it for [`SILENT_TICKS`] of this node's ticks. A live node is never silent, as it sends heartbeats over
-//! its stream (see [`super::peers`]). Ticks are counted rather than time, so that a process that was itself paused does
-//! not blame its peers.
+//! has come from it for [`SILENT_BEATS`] heartbeats. A live node is never silent, as it sends heartbeats over its stream
+//! (see [`super::peers`]). Only planned sleeps count as silence, so a process that was itself paused does not blame its
+//! peers.
 
 use std::collections::HashMap;
 use std::error::Error;
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::MissedTickBehavior;
+use tokio::time::Instant;
+
+use crate::ticks::Ticks;
 
 /// The number of missed heartbeats after which a node is lost.
 pub(super) const SILENT_BEATS: u32 = 3;
-/// The number of silent ticks after which a node is lost.
-pub(super) const SILENT_TICKS: u32 = 15;
+/// The number of checks per heartbeat while a node is about to be lost.
+const CLOSE_CHECKS: u32 = 5;
 
-/// The time between two ticks, if a node is lost after `silence`.
+/// The usual time between two checks, if a node is lost after `silence`.
 pub(crate) fn period(silence: Duration) -> Duration {
-    silence / SILENT_TICKS
+    silence / SILENT_BEATS
 }
 
 /// The liveness of all other nodes.
 pub struct Detector {
     nodes: Mutex<HashMap<u64, Arc<Liveness>>>,
     changed: watch::Sender<()>,
+    silence: Duration,
 }
 
 impl Detector {
     /// Starts with no node lost. A node that is silent for `silence` will be.
     #[expect(clippy::disallowed_methods, reason = "the job `failure-detector`")]
-    pub(super) fn start(silence: Duration) -> Arc<Detector> {
-        let detector = Arc::new(Detector::new());
-        tokio::spawn(tick(Arc::downgrade(&detector), period(silence)));
+    pub(super) fn start(silence: Duration, ticks: Ticks) -> Arc<Detector> {
+        let detector = Arc::new(Detector::new(silence));
+        tokio::spawn(run(Arc::downgrade(&detector), ticks, period(silence)));
         detector
     }
 
-    fn new() -> Detector {
-        Detector { nodes: Mutex::default(), changed: watch::Sender::new(()) }
+    fn new(silence: Duration) -> Detector {
+        Detector { nodes: Mutex::default(), changed: watch::Sender::new(()), silence }
     }
 
     /// Whether the node is lost.
     pub fn lost(&self, node: u64) -> bool {
-        self.signs(node).lost()
+        self.signs(node).seen(|seen| (seen.refused && seen.streams == 0) || seen.silent >= self.silence)
     }
 
     /// Waits until the node is lost.
@@ -88,30 +90,39 @@ impl Detector {
         self.nodes.lock().expect("lock not poisoned").entry(node).or_default().clone()
     }
 
-    fn tick(&self) {
+    /// Adds a sleep to the silence of each node. Returns whether one could be lost within the next heartbeat.
+    fn check(&self, slept: Duration) -> bool {
         let nodes: Vec<_> = self.nodes.lock().expect("lock not poisoned").values().cloned().collect();
-        let fell_silent = nodes.iter().filter(|signs| signs.tick()).count();
-        if fell_silent > 0 {
-            self.changed.send_replace(());
+        let mut is_close = false;
+        for node in nodes {
+            let (before, after) = node.seen(|seen| {
+                let before = seen.silent;
+                seen.silent += seen.heard.take().map_or(slept, |at| at.elapsed().min(slept));
+                (before, seen.silent)
+            });
+            if before < self.silence && after >= self.silence {
+                self.changed.send_replace(());
+            }
+            is_close |= after < self.silence && after + period(self.silence) >= self.silence;
         }
+        is_close
     }
 }
 
-async fn tick(detector: Weak<Detector>, every: Duration) {
-    let mut clock = tokio::time::interval(every);
-    clock.set_missed_tick_behavior(MissedTickBehavior::Delay);
+async fn run(detector: Weak<Detector>, ticks: Ticks, heartbeat: Duration) {
+    let mut period = heartbeat;
     loop {
-        clock.tick().await;
+        let now = Instant::now();
+        let until = ticks.after(now, period);
+        tokio::time::sleep_until(until).await;
         let Some(detector) = detector.upgrade() else { return };
-        detector.tick();
+        period = if detector.check(until - now) { heartbeat / CLOSE_CHECKS } else { heartbeat };
     }
 }
 
 /// The liveness of one other node.
 #[derive(Default)]
 pub(super) struct Liveness {
-    /// Messages that came from it.
-    heard: AtomicU64,
     seen: Mutex<LivenessState>,
 }
 
@@ -121,30 +132,16 @@ struct LivenessState {
     streams: usize,
     /// Its address refused the last connection.
     refused: bool,
-    /// The message count at the last tick; `silent` counts the ticks for which it has not changed.
-    heard: u64,
-    silent: u32,
+    /// When its latest message arrived, if that was after the last check.
+    heard: Option<Instant>,
+    /// For how long it had been silent at the last check.
+    silent: Duration,
 }
 
 impl Liveness {
     /// A message came from the node.
     pub(super) fn heard(&self) {
-        self.heard.fetch_add(1, Ordering::Relaxed);
-    }
-
-    fn lost(&self) -> bool {
-        let heard = self.heard.load(Ordering::Relaxed);
-        self.seen(|seen| (seen.refused && seen.streams == 0) || (seen.heard == heard && seen.silent >= SILENT_TICKS))
-    }
-
-    /// True if the node fell silent with this tick.
-    fn tick(&self) -> bool {
-        let heard = self.heard.load(Ordering::Relaxed);
-        self.seen(|seen| {
-            seen.silent = if seen.heard == heard { seen.silent.saturating_add(1) } else { 0 };
-            seen.heard = heard;
-            seen.silent == SILENT_TICKS
-        })
+        self.seen(|seen| (seen.heard, seen.silent) = (Some(Instant::now()), Duration::ZERO));
     }
 
     fn seen<T>(&self, look: impl FnOnce(&mut LivenessState) -> T) -> T {
@@ -192,6 +189,8 @@ fn is_refused(error: &(dyn Error + 'static)) -> bool {
 mod tests {
     use super::*;
 
+    const SILENCE: Duration = Duration::from_millis(750);
+
     fn refusal() -> io::Error {
         io::ErrorKind::ConnectionRefused.into()
     }
@@ -199,7 +198,7 @@ mod tests {
     // Promise fast-failover.
     #[tokio::test]
     async fn a_node_has_ended_when_its_streams_are_gone_and_its_address_refuses() {
-        let detector = Arc::new(Detector::new());
+        let detector = Arc::new(Detector::new(SILENCE));
         let mut changed = detector.changed();
         let (first, second) = (detector.opened(7), detector.opened(7));
         assert!(!detector.lost(7));
@@ -229,36 +228,41 @@ mod tests {
     }
 
     #[test]
-    fn a_node_falls_silent_once_and_one_word_ends_it() {
-        let detector = Detector::new();
-        let changed = detector.changed();
-        let signs = detector.signs(7);
-        for _ in 1..SILENT_TICKS {
-            detector.tick();
-        }
+    fn a_silent_node_is_lost_until_its_next_message() {
+        let detector = Detector::new(SILENCE);
+        let (changed, signs, step) = (detector.changed(), detector.signs(7), SILENCE / 15);
+        assert!(!detector.check(step));
+        assert!(detector.check(step * 13));
         assert!(!detector.lost(7) && !changed.has_changed().unwrap());
-        detector.tick();
+        assert!(!detector.check(step));
         assert!(detector.lost(7) && changed.has_changed().unwrap());
         signs.heard();
-        assert!(!detector.lost(7), "at once, not with the next tick");
-        detector.tick();
+        assert!(!detector.lost(7), "a message counts before the next check");
+        detector.check(step);
         assert!(!detector.lost(7));
-        for _ in 0..SILENT_TICKS {
-            detector.tick();
-        }
+        detector.check(SILENCE);
         assert!(detector.lost(7));
     }
 
-    #[tokio::test]
-    async fn ticks_make_the_silence() {
-        let silence = Duration::from_millis(75);
-        let from = tokio::time::Instant::now();
-        let detector = Detector::start(silence);
-        let mut changed = detector.changed();
+    #[tokio::test(start_paused = true)]
+    async fn silence_is_detected_on_time_whenever_it_starts() {
+        for offset in [0, 1, 120, 249] {
+            let detector = Detector::start(SILENCE, Ticks::starting_now());
+            tokio::time::sleep(Duration::from_millis(offset)).await;
+            let from = Instant::now();
+            detector.signs(7).heard();
+            detector.until_lost(7).await;
+            assert!((SILENCE..=SILENCE * 16 / 15).contains(&from.elapsed()), "{:?}", from.elapsed());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_paused_process_does_not_blame_its_peers() {
+        let detector = Detector::start(SILENCE, Ticks::starting_now());
         detector.signs(7).heard();
-        tokio::time::timeout(Duration::from_secs(30), changed.changed()).await.expect("in time").unwrap();
-        assert!(detector.lost(7));
-        // The first tick comes at once.
-        assert!(from.elapsed() >= silence - silence / SILENT_TICKS, "{:?}", from.elapsed());
+        tokio::time::sleep(SILENCE / 2).await;
+        tokio::time::advance(SILENCE * 100).await;
+        tokio::time::sleep(SILENCE / 15).await;
+        assert!(!detector.lost(7));
     }
 }

@@ -33,6 +33,7 @@ use super::{
     types::{LogId, Snapshot, Types, Vote},
     wire,
 };
+use crate::ticks::Ticks;
 
 type AppendAnswers<'s> = BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>;
 
@@ -75,6 +76,7 @@ impl RaftNetworkFactory<Types> for Network {
         Client {
             shard: self.shard,
             peer: self.peers.peer(&member.node(target)),
+            ticks: self.peers.ticks,
             transfers: self.transfers.clone(),
             window: self.window,
             within: self.within,
@@ -89,6 +91,7 @@ impl RaftNetworkFactory<Types> for Network {
 pub struct Client {
     pub(super) shard: ShardId,
     peer: Arc<Peer>,
+    pub(super) ticks: Ticks,
     pub(super) transfers: Arc<Transfers>,
     pub(super) window: usize,
     within: Duration,

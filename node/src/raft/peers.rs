@@ -14,14 +14,15 @@ use hansard_proto::cluster::v1::peer_service_client::PeerServiceClient;
 use hansard_runtime::net::{Coalesced, Role, Tls, Transport, channel, is_wrong_reach};
 use tokio::sync::Notify;
 use tokio::sync::oneshot::error::RecvError;
+use tokio::time::Instant;
 use tokio::time::error::Elapsed;
-use tokio::time::{Instant, MissedTickBehavior};
 use tonic::transport::Channel;
 
 use super::detector::{Detector, SILENT_BEATS};
 use super::handshake::Handshake;
 use super::link::{Link, Receipt};
 use super::node_info::NodeInfo;
+use crate::ticks::Ticks;
 
 /// The first pause before a lost stream is opened again; doubled up to [`MAX_PAUSE`].
 const MIN_PAUSE: Duration = Duration::from_millis(50);
@@ -81,6 +82,7 @@ pub struct Peers {
     detector: Arc<Detector>,
     /// The interval between heartbeats.
     beat: Duration,
+    pub(crate) ticks: Ticks,
     peers: Mutex<HashMap<u64, Arc<Peer>>>,
 }
 
@@ -88,8 +90,9 @@ impl Peers {
     /// Creates the set without streams; the first use of a node opens one. A node that is silent for `silence` counts
     /// as lost. This node sends three heartbeats in that time, so peers with the same setting do not count it as lost.
     pub fn new(local: NodeInfo, dial: Dial, silence: Duration) -> Arc<Peers> {
-        let (detector, beat) = (Detector::start(silence), silence / SILENT_BEATS);
-        Arc::new(Peers { local, dial, detector, beat, peers: Mutex::default() })
+        let ticks = Ticks::starting_now();
+        let (detector, beat) = (Detector::start(silence, ticks), silence / SILENT_BEATS);
+        Arc::new(Peers { local, dial, detector, beat, ticks, peers: Mutex::default() })
     }
 
     /// This node.
@@ -152,7 +155,7 @@ impl Peers {
         let mut peers = self.peers.lock().expect("lock not poisoned");
         let peer = peers.entry(node.id).or_insert_with(|| {
             let peer = Arc::new(Peer::new(self.local.id, node.clone(), self.dial.clone()));
-            tokio::spawn(keep_connected(peer.clone(), self.detector.clone(), self.beat));
+            tokio::spawn(keep_connected(peer.clone(), self.detector.clone(), self.ticks, self.beat));
             peer
         });
         peer.clone()
@@ -299,10 +302,10 @@ impl Pending {
 }
 
 /// Keeps a stream to the peer open until it is closed.
-async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, beat: Duration) {
+async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, ticks: Ticks, beat: Duration) {
     let (mut pause, mut logged) = (MIN_PAUSE, false);
     while !peer.is_closed() {
-        match run_link(&peer, &detector, beat).await {
+        match run_link(&peer, &detector, ticks, beat).await {
             Ok(()) => (pause, logged) = (MIN_PAUSE, false),
             Err(error) => {
                 if is_wrong_reach(&error) && !std::mem::replace(&mut logged, true) {
@@ -318,7 +321,7 @@ async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, beat: Duration
 }
 
 /// Opens a stream, gives signs of life and reads answers until it ends. `Ok` if it had been open.
-async fn run_link(peer: &Arc<Peer>, detector: &Detector, beat: Duration) -> Result<(), tonic::Status> {
+async fn run_link(peer: &Arc<Peer>, detector: &Detector, ticks: Ticks, beat: Duration) -> Result<(), tonic::Status> {
     let channel = peer.channel().map_err(|error| tonic::Status::invalid_argument(error.to_string()))?;
     let mut client = PeerServiceClient::new(channel)
         .max_decoding_message_size(MAX_MESSAGE_BYTES)
@@ -329,8 +332,8 @@ async fn run_link(peer: &Arc<Peer>, detector: &Detector, beat: Duration) -> Resu
     *peer.link.write().expect("lock not poisoned") = Some(link.clone());
     detector.connected(peer.id);
     let signs = detector.signs(peer.id);
-    let mut clock = tokio::time::interval(beat);
-    clock.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    link.beat();
+    let mut timer = std::pin::pin!(ticks.next(beat));
     let ended = loop {
         tokio::select! {
             answer = answers.message() => match answer {
@@ -342,7 +345,10 @@ async fn run_link(peer: &Arc<Peer>, detector: &Detector, beat: Duration) -> Resu
                 Err(status) => break Some(status),
             },
             () = peer.changed.notified() => break None,
-            _ = clock.tick() => link.beat(),
+            () = &mut timer => {
+                link.beat();
+                timer.set(ticks.next(beat));
+            }
         }
     };
     *peer.link.write().expect("lock not poisoned") = None;

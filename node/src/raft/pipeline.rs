@@ -13,12 +13,16 @@ use tokio::time::Instant;
 use super::network::{Client, InFlight};
 use super::tuning::CLOSE;
 use super::types::{LogId, Types};
+use crate::ticks::{TICK, Ticks};
 
-/// The longest that a commit notice to a follower is delayed. Entries sent in the second half of that time carry it.
+/// The longest that a commit notice to a follower is delayed. The notices of all shards are sent together.
 ///
 /// Nothing waits for the notice: followers do not expose what they apply, and a new leader learns the commit index at
 /// its election. Applying several entries at once also costs a follower little more than applying one.
-const RIDE: Duration = Duration::from_millis(160);
+const RIDE: Duration = TICK;
+
+/// After this many bytes of entries, the next append carries the commit notice. This keeps a follower's applies short.
+const NOTICE_BYTES: usize = 64 << 10;
 
 /// The shorter delay for meta, because each node reads leaders, placement and revoked tokens from its own replica.
 const META_RIDE: Duration = Duration::from_millis(40);
@@ -48,7 +52,7 @@ pub(super) struct Pipeline<'s, S> {
 
 impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> {
     pub(super) fn new(client: &'s Client, requests: S) -> Self {
-        let notices = CommitNotices::new(if client.shard == ShardId::META { META_RIDE } else { RIDE });
+        let notices = CommitNotices::new(client.ticks, if client.shard == ShardId::META { META_RIDE } else { RIDE });
         Pipeline {
             client,
             requests,
@@ -121,6 +125,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
 
     fn sent(&mut self, request: &AppendEntriesRequest<Types>, sent: InFlight) {
         let (transfers, now) = (&self.client.transfers, Instant::now());
+        self.notices.bytes += sent.bytes;
         if !is_history(request) {
             transfers.live(sent.bytes);
         } else if self.commits.stall(index(&request.leader_commit), transfers.last_index(), now) {
@@ -192,14 +197,17 @@ async fn answered(in_flight: &mut VecDeque<InFlight>) {
 /// Entries sent soon after a commit do not carry its index yet. That needs no extra append either: their own commit
 /// brings another notice, and a heartbeat always carries the current index.
 struct CommitNotices<R> {
+    ticks: Ticks,
+    /// Bytes of entries that were sent since the last notice.
+    bytes: usize,
     /// How long news waits at most.
     ride: Duration,
     /// Whether entries have gone out.
     streams: bool,
     /// The commit position last sent to the follower.
     told: Option<LogId>,
-    /// Since when a newer commit position waits to be sent.
-    since: Option<Instant>,
+    /// When the newer commit position must be sent.
+    due: Option<Instant>,
     /// The append without entries that is held back.
     waits: Option<R>,
 }
@@ -228,8 +236,8 @@ impl Append for AppendEntriesRequest<Types> {
 }
 
 impl<R: Append> CommitNotices<R> {
-    fn new(ride: Duration) -> Self {
-        CommitNotices { ride, streams: false, told: None, since: None, waits: None }
+    fn new(ticks: Ticks, ride: Duration) -> Self {
+        CommitNotices { ticks, bytes: 0, ride, streams: false, told: None, due: None, waits: None }
     }
 
     /// Accepts the next request, and returns the append to send now, if any.
@@ -238,26 +246,28 @@ impl<R: Append> CommitNotices<R> {
             self.streams = request.has_entries();
             return Some(self.tell(request));
         }
+        let next_tick = self.ticks.after(now, self.ride);
         if !request.has_entries() {
-            self.since.get_or_insert(now);
+            self.due.get_or_insert(next_tick);
             self.waits = Some(request);
             return None;
         }
         self.waits = None;
-        if request.committed() > self.told && now >= *self.since.get_or_insert(now) + self.ride / 2 {
+        if request.committed() > self.told && (now >= *self.due.get_or_insert(next_tick) || self.bytes >= NOTICE_BYTES)
+        {
             return Some(self.tell(request));
         }
         Some(Leaves { request, tells: self.told })
     }
 
     fn tell(&mut self, request: R) -> Leaves<R> {
-        (self.told, self.since) = (request.committed(), None);
+        (self.told, self.due, self.bytes) = (request.committed(), None, 0);
         Leaves { request, tells: self.told }
     }
 
     /// The deadline for sending the held append.
     fn leaves_at(&self) -> Option<Instant> {
-        self.waits.as_ref().and(self.since).map(|since| since + self.ride)
+        self.waits.as_ref().and(self.due)
     }
 
     /// Releases the held append.
@@ -319,13 +329,18 @@ mod tests {
         }
     }
 
+    fn at_a_tick() -> (CommitNotices<(usize, u64)>, Instant) {
+        let ticks = Ticks::starting_now();
+        (CommitNotices::new(ticks, RIDE), ticks.after(Instant::now(), RIDE))
+    }
+
     fn leaves(request: (usize, u64), tells: u64) -> Option<Leaves<(usize, u64)>> {
         Some(Leaves { request, tells: Some(log_id(1, tells)) })
     }
 
     #[test]
     fn news_of_commits_leaves_in_time() {
-        let (mut notices, now) = (CommitNotices::new(RIDE), Instant::now());
+        let (mut notices, now) = at_a_tick();
         assert_eq!(notices.take((0, 1), now), leaves((0, 1), 1), "before the first entries it asks where the log ends");
         assert_eq!(notices.take((2, 1), now), leaves((2, 1), 1));
         assert_eq!((notices.take((0, 2), now), notices.leaves_at()), (None, Some(now + RIDE)));
@@ -337,15 +352,17 @@ mod tests {
 
     #[test]
     fn entries_take_news_along_that_has_waited() {
-        let (mut notices, now) = (CommitNotices::new(RIDE), Instant::now());
+        let (mut notices, now) = at_a_tick();
         assert_eq!(notices.take((1, 5), now), leaves((1, 5), 5));
         assert_eq!(notices.take((1, 6), now), leaves((1, 6), 5), "a follower applies several at once");
         assert_eq!(notices.take((0, 7), now + RIDE / 4), None);
         assert_eq!(notices.leaves_at(), Some(now + RIDE), "since there was something to tell");
         let half = now + RIDE / 2;
+        notices.bytes = NOTICE_BYTES;
         assert_eq!(notices.take((1, 8), half), leaves((1, 8), 8));
         assert_eq!((notices.leave(), notices.leaves_at()), (None, None), "the pending update was included");
         assert_eq!(notices.take((1, 8), half + RIDE), leaves((1, 8), 8));
         assert_eq!(notices.take((1, 9), half + RIDE), leaves((1, 9), 8), "a newer update has its own deadline");
+        assert_eq!(notices.take((1, 9), now + RIDE * 2), leaves((1, 9), 9), "the deadline is the next tick");
     }
 }

@@ -110,10 +110,8 @@ impl Tuning {
         let heartbeat = millis(self.heartbeat);
         let config = Config {
             cluster_name: group.to_owned(),
-            // Node heartbeats detect failures; a group's own heartbeats only renew its leader's lease. Each shard pays
-            // for them and for openraft's clock, which ticks five times as often, so halving them cuts an idle node's
-            // cost by a third. The interval is also the heartbeat's timeout, so it must exceed the round trip to the
-            // nearest quorum.
+            // Node heartbeats detect failures; a group's own heartbeats only renew its leader's lease. The interval is
+            // also the heartbeat's timeout, so it must exceed the round trip to the nearest quorum.
             heartbeat_interval: heartbeat * 2,
             // A follower that has just answered an append needs no heartbeat.
             heartbeat_min_interval: Some(heartbeat / 2),

@@ -15,6 +15,7 @@ use hansard_proto::{
     status,
 };
 use hansard_runtime::net::Role;
+use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -23,6 +24,7 @@ use crate::{
     error::HandshakeError,
     shard::{ProposeError, ReadError, Replica},
     state::Node,
+    ticks::TICK,
 };
 
 /// How often a worker is told that its feed lives.
@@ -87,7 +89,7 @@ impl RecordService for Record {
     async fn follow_record(&self, request: Request<wire::FollowRecordRequest>) -> Result<Response<Feed>, Status> {
         self.admit(&request)?;
         let wire::FollowRecordRequest { shard, from } = request.into_inner();
-        let follower = Follower { node: self.0.clone(), shard: shard_id(&shard)?, next: from };
+        let follower = Follower { node: self.0.clone(), shard: shard_id(&shard)?, next: from, paused_until: None };
         live_replica(&self.0, follower.shard)?;
         Ok(Response::new(Box::pin(stream::try_unfold(follower, |mut follower| async move {
             let entries = follower.next().await?;
@@ -345,21 +347,31 @@ struct Follower {
     node: Arc<Node>,
     shard: ShardId,
     next: u64,
+    /// A worker that is up to date gets at most one page per tick, so that a busy shard is not read for each entry.
+    paused_until: Option<Instant>,
 }
 
 impl Follower {
     /// The next entries, or none if for a while there is nothing new.
     async fn next(&mut self) -> Result<Vec<Bytes>, Status> {
-        let until = tokio::time::Instant::now() + HEARTBEAT;
+        let ticks = self.node.member.peers.ticks;
+        if let Some(until) = self.paused_until.take() {
+            tokio::time::sleep_until(until).await;
+        }
+        // An empty page says that the worker is up to date, so it must follow a real pause.
+        let until = ticks.after(Instant::now() + HEARTBEAT - TICK, HEARTBEAT);
         loop {
             let replica = live_replica(&self.node, self.shard)?;
             let mut applied = replica.progress().applied();
-            let (shard, from) = (self.shard, self.next);
-            let page = replica.read_applied(move |rows| read::record(rows, shard, from, MAX_PAGE, MESSAGE_BYTES));
-            let page = page.await.map_err(|error| Status::unavailable(error.to_string()))?;
-            if !page.is_empty() {
-                self.next += page.len() as u64;
-                return Ok(page.iter().map(|entry| entry.encode().into()).collect());
+            let (shard, from, size) = (self.shard, self.next, replica.progress().record_size());
+            if from < size {
+                let page = replica.read_applied(move |rows| read::record(rows, shard, from, MAX_PAGE, MESSAGE_BYTES));
+                let page = page.await.map_err(|error| Status::unavailable(error.to_string()))?;
+                if !page.is_empty() {
+                    self.next += page.len() as u64;
+                    self.paused_until = (self.next >= size).then(|| ticks.after(Instant::now(), TICK));
+                    return Ok(page.iter().map(|entry| entry.encode().into()).collect());
+                }
             }
             match tokio::time::timeout_at(until, applied.changed()).await {
                 Ok(Ok(())) => {}

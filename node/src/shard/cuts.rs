@@ -150,7 +150,7 @@ impl ShardHandle {
             tokio::select! {
                 biased;
                 changed = leadership.changed() => if changed.is_err() { return },
-                () = tokio::time::sleep(pause) => {}
+                () = self.inner.ticks.next(pause) => {}
             }
         }
     }

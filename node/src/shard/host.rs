@@ -285,7 +285,7 @@ impl ShardHost {
 
     /// Any shard that is served here.
     pub fn replica(&self, shard: ShardId) -> Option<Replica> {
-        self.hosted(shard).map(|hosted| hosted.replica().clone())
+        self.shards.lock().expect("lock not poisoned").get(&shard).map(|hosted| hosted.replica().clone())
     }
 
     /// Hands the leadership of a shard that this node leads to a voter that is up to date, and waits until another node
@@ -304,6 +304,11 @@ impl ShardHost {
     /// The shards that are served here, meta first.
     pub fn shards(&self) -> Vec<ShardId> {
         self.shards.lock().expect("lock not poisoned").keys().copied().collect()
+    }
+
+    /// Sleeps until the node's next multiple of `period`.
+    pub(crate) fn tick(&self, period: std::time::Duration) -> tokio::time::Sleep {
+        self.seams.peers.ticks.next(period)
     }
 
     /// The rule book, as this node knows it.
@@ -395,7 +400,8 @@ impl ShardHost {
         let group = group.map_err(|error| HostError::Group { shard, reason: error.to_string() })?;
         let names = Names::of(self.meta().map(|meta| meta.view()));
         let (detector, readers) = (peers.detector().clone(), self.readers.clone());
-        let (consensus, clock) = (Consensus { group, progress, heard, admission, names }, clocks.clock().clone());
+        let (consensus, clock) =
+            (Consensus { group, progress, heard, admission, names, ticks: peers.ticks }, clocks.clock().clone());
         let replica = Replica::start(shard, consensus, store, detector, readers, clock, tuning.clone());
         let seams = Seams { clocks: clocks.clone(), entropy: entropy.clone() };
         Ok(if shard == ShardId::META {

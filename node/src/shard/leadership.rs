@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use super::names::Names;
 use crate::raft::types::Group;
 use crate::raft::{Detector, Progress};
+use crate::ticks::Ticks;
 
 /// Who leads, as this replica sees it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,6 +35,7 @@ pub(super) struct Watch {
     pub(super) group: Group,
     pub(super) progress: Arc<Progress>,
     pub(super) detector: Arc<Detector>,
+    pub(super) ticks: Ticks,
     /// How often a leader looks whether a quorum answers it.
     pub(super) tick: Duration,
     /// How long an answer of a quorum counts.
@@ -42,12 +44,10 @@ pub(super) struct Watch {
 
 /// Keeps `told` up to date until the group stops.
 pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
-    let Watch { shard, names, group, progress, detector, tick, patience } = watch;
+    let Watch { shard, names, group, progress, detector, ticks, tick, patience } = watch;
     let mut server = group.server_metrics();
     let mut applied = progress.applied();
     let mut nodes = detector.changed();
-    let mut clock = tokio::time::interval(tick);
-    clock.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut begun = tokio::time::Instant::now();
     loop {
         let mut seen = observe(&group, applied.borrow().0, patience);
@@ -76,7 +76,7 @@ pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
             // Only a new leader waits for its first entry; for all others apply's progress is of no interest.
             _ = applied.wait_for(|(term, _)| *term >= seen.term), if leads && !seen.serving && !caught_up(&progress, seen.term) => {}
             // No event signals that a node is heard again.
-            _ = clock.tick(), if leads || !seen.heard => {}
+            () = ticks.next(tick), if leads || !seen.heard => {}
         }
     }
     told.send_modify(|now| *now = Leadership { leader: None, heard: false, serving: false, ..*now });

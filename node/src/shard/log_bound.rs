@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
-use tokio::time::sleep;
 
 use super::host::ShardHost;
 use super::replica::Replica;
@@ -18,7 +17,7 @@ impl ShardHost {
     /// Runs until it is aborted.
     pub async fn bound_log(self: Arc<Self>) {
         loop {
-            sleep(PERIOD).await;
+            self.tick(PERIOD).await;
             for (shard, index) in self.log_beyond() {
                 if let Some(replica) = self.replica(shard) {
                     replica.give_up(index).await;

@@ -22,6 +22,7 @@ mod files;
 mod first_level;
 mod freshness;
 mod handle;
+mod heartbeats;
 mod history_policy;
 mod home_guard;
 mod host;

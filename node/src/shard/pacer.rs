@@ -5,6 +5,9 @@
 //! until all the node's entries are finished, or until a delay proportionate to the last departure's commands has
 //! passed. Under light load both happen at once and nothing waits. Under heavy load entries grow and leave together,
 //! and the cost of a message falls. With a distant quorum the delay decides, not the round trip.
+//!
+//! At medium load, entries complete too quickly for batches to form. So when several commands are in flight at once,
+//! the next round also keeps a short minimum distance.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -18,6 +21,13 @@ const WORTH: Duration = Duration::from_micros(100);
 /// The longest batching delay. It is a fraction of the ack latency under such a load.
 const LONGEST: Duration = Duration::from_millis(20);
 
+/// Up to this many commands in flight cause no minimum distance, so a lone client that waits for each ack is not delayed.
+const QUIET: usize = 2;
+/// The minimum distance to the next round for each further command in flight.
+const SPACING: Duration = Duration::from_millis(4);
+/// The upper limit of the minimum distance.
+const MAX_SPACING: Duration = Duration::from_millis(12);
+
 /// One for all proposers of a node.
 #[derive(Default)]
 pub(super) struct Pacer {
@@ -28,6 +38,10 @@ pub(super) struct Pacer {
 #[derive(Default)]
 struct State {
     under_way: usize,
+    /// The number of commands in flight.
+    commands: usize,
+    /// No entry is proposed before this time, even if none is in flight.
+    not_before: Option<Instant>,
     /// After this time, entries are proposed even if others are still in flight.
     next: Option<Instant>,
 }
@@ -43,11 +57,17 @@ impl State {
         let since = self.next.map_or(now, |next| next.max(now));
         self.next = Some((since + worth).min(now + LONGEST));
         self.under_way += 1;
+        self.commands += commands;
+        let excess = u32::try_from(self.commands.saturating_sub(QUIET)).unwrap_or(u32::MAX);
+        self.not_before = Some(now + SPACING.saturating_mul(excess).min(MAX_SPACING));
     }
 }
 
 /// An entry that is under way, until this is dropped.
-pub(super) struct UnderWay(Arc<Pacer>);
+pub(super) struct UnderWay {
+    pacer: Arc<Pacer>,
+    commands: usize,
+}
 
 impl Pacer {
     fn state(&self) -> MutexGuard<'_, State> {
@@ -58,28 +78,37 @@ impl Pacer {
     /// made the others wait for its entry, some would starve.
     pub(super) async fn turn(&self) {
         let freed = self.freed.notified();
-        let Some(until) = self.state().gathers_until(Instant::now()) else { return };
-        tokio::select! {
-            () = freed => {}
-            () = tokio::time::sleep_until(until) => {}
+        let (gathers_until, not_before) = {
+            let state = self.state();
+            (state.gathers_until(Instant::now()), state.not_before)
+        };
+        if let Some(not_before) = not_before.filter(|at| *at > Instant::now()) {
+            tokio::time::sleep_until(not_before).await;
+        }
+        if let Some(until) = gathers_until.filter(|at| *at > Instant::now()) {
+            tokio::select! {
+                () = freed => {}
+                () = tokio::time::sleep_until(until) => {}
+            }
         }
     }
 
     /// Registers an entry of `commands` commands as in flight.
     pub(super) fn depart(self: &Arc<Self>, commands: usize) -> UnderWay {
         self.state().depart(Instant::now(), commands);
-        UnderWay(self.clone())
+        UnderWay { pacer: self.clone(), commands }
     }
 }
 
 impl Drop for UnderWay {
     fn drop(&mut self) {
-        let mut state = self.0.state();
+        let mut state = self.pacer.state();
         state.under_way -= 1;
+        state.commands -= self.commands;
         let all_done = state.under_way == 0;
         drop(state);
         if all_done {
-            self.0.freed.notify_waiters();
+            self.pacer.freed.notify_waiters();
         }
     }
 }
@@ -129,6 +158,19 @@ mod tests {
         pacer.state().next = Some(Instant::now() + Duration::from_secs(3_600));
         for turn in waiting {
             turn.await.unwrap();
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_concurrent_commands_space_out_the_rounds() {
+        let pacer = Arc::new(Pacer::default());
+        for (commands, wait) in
+            [(QUIET, Duration::ZERO), (QUIET + 1, SPACING), (1_024, MAX_SPACING), (1, Duration::ZERO)]
+        {
+            let start = Instant::now();
+            drop(pacer.depart(commands));
+            pacer.turn().await;
+            assert_eq!(start.elapsed(), wait, "{commands} commands");
         }
     }
 

@@ -5,7 +5,7 @@
 //! hundred threads, which kept a gigabyte.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::Arc;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, oneshot};
@@ -22,7 +22,7 @@ type Read = Box<dyn FnOnce() + Send>;
 pub(super) struct Readers {
     /// None in a single-threaded runtime, which is a simulation's: there reads run in line, so that it stays
     /// deterministic.
-    reads: Option<mpsc::SyncSender<Read>>,
+    reads: Option<crossbeam_channel::Sender<Read>>,
     places: Arc<Semaphore>,
 }
 
@@ -48,15 +48,12 @@ impl Readers {
     }
 }
 
-fn threads() -> mpsc::SyncSender<Read> {
-    let (reads, queue) = mpsc::sync_channel::<Read>(PLACES);
-    let queue = Arc::new(Mutex::new(queue));
+fn threads() -> crossbeam_channel::Sender<Read> {
+    let (reads, queue) = crossbeam_channel::bounded::<Read>(PLACES);
     for _ in 0..THREADS {
         let queue = queue.clone();
         let work = move || {
-            loop {
-                let next = queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
-                let Ok(read) = next else { return };
+            for read in queue {
                 // A panic must not end the thread, which serves other reads too.
                 let _ = catch_unwind(AssertUnwindSafe(read));
             }

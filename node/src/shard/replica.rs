@@ -13,6 +13,7 @@ use tokio::sync::{OwnedRwLockWriteGuard, RwLock, mpsc, oneshot, watch};
 
 use super::error::ReadError;
 use super::freshness::Freshness;
+use super::heartbeats;
 use super::lag::{self, Lag};
 use super::leadership::{self, Leadership};
 use super::names::Names;
@@ -21,6 +22,7 @@ use super::reads::{self, Reader, Unconfirmed};
 use super::succession::Succession;
 use crate::raft::types::{Group, Types};
 use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, ReadAcks, RecordHead, Tuning};
+use crate::ticks::Ticks;
 
 /// How long a stale read waits for apply to reach the leader's index. Beyond that, asking the leader is faster.
 const CATCHING_UP: Duration = Duration::from_millis(500);
@@ -33,6 +35,7 @@ pub(super) struct Consensus {
     pub(super) heard: Arc<ReadAcks>,
     pub(super) admission: Admission,
     pub(super) names: Names,
+    pub(super) ticks: Ticks,
 }
 
 /// This node's replica of a shard. Clones are handles to the same replica.
@@ -47,6 +50,7 @@ pub(super) struct Inner {
     pub(super) store: ShardStore,
     pub(super) progress: Arc<Progress>,
     pub(super) tuning: Tuning,
+    pub(super) ticks: Ticks,
     leadership: watch::Receiver<Leadership>,
     reads: mpsc::Sender<Reader>,
     readers: Arc<Readers>,
@@ -86,7 +90,7 @@ impl Replica {
         clock: Arc<dyn Clock>,
         tuning: Tuning,
     ) -> Replica {
-        let Consensus { group, progress, admission, names, .. } = consensus.clone();
+        let Consensus { group, progress, admission, names, ticks, .. } = consensus.clone();
         let (told, leadership) = watch::channel(Leadership::default());
         let (reads, queue) = mpsc::channel(reads::QUEUED);
         let watch = leadership::Watch {
@@ -95,12 +99,14 @@ impl Replica {
             group: group.clone(),
             progress: progress.clone(),
             detector: detector.clone(),
+            ticks,
             tick: tuning.heartbeat,
             patience: tuning.election_max,
         };
         tokio::spawn(leadership::keep(watch, told));
         let succession = Succession { shard: id, group: group.clone(), detector, turn: tuning.heartbeat };
         tokio::spawn(succession.keep());
+        tokio::spawn(heartbeats::run(group.clone(), ticks));
         tokio::spawn(reads::confirm(consensus, leadership.clone(), tuning.election_max, queue));
         Replica {
             inner: Arc::new(Inner {
@@ -109,6 +115,7 @@ impl Replica {
                 store,
                 progress,
                 tuning,
+                ticks,
                 leadership,
                 reads,
                 readers,
@@ -140,7 +147,7 @@ impl Replica {
         now.leader == Some(self.node()) && now.heard
     }
 
-    pub(super) fn leads(&self) -> Leadership {
+    pub(crate) fn leads(&self) -> Leadership {
         *self.inner.leadership.borrow()
     }
 

@@ -17,7 +17,7 @@ impl ShardHandle {
         let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
             tokio::select! {
-                () = tokio::time::sleep(SWEEP_PERIOD) => {}
+                () = self.inner.ticks.next(SWEEP_PERIOD) => {}
                 changed = leadership.changed() => if changed.is_err() { return } else { continue },
             }
             if self.level() > brought && self.leads().serving {

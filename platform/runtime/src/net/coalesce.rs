@@ -9,30 +9,37 @@ use futures_util::{Stream, StreamExt};
 /// writer is rarely the only one with something to write, and each frame costs both ends a system call, a TLS record and a
 /// few wake-ups.
 #[derive(Debug)]
-pub struct Coalesced<S> {
+pub struct Coalesced<S: Stream> {
     items: S,
+    /// The first item after a wait, held while the other tasks run.
+    first: Option<S::Item>,
     /// There was nothing when it was read last.
     waited: bool,
 }
 
-impl<S> Coalesced<S> {
+impl<S: Stream> Coalesced<S> {
     /// The same items.
     pub fn new(items: S) -> Coalesced<S> {
-        Coalesced { items, waited: false }
+        Coalesced { items, first: None, waited: false }
     }
 }
 
-impl<S: Stream + Unpin> Stream for Coalesced<S> {
+impl<S: Stream<Item: Unpin> + Unpin> Stream for Coalesced<S> {
     type Item = S::Item;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<S::Item>> {
-        if std::mem::take(&mut self.waited) {
-            context.waker().wake_by_ref();
-            return Poll::Pending;
+        if let Some(first) = self.first.take() {
+            return Poll::Ready(Some(first));
         }
         let next = self.items.poll_next_unpin(context);
-        self.waited = next.is_pending();
-        next
+        match (std::mem::replace(&mut self.waited, next.is_pending()), next) {
+            (true, Poll::Ready(Some(first))) => {
+                self.first = Some(first);
+                context.waker().wake_by_ref();
+                Poll::Pending
+            }
+            (_, next) => next,
+        }
     }
 }
 
