@@ -61,8 +61,10 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
             }
         };
         let risen = status.level >= NEWEST as u32;
-        let whole = keep_up(&client, &status, &orders).await && (risen || !orders.borrow().calm);
-        if !risen && (orders.borrow().calm || rng.random_ratio(1, 4)) {
+        // Read once, because the faults may end during this round, after the status was taken.
+        let calm = orders.borrow().calm;
+        let whole = keep_up(&client, &status, &orders).await && (risen || !calm);
+        if !risen && (calm || rng.random_ratio(1, 4)) {
             tell("upgrade the cluster", client.upgrade_cluster().await);
         }
         if risen && !is_kept {
@@ -76,7 +78,7 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
             if whole && rng.random_ratio(1, 4) {
                 stir(&client, &status, &mut left, &mut rng).await;
             }
-        } else if whole && !orders.borrow().content {
+        } else if calm && whole && !orders.borrow().content {
             note("the cluster is whole");
             orders.borrow_mut().content = true;
         }
