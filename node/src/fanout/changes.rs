@@ -24,6 +24,9 @@ use crate::{outbox::Outbox, sync::Mutex};
 /// The changes kept per shard. They take 512 KiB, and fit into one response.
 const CAPACITY: usize = 8_192;
 
+/// A watch of an unknown shard is ignored once this many logs exist. No cluster has that many shards.
+const MAX_LOGS: usize = 8_192;
+
 /// A term and an index. The term keeps positions ascending across a forced failover.
 type Position = (u64, u64);
 
@@ -46,6 +49,13 @@ struct Log {
 impl ChangeLogs {
     /// Registers a link's watch, replacing its previous one for this shard.
     pub(crate) fn watch(&self, link: &LinkFeed, shard: ShardId, after: Position) {
+        let is_over_limit = {
+            let logs = self.0.lock();
+            logs.len() >= MAX_LOGS && !logs.contains_key(&shard)
+        };
+        if is_over_limit {
+            return;
+        }
         self.update(shard, false, |log| {
             log.watches.insert(link.id, (after, link.outbox.clone()));
         });

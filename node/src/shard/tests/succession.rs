@@ -44,6 +44,18 @@ async fn a_leader_that_falls_silent_is_replaced_long_before_its_lease_is_over() 
     assert_eq!(cluster.nodes[heir].shard().leadership().borrow().term, term + 1, "one election");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn idle_followers_replace_a_leader_that_stops_on_a_live_node() {
+    let tuning = Tuning { silence: Duration::from_secs(600), ..super::cluster::tuning() };
+    let cluster = Cluster::with_room(Kind::Simulated, tuning.clone()).await;
+    // The followers turn their election timers off during this time.
+    tokio::time::sleep(tuning.election_min * 2).await;
+    let (leader, term) = who_leads(&cluster).await;
+    cluster.nodes[leader].shard().inner.group.shutdown().await.unwrap();
+    let heir = cluster.leader_but(leader).await;
+    assert!(cluster.nodes[heir].shard().leadership().borrow().term > term);
+}
+
 /// They host nothing, so that nothing else goes between them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_lead_nothing_are_not_silent() {
