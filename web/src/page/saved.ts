@@ -109,7 +109,7 @@ function lookAtClock(isNews = true): void {
   void notifyOfReminder(text, fresh, come.at(-1)?.remindAt ?? 0);
 }
 
-/** The value of `savedChanges` at the last read. A reconnect alone is no reason to read again. */
+/** The value of `savedChanges` at the last read. A reconnect does not by itself cause a read. */
 let changesRead = 0;
 
 effect(() => {
