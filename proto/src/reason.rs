@@ -68,6 +68,8 @@ pub const NO_LEADER: &str = "NO_LEADER";
 pub const NOT_LEADER: &str = "NOT_LEADER";
 /// Inside the cluster: nothing was done, the caller's placement is too old.
 pub const STALE_EPOCH: &str = "STALE_EPOCH";
+/// Inside the cluster: the read is too long for a batch, so the router must ask each shard separately.
+pub const NOT_BATCHABLE: &str = "NOT_BATCHABLE";
 /// Inside the cluster: the caller's news of the person is older than the node's.
 pub const PERSON_EPOCH_STALE: &str = "PERSON_EPOCH_STALE";
 /// The outcome is unknown: send again with the same request id.

@@ -55,7 +55,7 @@ impl Inline<'_> {
 }
 
 fn not_batchable() -> Status {
-    status::new(Code::Aborted, reason::OVERLOADED, "this read takes too long for a batch: ask each shard separately")
+    status::new(Code::Aborted, reason::NOT_BATCHABLE, "this read is too long for a batch: ask each shard separately")
 }
 
 /// The address of one shard of a batch.
