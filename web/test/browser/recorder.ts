@@ -96,6 +96,8 @@ export class Recorder {
   /** Call this before the page opens, and block service workers. */
   static async prepare(page: Page): Promise<void> {
     await page.addInitScript(installHooks);
+    // Chromium treats a rewritten script as remote, so it needs permission to reach the test's router on loopback.
+    await page.context().grantPermissions(['local-network-access']);
     await page.route('**/assets/worker-*.js', async route => {
       const response = await route.fetch();
       await route.fulfill({ response, body: `(${installHooks})();\n${await response.text()}` });

@@ -173,7 +173,11 @@ fn reply_to(method: &str) -> Value {
         SYNC_ROOMS => json!({ "rooms": [{ "id": ROOM, "version": 9, "unread": { "readSeq": 3 } }] }),
         "PolicyService/ListContacts" => return json!({ "status": { "code": 7 } }),
         "SearchService/SearchMessages" => {
-            let detail = json!({ "@type": "type.googleapis.com/google.rpc.ErrorInfo", "reason": "SEARCH_UNAVAILABLE" });
+            let detail = json!({
+                "@type": "type.googleapis.com/google.rpc.ErrorInfo",
+                "domain": "hansard",
+                "reason": "SEARCH_UNAVAILABLE",
+            });
             return json!({ "status": { "code": 14, "details": [detail] } });
         }
         _ => json!({}),
