@@ -226,6 +226,7 @@ leaver's bot, ListRooms: id later-name
 operator, ListDeeds: id
 operator, ListRetention: id
 removed, ListHistory: text reply
+removed, SyncRooms: id
 removed, ListThread: text reply
 removed, ListSaved: id
 removed, ReadAsOf: text reply
