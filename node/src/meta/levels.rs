@@ -167,9 +167,9 @@ fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, set
     if !hindered.is_empty() {
         return Next::Wait(hindered.join("; "));
     }
-    let youngest = nodes.iter().filter_map(|(name, serves)| Some((serves.as_ref()?.up, name))).min();
-    match youngest {
-        Some((up, name)) if up < settled => {
+    // Peers report their uptime in whole seconds, so naming the youngest node would change the reason at every check.
+    match nodes.iter().find(|(_, serves)| serves.as_ref().is_some_and(|serves| serves.up < settled)) {
+        Some((name, _)) => {
             let hours = settled.as_secs() / 3_600;
             Next::Wait(format!(
                 "{name} was started less than {hours} hours ago; run `hansard cluster upgrade` to skip the wait"
@@ -206,6 +206,12 @@ mod tests {
         assert_eq!(decide(1, 2, nodes(2, Duration::ZERO), Duration::ZERO), Next::Rise(2), "an operator does not wait");
         let silent = vec![("a", serves(2, DAY)), ("b", None)];
         assert!(waits(decide(1, 2, silent, Duration::ZERO)).starts_with("b is unreachable"));
+    }
+
+    #[test]
+    fn the_reason_to_wait_does_not_depend_on_which_node_is_younger() {
+        let reason = |a, b| waits(decide(1, 2, vec![("a", serves(2, DAY / a)), ("b", serves(2, DAY / b))], DAY));
+        assert_eq!(reason(2, 3), reason(3, 2));
     }
 
     #[test]
