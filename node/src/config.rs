@@ -70,6 +70,9 @@ pub struct NodeConfig {
     pub election: Duration,
     /// How long the node waits for its turn when it is told to stop; zero: it stops at once.
     pub drain_wait: Duration,
+    /// For this long after its start, the node asks not to be given leaderships. Routers may still resolve its name to
+    /// an earlier address.
+    pub leadership_delay: Duration,
     /// A shard's state becomes durable, and the log before it may go, every so many entries; a follower that is further
     /// behind gets a snapshot.
     pub snapshot_entries: u64,
@@ -149,6 +152,7 @@ impl NodeConfig {
             heartbeat: Duration::from_millis(250),
             election: Duration::from_millis(1_000),
             drain_wait: Duration::ZERO,
+            leadership_delay: Duration::ZERO,
             snapshot_entries: 10_000,
             log_bytes: Tuning::default().log_bytes,
             snapshot_bytes_per_second: Tuning::default().snapshot_bytes_per_second,

@@ -118,7 +118,8 @@ impl NodeHandle {
         self.node.member.lifecycle.draining.store(true, Ordering::SeqCst);
         self.node.member.lifecycle.health.set_draining();
         self.jobs.abort();
-        self.node.member.host.shutdown().await;
+        let member = &self.node.member;
+        member.host.shutdown(&|id| member.may_lead(id)).await;
         for link in self.node.routers.links.all() {
             link.outbox.close();
         }

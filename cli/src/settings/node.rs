@@ -97,6 +97,7 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         heartbeat: Duration::from_millis(settings.heartbeat_ms),
         election: Duration::from_millis(settings.election_ms),
         drain_wait: Duration::from_secs(settings.drain_wait_s),
+        leadership_delay: leadership_delay(settings.advertise.as_deref().unwrap_or(&settings.listen)),
         log_bytes: settings.log_bytes,
         snapshot_bytes_per_second: settings.snapshot_bytes_per_second,
         keys: settings.cluster_key.clone().map(keyring).transpose()?,
@@ -123,6 +124,13 @@ fn node_id(text: &str) -> Result<u64> {
 
 fn keyring(file: PathBuf) -> Result<Arc<Keyring>> {
     Ok(Arc::new(KeyFile(file).keyring().context("bad configuration")?))
+}
+
+/// How long routers may need to find a restarted node at this address. Kubernetes gives a replaced pod a new IP address,
+/// and commonly caches DNS answers for 30 seconds.
+fn leadership_delay(address: &str) -> Duration {
+    let is_fixed = address.parse::<std::net::SocketAddr>().is_ok() || address.starts_with("localhost:");
+    Duration::from_secs(if is_fixed { 0 } else { 35 })
 }
 
 #[cfg(test)]

@@ -142,10 +142,14 @@ impl ClusterMember {
         self.disk_pressure.is_full(self.store.accepting(), Instant::now())
     }
 
-    /// Whether a node may lead: not while its disk is nearly full, nor while its clock is wrong.
+    /// Whether a node may lead: not while its disk is nearly full or its clock is wrong, nor right after its start.
     pub(crate) fn may_lead(&self, id: u64) -> bool {
         match id == self.local.id {
-            true => !self.is_full() && self.clocks.wrong().is_none(),
+            true => {
+                !self.is_full()
+                    && self.clocks.wrong().is_none()
+                    && self.lifecycle.started.elapsed() >= self.config.leadership_delay
+            }
             false => !self.registry.must_not_lead(id),
         }
     }

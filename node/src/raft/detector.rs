@@ -83,7 +83,17 @@ impl Detector {
 
     /// The node took a connection.
     pub(super) fn connected(&self, node: u64) {
-        self.signs(node).seen(|seen| seen.refused = false);
+        self.signs(node).seen(|seen| (seen.refused, seen.is_connected) = (false, true));
+    }
+
+    /// The stream to the node has ended.
+    pub(super) fn disconnected(&self, node: u64) {
+        self.signs(node).seen(|seen| seen.is_connected = false);
+    }
+
+    /// Whether requests can reach the node. A node at a new address can call others before they can call it.
+    pub(crate) fn can_reach(&self, node: u64) -> bool {
+        self.signs(node).seen(|seen| seen.is_connected) && !self.lost(node)
     }
 
     pub(super) fn signs(&self, node: u64) -> Arc<Liveness> {
@@ -132,6 +142,8 @@ struct LivenessState {
     streams: usize,
     /// Its address refused the last connection.
     refused: bool,
+    /// A stream to the node is open.
+    is_connected: bool,
     /// When its latest message arrived, if that was after the last check.
     heard: Option<Instant>,
     /// For how long it had been silent at the last check.

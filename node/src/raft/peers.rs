@@ -353,6 +353,7 @@ async fn run_link(peer: &Arc<Peer>, detector: &Detector, ticks: Ticks, beat: Dur
     };
     *peer.link.write().expect("lock not poisoned") = None;
     link.abandon();
+    detector.disconnected(peer.id);
     tracing::info!(node = peer.id, error = ended.map(|status| status.to_string()), "consensus link is down");
     Ok(())
 }

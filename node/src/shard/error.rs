@@ -128,8 +128,10 @@ pub enum MembershipError {
         /// For how long.
         after: Duration,
     },
-    /// A voter that is to lead lacks entries.
-    #[error("node {node} lacks entries of the shard; try again when it has caught up, or choose another node")]
+    /// A voter that is to lead lacks entries or is unreachable.
+    #[error(
+        "node {node} is unreachable or lacks entries of the shard; try again when it has caught up, or choose another node"
+    )]
     Behind {
         /// The voter's node id.
         node: u64,

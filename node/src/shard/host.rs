@@ -252,11 +252,12 @@ impl ShardHost {
     }
 
     /// Hands leaderships over where another voter can take them, stops all shards and makes their state durable.
-    pub async fn shutdown(&self) {
+    /// Voters that pass `may_lead` are preferred.
+    pub async fn shutdown(&self, may_lead: &(dyn Fn(u64) -> bool + Sync)) {
         self.stopping.send_replace(true);
         let replicas = self.all();
         let detector = self.seams.peers.detector();
-        futures_util::future::join_all(replicas.iter().map(|hosted| hand_over(hosted, detector))).await;
+        futures_util::future::join_all(replicas.iter().map(|hosted| hand_over(hosted, detector, may_lead))).await;
         let _one = self.changing.lock().await;
         for shard in self.shards() {
             self.close(shard).await;
@@ -436,7 +437,7 @@ impl ShardHost {
 }
 
 /// Hands a leadership to any other voter that is not lost, if this node has it.
-async fn hand_over(hosted: &Hosted, detector: &Detector) {
+async fn hand_over(hosted: &Hosted, detector: &Detector, may_lead: &(dyn Fn(u64) -> bool + Sync)) {
     let replica = hosted.replica();
     let status = replica.status();
     let me = replica.node();
@@ -450,7 +451,7 @@ async fn hand_over(hosted: &Hosted, detector: &Detector) {
     let mut others: Vec<u64> = status.voters.iter().map(|node| node.id).filter(|&id| id != me).collect();
     // Of voters that are equally far, one at this site keeps the shard at home.
     let site = |id: u64| status.voters.iter().find(|node| node.id == id).map(|node| &node.site);
-    others.sort_by_key(|other| (lag::missing(&replica.inner.group, *other), site(*other) != site(me)));
+    others.sort_by_key(|&id| (!may_lead(id), lag::missing(&replica.inner.group, id), site(id) != site(me)));
     for other in others {
         // When all nodes stop at once, the target may go away during the transfer.
         let error = tokio::select! {

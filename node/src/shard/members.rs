@@ -200,7 +200,7 @@ impl Replica {
     /// Checks that leadership can be transferred to `to`, or that this node is `to` and already leads.
     ///
     /// # Errors
-    /// Not the leader, not a voter, or a voter that lacks entries.
+    /// Not the leader, not a voter, or a voter that lacks entries or is unreachable.
     pub fn may_hand_over(&self, to: u64) -> Result<(), MembershipError> {
         let leadership = self.leads();
         if leadership.leader != Some(self.node()) {
@@ -209,7 +209,7 @@ impl Replica {
         if !self.members().0.iter().any(|node| node.id == to) {
             return Err(MembershipError::Refused(format!("node {to} is not a voter of the shard")));
         }
-        let keeps_up = to == self.node() || self.keeps_up(to);
+        let keeps_up = to == self.node() || (self.keeps_up(to) && self.inner.detector.can_reach(to));
         keeps_up.then_some(()).ok_or(MembershipError::Behind { node: to })
     }
 

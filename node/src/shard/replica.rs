@@ -51,6 +51,7 @@ pub(super) struct Inner {
     pub(super) progress: Arc<Progress>,
     pub(super) tuning: Tuning,
     pub(super) ticks: Ticks,
+    pub(super) detector: Arc<Detector>,
     leadership: watch::Receiver<Leadership>,
     reads: mpsc::Sender<Reader>,
     readers: Arc<Readers>,
@@ -104,7 +105,8 @@ impl Replica {
             patience: tuning.election_max,
         };
         tokio::spawn(leadership::keep(watch, told));
-        let succession = Succession { shard: id, group: group.clone(), detector, turn: tuning.heartbeat };
+        let succession =
+            Succession { shard: id, group: group.clone(), detector: detector.clone(), turn: tuning.heartbeat };
         tokio::spawn(succession.keep());
         tokio::spawn(heartbeats::run(group.clone(), ticks));
         tokio::spawn(reads::confirm(consensus, leadership.clone(), tuning.election_max, queue));
@@ -116,6 +118,7 @@ impl Replica {
                 progress,
                 tuning,
                 ticks,
+                detector,
                 leadership,
                 reads,
                 readers,

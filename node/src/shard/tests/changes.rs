@@ -206,7 +206,10 @@ async fn a_node_that_shuts_down_hands_its_leadership_over() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let old = cluster.leader().await;
     cluster.settled().await;
-    cluster.nodes[old].host().shutdown().await;
+    // Without a preference, the voter with the lower id would take over.
+    let preferred = (0..3).filter(|at| *at != old).map(|at| cluster.nodes[at].info.id).max().expect("other voters");
+    cluster.nodes[old].host().shutdown(&|id| id == preferred).await;
     let new = cluster.leader_but(old).await;
+    assert_eq!(cluster.nodes[new].info.id, preferred);
     assert_eq!(seq(cluster.nodes[new].shard().submit(say(5, "at once")).await.expect("an outcome")), 2);
 }

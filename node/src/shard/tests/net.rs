@@ -19,6 +19,7 @@ const BUFFER: usize = 1 << 20;
 struct State {
     listeners: HashMap<String, mpsc::UnboundedSender<BoxIo>>,
     cut: HashSet<String>,
+    moved: HashSet<String>,
     parted: HashSet<[String; 2]>,
     connections: Vec<([String; 2], Arc<Fate>)>,
     /// One way between two nodes; nothing if they are not named.
@@ -27,7 +28,10 @@ struct State {
 
 impl State {
     fn refuses(&self, from: &str, to: &str) -> bool {
-        self.cut.contains(from) || self.cut.contains(to) || self.parted.contains(&pair(from, to))
+        self.cut.contains(from)
+            || self.cut.contains(to)
+            || self.moved.contains(to)
+            || self.parted.contains(&pair(from, to))
     }
 
     fn decide(&mut self, what: Life, hit: impl Fn(&[String; 2]) -> bool) {
@@ -135,6 +139,12 @@ impl MemNet {
     /// This node's process has ended: its connections break, and its address refuses new ones.
     pub(super) fn end(&self, address: &str) {
         self.0.lock().unwrap().cut.insert(address.to_owned());
+        self.shake(address);
+    }
+
+    /// This node has a new address that the others do not know. It can still connect to them.
+    pub(super) fn move_away(&self, address: &str) {
+        self.0.lock().unwrap().moved.insert(address.to_owned());
         self.shake(address);
     }
 

@@ -17,6 +17,18 @@ async fn who_leads(cluster: &Cluster) -> (usize, u64) {
     (leader, cluster.nodes[leader].shard().leadership().borrow().term)
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leadership_is_not_transferred_to_a_node_that_can_only_call_out() {
+    let cluster = Cluster::with_room(Kind::Simulated, patient()).await;
+    cluster.settled().await;
+    let at = cluster.leader().await;
+    let (leader, moved) = (cluster.nodes[at].shard(), &cluster.nodes[(at + 1) % 3].info);
+    cluster.until("allows the transfer", || leader.may_hand_over(moved.id).is_ok()).await;
+    cluster.net.move_away(&moved.address);
+    let is_refused = || matches!(leader.may_hand_over(moved.id), Err(crate::shard::MembershipError::Behind { .. }));
+    cluster.until("refuses the transfer", is_refused).await;
+}
+
 // Promise fast-failover: A leader whose process ends is replaced without waiting for any timeout.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_process_ends_is_replaced_long_before_its_lease_is_over() {
@@ -141,6 +153,6 @@ async fn a_leader_that_stops_last_waits_for_nobody_who_is_gone() {
     let (leader, _) = who_leads(&cluster).await;
     cluster.end((leader + 1) % 3).await;
     cluster.end((leader + 2) % 3).await;
-    let stopped = cluster.nodes[leader].host().shutdown();
+    let stopped = cluster.nodes[leader].host().shutdown(&|_| true);
     tokio::time::timeout(PATIENCE, stopped).await.expect("long before three elections would be over");
 }
