@@ -22,6 +22,13 @@ def read(path: str) -> Objects:
 
 def main(base: str, kustomize: str, helm: str) -> int:
     before, wanted, there = read(base), read(kustomize), read(helm)
+    for (kind, _), one in there.items():
+        if kind == "Deployment":
+            # Only Helm can compute this annotation, which restarts a pod when its values change.
+            pod = one["spec"]["template"]["metadata"]
+            pod["annotations"].pop("checksum/settings", None)
+            if not pod["annotations"]:
+                del pod["annotations"]
     added = wanted.keys() - before.keys()
     others = {key for key in wanted.keys() ^ there.keys() if key[0] in ("Deployment", "NetworkPolicy", "CronJob")}
     differ = sorted(others | {key for key in added if there.get(key) != wanted[key]})

@@ -117,6 +117,11 @@ def check_settings(name, container, config):
             yield f"{name}: hansard {container['name']} has no setting {variable}"
     for variable in sorted(set(own) & set(config)):
         yield f"{name}: {variable} is set in the pod and in the ConfigMap"
+    defined = set(config)
+    for variable in container["env"]:
+        for used in set(re.findall(r"\$\((\w+)\)", variable.get("value", ""))) - defined:
+            yield f"{name}: {variable['name']} refers to {used}, which is not defined before it"
+        defined.add(variable["name"])
     paths = [variable["value"] for variable in container["env"] if variable.get("value", "").startswith("/")]
     mounts = [mount["mountPath"] + "/" for mount in container["volumeMounts"]]
     for path in paths:

@@ -13,6 +13,10 @@
     {{- if get $own "maxReplicas" }}{{ $_ := unset $spec "replicas" }}{{ end }}
     {{- $_ := set $spec.template.metadata.annotations "checksum/settings" (include "hansard.settings" (list $root $part) | sha256sum) }}
   {{- end }}
+  {{- /* A worker reads its ConfigMap only at startup, so a change of its values must replace its pod. */}}
+  {{- with get (dict "hansard-files" $values.antivirus "hansard-scan" $values.antivirus "hansard-digest" $values.digest "hansard-push" $values.push) $name }}
+    {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "checksum/settings" (toJson . | sha256sum))) }}
+  {{- end }}
   {{- include "hansard.pod" (list $root $part $spec.template.spec) }}
   {{- range $spec.volumeClaimTemplates }}{{ include "hansard.claim" (list .spec $own) }}{{ end }}
 {{- else if eq $kind "CronJob" }}
@@ -57,7 +61,8 @@
     {{- if not (hasPrefix "/etc/hansard/jwks/" $keys) }}{{ $hidden = list "jwks" }}{{ end }}
   {{- end }}
   {{- $env := $own.extraEnv }}
-  {{- range $container.env }}{{ if not (hasKey $said .name) }}{{ $env = append $env . }}{{ end }}{{ end }}
+  {{- /* HANSARD_NAME stays first, because a variable can refer only to earlier ones. */}}
+  {{- range $container.env }}{{ if not (hasKey $said .name) }}{{ $env = eq .name "HANSARD_NAME" | ternary (prepend $env .) (append $env .) }}{{ end }}{{ end }}
   {{- $_ := set $container "env" $env }}
   {{- $mounts := $own.extraVolumeMounts }}{{ $volumes := $own.extraVolumes }}
   {{- range $container.volumeMounts }}{{ if not (has .name $hidden) }}{{ $mounts = append $mounts . }}{{ end }}{{ end }}

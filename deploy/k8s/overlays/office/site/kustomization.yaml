@@ -20,6 +20,8 @@ patches:
             containers:
               - name: node
                 env:
+                  # A patch moves its variables to the front, and a variable can refer only to earlier ones.
+                  - {name: HANSARD_NAME}
                   - {name: HANSARD_SITE, value: boston}
                   - {name: HANSARD_ADVERTISE, value: $(HANSARD_NAME).chat.example.com:7400}
   - target: {kind: Deployment, name: hansard-router}
