@@ -10,7 +10,7 @@ export ROCKSDB ?= system
 ENV := source scripts/env.sh
 PROGRAMS := $${CARGO_TARGET_DIR:-target}/release
 
-.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade packages lint terms gen docs web fmt env
+.PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade k8s-test packages lint terms gen docs web fmt env
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { gsub(/ [|] /, sprintf("\n%22s", ""), $$2); printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -76,6 +76,10 @@ chaos: deps-faults ## Run real processes under injected faults (needs root) | MI
 
 upgrade: deps ## Test a rolling upgrade and a rollback under load | RELEASED=binary of the earlier release, optionally as .zst
 	@$(ENV) && scripts/upgrade.sh $(RELEASED)
+
+k8s-test: deps-faults ## Test on a real Kubernetes cluster (needs root) | ONLY=scenarios, or shell for an empty cluster; K8S_LOGS=folder keeps the logs | K8S_KUBECONFIG=file and K8S_LOAD_IMAGE=command use your own cluster
+	@$(ENV) && scripts/cargo.sh build --bin hansard --bin hansard-chaos --bin hansard-checker && \
+		exec tests/kubernetes/run.sh "$(PROGRAMS)" $(ONLY)
 
 packages: $(if $(HANSARD),,dist) ## Build the Debian package and container image, and test both on a bare Debian (needs root) | HANSARD=existing binary skips `make dist`; INSTALL=1 also tests `cargo install` from git
 	@$(ENV) && scripts/deps.sh packages && INSTALL=$(INSTALL) exec scripts/packages.sh "$(or $(HANSARD),$${CARGO_TARGET_DIR:-target}/dist/hansard)" target/packages

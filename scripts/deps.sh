@@ -61,10 +61,9 @@ for purpose in "$@"; do
         want mount mount
         want nsenter util-linux
         want_any libfaketime /usr/lib/*/faketime/libfaketimeMT.so.1
-        # For the Kubernetes emulation.
-        want npm npm
-        want python3 python3
-        python3 -c 'import ensurepip, venv' 2>/dev/null || packages+=(python3-venv)
+        # For the Kubernetes tests.
+        want debootstrap debootstrap
+        want openssl openssl
         ;;
     bench | packages)
         want python3 python3

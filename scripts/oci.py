@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Packs a root directory as a container image: scripts/oci.py ROOT TAG ARCHIVE, with how it starts on standard input, as scripts/image.py prints it.
+"""Packs a root directory as a container image: scripts/oci.py ROOT TAG ARCHIVE [GZIP_LEVEL], with how it starts on standard input, as scripts/image.py prints it.
 
 The archive is an OCI layout, which podman, skopeo, containerd and kind take, and has the index that every release of `docker load` reads."""
 
@@ -39,10 +39,10 @@ class Hashed(io.RawIOBase):
         return f"sha256:{self.sha.hexdigest()}"
 
 
-def write_layer(root: pathlib.Path, to: typing.BinaryIO) -> tuple[str, str]:
+def write_layer(root: pathlib.Path, to: typing.BinaryIO, level: int) -> tuple[str, str]:
     """All files of the root; the digests of the layer as it is stored, and unpacked."""
     stored = Hashed(to)
-    with gzip.GzipFile(fileobj=stored, mode="wb", compresslevel=6, mtime=0, filename="") as packed:
+    with gzip.GzipFile(fileobj=stored, mode="wb", compresslevel=level, mtime=0, filename="") as packed:
         unpacked = Hashed(typing.cast(typing.BinaryIO, packed))
         with tarfile.open(fileobj=typing.cast(typing.BinaryIO, unpacked), mode="w|", format=tarfile.PAX_FORMAT) as tar:
             for folder, folders, names in os.walk(root):
@@ -57,11 +57,11 @@ def write_layer(root: pathlib.Path, to: typing.BinaryIO) -> tuple[str, str]:
     return stored.digest(), unpacked.digest()
 
 
-def main(root: pathlib.Path, tag: str, archive: pathlib.Path) -> None:
+def main(root: pathlib.Path, tag: str, archive: pathlib.Path, level: int = 6) -> None:
     user, place, *entry = sys.stdin.read().splitlines()
     architecture = subprocess.run(["dpkg", "--print-architecture"], stdout=subprocess.PIPE, check=True, text=True).stdout.strip()
     with tempfile.TemporaryFile() as layer, tarfile.open(archive, "w") as tar:
-        stored, unpacked = write_layer(root, layer)
+        stored, unpacked = write_layer(root, layer, level)
 
         def add(name: str, data: typing.BinaryIO) -> None:
             member = tarfile.TarInfo(name)
@@ -93,4 +93,4 @@ def main(root: pathlib.Path, tag: str, archive: pathlib.Path) -> None:
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]), sys.argv[2], pathlib.Path(sys.argv[3]))
+    main(pathlib.Path(sys.argv[1]), sys.argv[2], pathlib.Path(sys.argv[3]), *map(int, sys.argv[4:]))

@@ -6,8 +6,6 @@ set -euo pipefail
 
 program=$1
 folder=$2
-tools=${HANSARD_TOOLS:-$HOME/.cache/hansard-tools}
-base=$tools/debian-bookworm.tar
 
 [ "$(id -u)" = 0 ] || {
     echo "make packages: it needs root, to try the package on a Debian of its own" >&2
@@ -26,17 +24,7 @@ chmod 755 "$scratch"
 bare_debian() {
     umount "$root/proc" 2>/dev/null || true
     rm -rf --one-file-system "$root"
-    mkdir "$root"
-    if [ ! -f "$base" ]; then
-        command -v debootstrap >/dev/null || apt-get install --quiet=2 --yes --no-install-recommends debootstrap >/dev/null
-        debootstrap --variant=minbase bookworm "$root" >/dev/null
-        mkdir -p "$tools"
-        tar -C "$root" -cf "$base.part" .
-        mv "$base.part" "$base"
-    else
-        tar -C "$root" -xf "$base"
-    fi
-    cp /etc/resolv.conf "$root/etc/"
+    scripts/debian_root.sh "$root"
     cp "$scratch/try.sh" "$root/tmp/"
     mount -t proc proc "$root/proc"
 }

@@ -15,6 +15,8 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Load, faults, heal, check; the last line is the verdict. Needs root.
     Run(Run),
+    /// Send messages to an existing cluster at a steady rate, and write the clients' histories.
+    Load(Load),
     /// Write the record of a stopped node as a history.
     Dump(Dump),
     /// Open the data of a stopped node as it does, and say what it holds.
@@ -23,6 +25,28 @@ pub(crate) enum Command {
     Carry(Carry),
     /// Remove what a run that was killed has left on this machine.
     Clean(Place),
+}
+
+#[derive(Debug, Clone, Args)]
+pub(crate) struct Load {
+    /// The routers' URL.
+    #[arg(long, env = "HANSARD_ROUTER")]
+    pub(crate) router: String,
+    /// The certificate to trust, as PEM.
+    #[arg(long, env = "HANSARD_CA")]
+    pub(crate) ca: PathBuf,
+    /// The token of the user who creates the rooms, sends and subscribes.
+    #[arg(long, env = "HANSARD_TOKEN")]
+    pub(crate) token: String,
+    /// Messages per second.
+    #[arg(long)]
+    pub(crate) rate: std::num::NonZeroU32,
+    /// A prefix that makes the names of the rooms and histories unique.
+    #[arg(long)]
+    pub(crate) name: String,
+    /// The directory for the histories.
+    #[arg(long)]
+    pub(crate) out: PathBuf,
 }
 
 /// Where a run's volumes, logs and histories are.

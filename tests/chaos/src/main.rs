@@ -44,6 +44,7 @@ use clap::Parser;
 fn main() -> Result<ExitCode> {
     match Arguments::parse().command {
         Command::Run(args) => run::run(&args),
+        Command::Load(args) => load::steady::run(&args).map(|()| ExitCode::SUCCESS),
         Command::Dump(args) => dump::dump(&args).map(|()| ExitCode::SUCCESS),
         Command::Inspect(args) => inspect::inspect(&args.data),
         Command::Carry(args) => {

@@ -215,6 +215,8 @@ pub enum Cluster<'a> {
         /// Then the site's machines were destroyed, and its shards rescued.
         burnt: bool,
     },
+    /// The cluster was restored, so its rooms may skip seqs. No acked message may be missing.
+    Restored,
     /// The true time of day at a moment. Without it nothing is known of whether entries have the right time.
     Clock {
         /// The moment, on the clients' clock.

@@ -72,8 +72,8 @@ struct Replica<'a> {
     beyond: Vec<u64>,
     fills_rooms: bool,
     differs: bool,
-    /// Its home burnt, so that its rooms may skip seqs.
-    rescued: bool,
+    /// It was restored or failed over, so its rooms may skip seqs.
+    may_skip: bool,
     /// The entries that come now were made while its office was alone.
     alone: bool,
 }
@@ -90,7 +90,7 @@ impl<'a> Replica<'a> {
             beyond: Vec::new(),
             fills_rooms: !known.rooms.contains(&head.shard),
             differs: false,
-            rescued: placement.offices.is_burnt(head.shard),
+            may_skip: placement.is_restored || placement.offices.is_burnt(head.shard),
             alone: false,
         }
     }
@@ -139,7 +139,7 @@ impl<'a> Replica<'a> {
         let room = rooms.rooms.entry(id).or_default();
         let (node, head) = (self.node, room.head());
         let due = head.saturating_add(1);
-        if self.rescued && header.kind == ROOM_RESTORED && header.target == Some(head) && seq > due {
+        if self.may_skip && header.kind == ROOM_RESTORED && header.target == Some(head) && seq > due {
             room.skips.push(due..seq);
         } else if seq != due {
             report.add(Violation::Gap, || format!("{node}: room {id:032x} has seq {seq} where {due} is due"));

@@ -31,6 +31,7 @@ impl Clock {
 pub(crate) struct Placement {
     shards: BTreeMap<u128, Place>,
     pub(crate) offices: Offices,
+    pub(crate) is_restored: bool,
     /// If it is known.
     pub(crate) clock: Option<Clock>,
 }
@@ -58,6 +59,7 @@ impl Placement {
                     Cluster::Cut { site, from, to, burnt } => {
                         placement.offices.cuts.push(Cut { site: site.to_owned(), during: from..to, burnt });
                     }
+                    Cluster::Restored => placement.is_restored = true,
                     Cluster::Clock { at, unix_us } => placement.clock = Some(Clock { at, unix_us }),
                 }
                 Ok(())

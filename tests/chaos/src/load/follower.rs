@@ -7,13 +7,11 @@ use anyhow::Result;
 use futures_util::future::try_join_all;
 use hansard_checker::Writer;
 use hansard_checker::format::Follower as Line;
-use hansard_client::{Client, Item, Start};
+use hansard_client::{Client, ClientError, Item, Start};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout_at};
-
-use super::Seat;
 
 /// Items taken at a time.
 const BATCH: usize = 256;
@@ -23,10 +21,9 @@ const GLANCE: Duration = Duration::from_millis(500);
 const STAY: std::ops::Range<u64> = 3..20;
 
 /// Follows until all of every room is seen. `heads`: their last seqs, once nothing more is sent.
-pub(super) async fn run(
+pub(super) async fn run<F: Future<Output = Result<Client, ClientError>>>(
     number: usize,
-    seat: Seat,
-    token: String,
+    connect: impl Fn(usize) -> F,
     rooms: Arc<Vec<String>>,
     heads: watch::Receiver<Option<Vec<u64>>>,
     history: Writer,
@@ -35,7 +32,7 @@ pub(super) async fn run(
     let mut cursors = vec![0; rooms.len()];
     let history = Mutex::new(history);
     for visit in 0.. {
-        let client = seat.connect(&token, number + visit).await?;
+        let client = connect(number + visit).await?;
         let stays = number.is_multiple_of(2);
         let stay = Duration::from_secs(if stays { 3_600 } else { dice.random_range(STAY) });
         let until = Instant::now() + stay;

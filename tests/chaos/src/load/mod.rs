@@ -5,6 +5,7 @@ mod follower;
 mod probe;
 mod seat;
 mod sender;
+pub(crate) mod steady;
 mod tally;
 
 use std::sync::Arc;
@@ -115,14 +116,11 @@ impl Load {
         for (number, token) in followers.into_iter().enumerate() {
             let history = Writer::create(histories, Kind::Follower, &format!("follower{number}"))?;
             let seat = seats[number % seats.len()];
-            load.followers.push(runtime.spawn(follower::run(
-                number,
-                seat,
-                token,
-                rooms.clone(),
-                known.clone(),
-                history,
-            )));
+            let connect = move |first| {
+                let token = token.clone();
+                async move { seat.connect(&token, first).await }
+            };
+            load.followers.push(runtime.spawn(follower::run(number, connect, rooms.clone(), known.clone(), history)));
         }
         Ok(load)
     }

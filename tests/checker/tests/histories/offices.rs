@@ -95,6 +95,15 @@ fn an_ack_given_in_isolation_must_not_be_lost() {
 }
 
 #[test]
+fn a_restore_excuses_skipped_seqs_but_no_loss() {
+    let with = |known| Run { known, ..failed_over(1_000) };
+    assert_eq!(found(&with(vec![Cluster::Restored])).0, []);
+    assert!(found(&with(vec![])).0.contains(&Violation::Gap));
+    let lost = with_send(with(vec![Cluster::Restored]), 15, Outcome::Acked(3, 16 * SECOND), &[]);
+    assert_eq!(found(&lost).0, [Violation::Lost]);
+}
+
+#[test]
 fn a_provisional_message_is_at_its_seq_or_once_at_its_resent_seq() {
     assert_eq!(found(&with_send(cut_off(false), 15, Outcome::Provisional(2, 16 * SECOND), &[2])), (vec![], 0));
     let stored_at = |seqs: &[u64]| found(&with_send(failed_over(1_000), 15, resent(15, 3, 1_002), seqs));
