@@ -68,11 +68,11 @@ def audit_logs(history: pathlib.Path) -> AuditLogs:
 
 
 def check(
-    *namespaces: Namespace, cluster: Json = None, restored: AuditLogs | None = None, notices: int = 0
+    *namespaces: Namespace, cluster: Json = None, restored: AuditLogs | None = None, generated: int = 0
 ) -> AuditLogs:
     """Returns the audit logs as of the status `cluster`. They must begin with those that were `restored`.
 
-    The senders' histories are kept, so that a later check also covers their messages. `notices` is the number of
+    The senders' histories are kept, so that a later check also covers their messages. `generated` is the number of
     messages that Hansard itself sent. The checker counts them as phantoms, because they are in no sender's history.
     """
     cluster = cluster or converged(namespaces[0])
@@ -86,7 +86,7 @@ def check(
     ]
     write("cluster", "end", [*shards, "restored"] if restored else shards)
     report = run(f"hansard-checker {FOLDER} 2>&1 || [ $? = 1 ]")
-    assert report.endswith(f" lost=0 doubled=0 reordered=0 phantom={notices} others=0\n"), report
+    assert report.endswith(f" lost=0 doubled=0 reordered=0 phantom={generated} others=0\n"), report
     log(f"  checker: {report.splitlines()[-1]}")
     logs = {shard: entries for node in FOLDER.glob("node-*") for shard, entries in audit_logs(node).items()}
     for shard, entries in (restored or {}).items():

@@ -56,7 +56,8 @@ def main() -> None:
         print(*options.scenarios)
         return
 
-    objects = [f"namespace/{name}" for name in (NAMESPACES[:1] if is_external else NAMESPACES)]
+    namespaces = NAMESPACES[:1] if is_external else NAMESPACES
+    objects = [f"namespace/{name}" for name in namespaces]
     owned = " ".join([*objects, "priorityclass/hansard-node", "priorityclass/hansard-router", "--ignore-not-found"])
     if existing := run(f"kubectl get {owned} -o name").split():
         sys.exit(f"k8s-test: the cluster already has {', '.join(existing)}; use a cluster without Hansard")
@@ -67,6 +68,11 @@ def main() -> None:
         finally:
             if is_external or name != options.scenarios[-1]:
                 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+                # Kubernetes takes a minute longer to delete a namespace that still has pods.
+                for namespace in namespaces:
+                    run(
+                        f"kubectl -n {namespace} delete statefulsets,deployments,cronjobs,jobs,pods --all --ignore-not-found"
+                    )
                 run(f"kubectl delete {owned}")
                 signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGTERM])
 

@@ -63,7 +63,7 @@ def clamd() -> str:
     (folder / "test.ndb").write_text(f"Eicar-Test-Signature:0:0:{EICAR.encode().hex()}\n")
     (folder / "clamd.conf").write_text(
         f"DatabaseDirectory {folder}\nTemporaryDirectory {folder}\nTCPAddr {ADDRESS}\nTCPSocket 3310\nForeground yes\n"
-        "StreamMaxLength 300M\nMaxFileSize 300M\nMaxScanSize 1000M\nAlertExceedsMax yes\nAlertEncrypted yes\n"
+        "AlertExceedsMax yes\nAlertEncrypted yes\n"
     )
     start("clamd", f"LD_LIBRARY_PATH={root}/usr/lib/machine {root}/usr/sbin/clamd -c {folder}/clamd.conf")
     return f"clamd://{ADDRESS}:3310"

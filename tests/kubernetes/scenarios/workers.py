@@ -108,5 +108,5 @@ def test() -> None:
             for job in ("hansard-backup", "hansard-backup-drill"):
                 namespace.kubectl(f"create job {job} --from cronjob/{job}")
                 namespace.wait_for_job(job)
-    # The sender and the operator are each notified of the infected file.
-    histories.check(namespace, notices=2)
+    # Creating and accepting the invitation each record a name as a profile history message.
+    histories.check(namespace, generated=2)
