@@ -11,6 +11,7 @@ use hansard_domain::{
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
     convert::bytes,
+    reason,
     rpc::Status,
     status,
 };
@@ -103,7 +104,13 @@ async fn a_room_out_of_reach_is_read_as_of_before_and_its_branch_follows_it_when
     until("the branch has rejoined", async || (it.count(BOB, room, Kind::BranchRejoined).await > 0).then_some(()))
         .await;
     assert_eq!(it.count(ALICE, origin, Kind::BranchLinked).await, 1);
-    assert!(is(&it.act(CID, Action::SendMessage { room }, text("and on")).await, Refusal::RoomUnknown));
+    // The office may reach the origin's shard before it reaches meta, which renews its lease.
+    let sent = until("the lease is renewed", async || {
+        let sent = it.act(CID, Action::SendMessage { room }, text("and on")).await;
+        (!sent.as_ref().is_err_and(|status| status::has_reason(status, reason::LEASE_OVER))).then_some(sent)
+    })
+    .await;
+    assert!(is(&sent, Refusal::RoomUnknown), "{sent:?}");
     assert_eq!(it.enter(BOB, 3, origin, None).await.unwrap(), room, "a request keeps its answer");
     assert_eq!(it.enter(ALICE, 5, origin, Some(room)).await.unwrap(), room);
     assert_eq!(it.count(ALICE, room, Kind::Message).await, 1);
