@@ -138,6 +138,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_a_node_with_a_dns_name_delays_its_leaderships() {
+        for fixed in ["10.0.0.7:7700", "[::1]:7700", "localhost:7700"] {
+            assert_eq!(leadership_delay(fixed), Duration::ZERO, "{fixed}");
+        }
+        assert!(leadership_delay("hansard-node-0.hansard-node:7700") > Duration::from_secs(30));
+    }
+
+    #[test]
     fn defaults_are_those_of_a_node() {
         let mut settings = NodeSettings { name: Some("node1".to_owned()), ..NodeSettings::default() };
         let standard = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));

@@ -152,6 +152,22 @@ async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
     cluster.shutdown().await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_restarted_node_is_given_shards_only_after_its_leadership_delay() {
+    let mut cluster = Cluster::start(3).await;
+    let router = Router::new(&cluster);
+    let (address, id, delay) = (cluster.address(0), cluster.id(1), Duration::from_secs(12));
+    cluster.nodes[1].take().unwrap().shutdown().await;
+    let replaced = |status: &Status| status.shards.iter().all(|shard| ![0, id].contains(&shard.leader));
+    wait(&router, &address, "the other nodes lead all shards", replaced).await;
+    cluster.configs[1].leadership_delay = delay;
+    let restarted = tokio::time::Instant::now();
+    cluster.restart(1).await;
+    wait(&router, &address, "it leads again", |status| status.shards.iter().any(|shard| shard.leader == id)).await;
+    assert!(restarted.elapsed() >= delay, "it leads after {:?}", restarted.elapsed());
+    cluster.shutdown().await;
+}
+
 // Promise full-disk-loses-nothing: A node whose disk is nearly full refuses by name, and leads nothing that others can
 // lead.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
