@@ -13,7 +13,8 @@ import time
 from collections.abc import Callable
 
 # A suite gets this long after SIGTERM to remove its mounts, namespaces and child processes.
-GRACE_SECONDS = 30
+# Deleting a Kubernetes cluster on a busy machine takes more than 30 seconds.
+GRACE_SECONDS = 120
 POLL_SECONDS = 0.1
 # Set by the signal handler. Every running command then stops, and no other starts.
 interrupted = threading.Event()
