@@ -26,7 +26,9 @@ export function lost(world: () => { cluster: Cluster; people: People }): void {
     await crashed;
     await cluster.say('bob', room, 'do you hear me?');
     await write(second, 'I do');
-    await hears(second, 'do you hear me?');
+    await hears(second, 'do you hear me?').catch(async cause => {
+      throw new Error(`The remaining tab shows: ${await second.locator('body').innerText()}`, { cause });
+    });
     await hears(second, 'I do');
     // The context of a crashed page never closes; it ends with the browser.
     await second.close();
