@@ -70,6 +70,14 @@ impl Entry {
         self.log_id
     }
 
+    /// Releases the entry's buffer. A batch becomes an empty payload, and the state machine reads it from the log.
+    pub(super) fn unloaded(self) -> Entry {
+        match self.payload {
+            Payload::Normal(_) => Entry::new(self.log_id, Payload::Normal(Proposal::stored(Bytes::new()))),
+            other => Entry::new(self.log_id, other),
+        }
+    }
+
     /// Attaches the in-memory decoded batch and tracing spans of a proposal that this node made.
     pub fn with_memory_of(mut self, made_here: &Proposal) -> Entry {
         if let Payload::Normal(proposal) = &mut self.payload {
@@ -144,13 +152,6 @@ impl RaftEntry for Entry {
 
     fn log_id_parts(&self) -> (&Term, u64) {
         (&self.log_id.leader_id, self.log_id.index)
-    }
-
-    fn set_log_id(&mut self, new: LogId) {
-        if self.log_id != new {
-            self.log_id = new;
-            self.stored = None;
-        }
     }
 
     fn get_membership(&self) -> Option<Membership> {

@@ -61,10 +61,8 @@ fn what_cannot_be_read_is_told_apart() {
 #[test]
 fn an_entry_keeps_the_frame_it_came_in() {
     let stored = LogEntry::new(3, 7, &[1, 0]);
-    let mut entry = Entry::from_stored(stored.clone()).unwrap();
+    let entry = Entry::from_stored(stored.clone()).unwrap();
     assert_eq!(entry.to_stored().encoded().as_ptr(), stored.encoded().as_ptr());
-    entry.set_log_id(log_id(4, 7));
-    assert_eq!((entry.to_stored().term, entry.to_stored().index), (4, 7));
 }
 
 #[test]

@@ -44,7 +44,7 @@ pub fn consensus_request(bytes: &[u8]) -> Read {
 }
 
 fn vote_again(vote: wire::RequestVote) -> Result<wire::RequestVote, WireError> {
-    convert::to_vote_request(vote).map(|request| convert::from_vote_request(&request))
+    convert::to_vote_request(vote, Vote::new_committed(2, 1)).map(|request| convert::from_vote_request(&request))
 }
 
 /// A peer's answer, as that to an append whose last log id is fixed, and to a hand-over by a fixed leader.

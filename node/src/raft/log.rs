@@ -19,6 +19,10 @@ use super::types::{LogId, Payload, Types, Vote, log_id};
 /// exceeded only when apply falls behind; the entries are then decoded from the log.
 const REMEMBERED: usize = 64;
 
+/// The most bytes of batches that one read for the state machine holds in memory. After a restart, the read can cover
+/// the whole log.
+const APPLY_BYTES: usize = 4 << 20;
+
 /// A shard's log, as openraft sees it. Clones share it.
 #[derive(Clone)]
 pub struct LogStore {
@@ -64,6 +68,14 @@ impl LogStore {
     }
 }
 
+/// Reads the batch of an entry again after [`Entry::unloaded`].
+pub(super) fn reload(log: &ShardLog, id: LogId) -> io::Result<Proposal> {
+    let stored = log.read(id.index, id.index + 1, usize::MAX)?.pop();
+    let stored = stored.filter(|stored| log_id(stored.term, stored.index) == id);
+    let stored = stored.ok_or_else(|| io::Error::other(format!("committed entry {id} is missing from the log")))?;
+    Ok(Proposal::stored(stored.payload))
+}
+
 /// Wraps an error in decoding this node's own data as `InvalidData`.
 pub(super) fn invalid(error: impl std::error::Error + Send + Sync + 'static) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, error)
@@ -105,15 +117,15 @@ impl RaftLogReader<Types> for LogStore {
         self.read(start, end, self.read_bytes)
     }
 
-    /// For apply: entries one read after another, so that a long log is never in memory at once, and with the decoded
-    /// batch where it was made here.
+    /// Reads entries for the state machine. openraft collects the whole stream before it applies the first entry, so
+    /// batches beyond [`APPLY_BYTES`] are left in the log.
     async fn entries_stream<R: RangeBounds<u64> + Clone + Debug + Send>(
         &mut self,
         range: R,
     ) -> impl futures_util::Stream<Item = Result<Entry, io::Error>> + Send {
         let (from, to) = bounds(&range);
-        let reader = Pages { store: self.clone(), next: from, to, page: VecDeque::new(), failed: false };
-        futures_util::stream::iter(reader)
+        let pages = Pages { store: self.clone(), next: from, to, page: VecDeque::new(), failed: false, bytes: 0 };
+        futures_util::stream::iter(pages)
     }
 }
 
@@ -124,6 +136,8 @@ struct Pages {
     to: u64,
     page: VecDeque<Entry>,
     failed: bool,
+    /// The size of all batches so far.
+    bytes: usize,
 }
 
 impl Iterator for Pages {
@@ -144,8 +158,12 @@ impl Iterator for Pages {
         }
         let entry = self.page.pop_front()?;
         self.next = entry.position().index + 1;
+        if let Payload::Normal(proposal) = entry.payload() {
+            self.bytes += proposal.payload.len();
+        }
         Some(Ok(match self.store.recall(entry.position()) {
             Some(made_here) => entry.with_memory_of(&made_here),
+            None if self.bytes > APPLY_BYTES => entry.unloaded(),
             None => entry,
         }))
     }

@@ -14,8 +14,8 @@ use hansard_proto::cluster::v1::consensus_response::Answer;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+    VoteResponse,
 };
 
 use super::{
@@ -24,7 +24,6 @@ use super::{
     node_info::Member,
     peers::{Peer, PeerError, Peers, Pending},
     pipeline::Pipeline,
-    read_acks::{ReadAcks, Round},
     send_snapshot::Sending,
     snapshot::SnapshotHandle,
     snapshot_cache::Delivered,
@@ -35,7 +34,7 @@ use super::{
 };
 use crate::ticks::Ticks;
 
-type AppendAnswers<'s> = BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>;
+type AppendAnswers<'s> = BoxStream<'s, Result<AppendResult<Types>, RPCError<Types>>>;
 
 /// Makes one shard's clients of other nodes.
 pub struct Network {
@@ -46,7 +45,6 @@ pub struct Network {
     within: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
-    heard: Arc<ReadAcks>,
 }
 
 impl Network {
@@ -59,13 +57,7 @@ impl Network {
         within: Duration,
         admission: Admission,
     ) -> Network {
-        let (delivered, heard) = Default::default();
-        Network { shard, peers, transfers, window, within, admission, delivered, heard }
-    }
-
-    /// The followers' acknowledgements, which confirm linearizable reads.
-    pub fn heard(&self) -> Arc<ReadAcks> {
-        self.heard.clone()
+        Network { shard, peers, transfers, window, within, admission, delivered: Arc::default() }
     }
 }
 
@@ -82,7 +74,6 @@ impl RaftNetworkFactory<Types> for Network {
             within: self.within,
             admission: self.admission.clone(),
             delivered: self.delivered.clone(),
-            heard: self.heard.clone(),
         }
     }
 }
@@ -97,15 +88,12 @@ pub struct Client {
     within: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
-    heard: Arc<ReadAcks>,
 }
 
 /// What is known of an append that is under way.
 pub(super) struct InFlight {
     pub(super) pending: Pending,
     sent: Option<LogId>,
-    /// The leader's term and the read round at the time of sending.
-    left: (u64, Round),
     /// Index of the last committed entry when it was sent.
     committed: u64,
     /// Bytes of its entries.
@@ -125,20 +113,16 @@ impl Client {
         let sent = request.entries.last().map(Entry::position).or(request.prev_log_id);
         let append = wire::from_append(request, tells);
         let bytes = append.entries.iter().map(Bytes::len).sum();
-        let left = (request.vote.leader_id.term, self.heard.round());
         let pending = self.peer.send(self.shard, Call::Append(append), self.within).await.map_err(rpc_error)?;
         let committed = request.leader_commit.as_ref().map_or(0, |committed| committed.index);
-        Ok(InFlight { pending, sent, left, committed, bytes })
+        Ok(InFlight { pending, sent, committed, bytes })
     }
 
     /// The answer to an append.
-    pub(super) async fn appended(&self, in_flight: InFlight) -> Result<StreamAppendResult<Types>, RPCError<Types>> {
-        let InFlight { pending, sent, left: (term, round), committed, .. } = in_flight;
+    pub(super) async fn appended(&self, in_flight: InFlight) -> Result<AppendResult<Types>, RPCError<Types>> {
+        let InFlight { pending, sent, committed, .. } = in_flight;
         let Answer::Append(answer) = pending.answer().await.map_err(rpc_error)? else { return Err(foreign()) };
         let answer = wire::to_appended(answer, sent).map_err(|e| network_error(&e))?;
-        if !matches!(answer, Err(StreamAppendError::HigherVote(_))) {
-            self.heard.taken(self.peer.id(), term, round);
-        }
         match &answer {
             Ok(Some(matched)) if matched.index + CLOSE >= committed => self.delivered.caught_up(self.peer.id()),
             Ok(Some(_)) => self.delivered.gets_on(self.peer.id()),
@@ -185,13 +169,9 @@ impl RaftNetworkV2<Types> for Client {
         &mut self,
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let in_flight = self.send(&request, request.leader_commit).await?;
-        Ok(match self.appended(in_flight).await? {
-            Ok(_) => AppendEntriesResponse::Success,
-            Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
-            Err(StreamAppendError::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
-        })
+        self.appended(in_flight).await
     }
 
     fn stream_append<'s, S>(

@@ -7,7 +7,7 @@ use futures_util::future::BoxFuture;
 use futures_util::{Stream, StreamExt};
 use hansard_domain::ShardId;
 use openraft::errors::RPCError;
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendResult};
 use tokio::time::Instant;
 
 use super::network::{Client, InFlight};
@@ -67,7 +67,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
     }
 
     /// Returns the next response. The first failure ends the pipeline, and openraft then starts a new stream.
-    pub(super) async fn next(&mut self) -> Option<Result<StreamAppendResult<Types>, RPCError<Types>>> {
+    pub(super) async fn next(&mut self) -> Option<Result<AppendResult<Types>, RPCError<Types>>> {
         if self.failed {
             return None;
         }
@@ -76,7 +76,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
         Some(result)
     }
 
-    async fn advance(&mut self) -> Result<Option<StreamAppendResult<Types>>, RPCError<Types>> {
+    async fn advance(&mut self) -> Result<Option<AppendResult<Types>>, RPCError<Types>> {
         while !(self.drained && self.sending.is_none() && self.in_flight.is_empty()) {
             let rests_until = self.rests_until.filter(|until| *until > Instant::now());
             let may_send = self.sending.is_none();

@@ -16,18 +16,16 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::consensus_request::Call;
 use hansard_proto::cluster::v1::consensus_response::Answer;
 use hansard_runtime::net::Coalesced;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, VoteResponse};
+use openraft::raft::VoteResponse;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::detector::{Detector, InboundStream};
-use super::entry::Entry;
 use super::lease;
 pub use super::take_snapshot::{Stores, install_snapshot, offer_snapshot};
-use super::types::{Group, LogId, Types};
+use super::types::{Group, LogId};
 use super::wire as convert;
-use super::wire::WireError;
 
 /// Answers that wait to be written to a peer.
 const ANSWERS: usize = 1_024;
@@ -104,7 +102,8 @@ impl<G: Groups> Dispatcher<G> {
                 let (answers, detector) = (self.answers.clone(), self.standing.detector().clone());
                 let floor = self.groups.floor(shard);
                 tokio::spawn(async move {
-                    let answer = serve(&group, &detector, shard, floor, other).await;
+                    let answer =
+                        serve(&group, &detector, shard, floor, other).await.unwrap_or_else(Answer::Unavailable);
                     let _ = answers.send(wire::ConsensusResponse { id, answer: Some(answer) }).await;
                     drop(permit);
                 });
@@ -187,24 +186,9 @@ async fn append_one(group: Group, id: u64, append: wire::Append) -> (wire::Conse
         Ok(request) => request,
         Err(error) => return (unavailable(id, &error), false),
     };
-    let (previous, last) = ends(&request);
     match group.append_entries(request).await {
-        Ok(response) => {
+        Ok(result) => {
             failpoint::pass(Point::AppendAnswer);
-            let result = match response {
-                AppendEntriesResponse::Success => Ok(last),
-                AppendEntriesResponse::PartialSuccess(upto) => Ok(upto),
-                AppendEntriesResponse::HigherVote(vote) => Err(StreamAppendError::HigherVote(vote)),
-                AppendEntriesResponse::Conflict => match previous {
-                    Some(at) => Err(StreamAppendError::Conflict(at)),
-                    None => {
-                        return (
-                            unavailable(id, &WireError("conflict reported without a previous log id".to_owned())),
-                            false,
-                        );
-                    }
-                },
-            };
             let answer = Answer::Append(convert::from_appended(&result));
             (wire::ConsensusResponse { id, answer: Some(answer) }, false)
         }
@@ -212,52 +196,43 @@ async fn append_one(group: Group, id: u64, append: wire::Append) -> (wire::Conse
     }
 }
 
-fn ends(request: &AppendEntriesRequest<Types>) -> (Option<super::types::LogId>, Option<super::types::LogId>) {
-    (request.prev_log_id, request.entries.last().map(Entry::position).or(request.prev_log_id))
-}
-
 fn unavailable(id: u64, error: &dyn std::error::Error) -> wire::ConsensusResponse {
     wire::ConsensusResponse { id, answer: Some(Answer::Unavailable(error.to_string())) }
 }
 
-/// A vote or a hand-over.
-async fn serve(group: &Group, detector: &Detector, shard: ShardId, floor: Option<LogId>, call: Call) -> Answer {
-    let answer = match call {
-        Call::Vote(request) => match convert::to_vote_request(request) {
-            Ok(request) if request.last_log_id < floor => deny(group, floor).await,
-            Ok(request) => {
-                let answer = group.vote(request).await;
+/// Answers a vote, a pre-vote or a leadership transfer.
+async fn serve(
+    group: &Group,
+    detector: &Detector,
+    shard: ShardId,
+    floor: Option<LogId>,
+    call: Call,
+) -> Result<Answer, String> {
+    let is_pre_vote = matches!(call, Call::PreVote(_));
+    match call {
+        Call::Vote(request) | Call::PreVote(request) => {
+            let own = group.with_raft_state(|state| *state.vote_ref()).await.map_err(text)?;
+            let request = convert::to_vote_request(request, own).map_err(text)?;
+            let response = if request.last_log_id < floor {
+                // The log of the previous replica on this node counts as this replica's own.
+                VoteResponse::new(own, floor, false)
+            } else if is_pre_vote {
+                lease::pre_vote(group, detector, shard, request).await.map_err(text)?
+            } else {
+                let response = group.vote(request).await.map_err(text)?;
                 failpoint::pass(Point::VoteAnswer);
-                answer.map(|r| Answer::Vote(convert::from_vote_response(&r))).map_err(text)
-            }
-            Err(error) => Err(text(error)),
-        },
-        Call::PreVote(request) => match convert::to_vote_request(request) {
-            Ok(request) if request.last_log_id < floor => deny(group, floor).await,
-            Ok(request) => {
-                let answer = lease::pre_vote(group, detector, shard, request).await;
-                answer.map(|r| Answer::Vote(convert::from_vote_response(&r))).map_err(text)
-            }
-            Err(error) => Err(text(error)),
-        },
-        Call::HandOver(request) => match convert::to_hand_over(request) {
-            Ok(request) => {
-                let from = *request.from_leader();
-                let result = group.handle_transfer_leader(request).await;
-                result.map(|r| Answer::HandOver(convert::from_handed_over(&r, &from))).map_err(text)
-            }
-            Err(error) => Err(text(error)),
-        },
+                response
+            };
+            Ok(Answer::Vote(convert::from_vote_response(&response)))
+        }
+        Call::HandOver(request) => {
+            let request = convert::to_hand_over(request).map_err(text)?;
+            let from = *request.from_leader();
+            let response = group.handle_transfer_leader(request).await.map_err(text)?;
+            Ok(Answer::HandOver(convert::from_handed_over(&response, &from)))
+        }
         Call::Append(_) => Err("append request received outside the append queue".to_owned()),
-    };
-    answer.unwrap_or_else(Answer::Unavailable)
-}
-
-/// Denies a vote to a candidate whose log ends before `floor`. What the previous replica on this node had counts as
-/// this replica's own log.
-async fn deny(group: &Group, floor: Option<LogId>) -> Result<Answer, String> {
-    let vote = group.with_raft_state(|state| *state.vote_ref()).await.map_err(text)?;
-    Ok(Answer::Vote(convert::from_vote_response(&VoteResponse::new(vote, floor, false))))
+    }
 }
 
 fn text(error: impl std::fmt::Display) -> String {

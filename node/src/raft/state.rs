@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::Bytes;
-use futures_util::{FutureExt, Stream, StreamExt};
+use futures_util::{Stream, StreamExt};
 use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
 use hansard_domain::read::room_list::ListChange;
@@ -16,7 +16,7 @@ use tokio::sync::watch;
 
 use super::{
     blocking::blocking,
-    log::invalid,
+    log::{invalid, reload},
     machine::{Machine, MachineError},
     membership,
     progress::Progress,
@@ -120,7 +120,10 @@ impl StateMachine {
                 group.membership = Some(StoredMembership::new(Some(position), members));
                 false
             }
-            Payload::Normal(proposal) => {
+            Payload::Normal(mut proposal) => {
+                if proposal.payload.is_empty() {
+                    proposal = reload(&self.store.log(), position)?;
+                }
                 group.bytes += proposal.payload.len();
                 group.spans.extend(proposal.spans);
                 let decoded = match proposal.decoded {
@@ -205,16 +208,7 @@ impl RaftStateMachine<Types> for StateMachine {
         S: Stream<Item = Result<EntryResponder<Types>, io::Error>> + Unpin + Send,
     {
         let mut group = Group::default();
-        loop {
-            // Whatever is ready goes into the commit; nothing waits for more.
-            let item = match entries.next().now_or_never() {
-                Some(item) => item,
-                None => {
-                    self.commit(std::mem::take(&mut group))?;
-                    entries.next().await
-                }
-            };
-            let Some(item) = item else { break };
+        while let Some(item) = entries.next().await {
             self.take(item?, &mut group)?;
             if group.is_full() {
                 self.commit(std::mem::take(&mut group))?;

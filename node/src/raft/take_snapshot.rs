@@ -110,8 +110,6 @@ pub async fn install_snapshot<S: Stores>(
     let snapshot = Snapshot { meta, snapshot: SnapshotHandle::Incoming(Box::new(writer)) };
     let answer = group.install_full_snapshot(vote, snapshot).await;
     let answer = answer.map_err(|error| Status::unavailable(error.to_string()))?;
-    // openraft skips a snapshot that the log already covers, without waiting until those entries are durable.
-    store.log().barrier().await.map_err(|error| Status::unavailable(error.to_string()))?;
     failpoint::pass(Point::SnapshotInstalled);
     Ok(wire::InstallSnapshotResponse { vote: Some(convert::from_vote(&answer.vote)) })
 }

@@ -110,9 +110,11 @@ impl Tuning {
         let heartbeat = millis(self.heartbeat);
         let config = Config {
             cluster_name: group.to_owned(),
-            // Node heartbeats detect failures; a group's own heartbeats only renew its leader's lease. The interval is
-            // also the heartbeat's timeout, so it must exceed the round trip to the nearest quorum.
+            // Node heartbeats detect failures; a group's own heartbeats only renew its leader's lease. The interval
+            // should exceed the round trip to the nearest quorum, because only one heartbeat is in flight at a time.
             heartbeat_interval: heartbeat * 2,
+            // Leaders send their heartbeats on the node's shared ticks instead (ADR 41).
+            enable_tick: false,
             // A follower that has just answered an append needs no heartbeat.
             heartbeat_min_interval: Some(heartbeat / 2),
             election_timeout_min: millis(self.election_min),
@@ -122,8 +124,6 @@ impl Tuning {
             max_payload_entries: 1_024,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_entries),
             max_in_snapshot_log_to_keep: self.keep_entries,
-            // Must exceed the snapshot interval, or a follower is sent snapshots for ever.
-            replication_lag_threshold: self.snapshot_entries * 2,
             // Purging is a log record of its own: not for each entry.
             purge_batch_size: (self.snapshot_entries / 40).max(1),
             // Every queue is bounded by what can be under way, not by memory: proposals by the proposer, appends by the
@@ -133,13 +133,12 @@ impl Tuning {
             state_machine_channel_size: Some(256),
             // Followers get an entry while the leader still syncs it.
             broadcast_submitted_on_append: Some(true),
-            // A restarted leader may have applied less than it had acknowledged. It must be elected again, and so learn
-            // what is committed.
+            // A restarted leader does not start an election at once, as the others have usually replaced it.
             enable_leader_restore: Some(false),
             // A node that returns from a partition does not raise the term under a healthy leader.
             enable_pre_vote: Some(true),
             removed_leader_step_down: StepDownPolicy::After(heartbeat),
-            backoff: "50ms 100ms 200ms ...1s".to_owned(),
+            backoff: Some("50ms 100ms 200ms ...1s".to_owned()),
             ..Config::default()
         };
         config.validate().map(Arc::new)

@@ -16,6 +16,8 @@ impl openraft::RaftTypeConfig for Types {
     type R = Outcomes;
     type NodeId = u64;
     type Node = Member;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, Member>;
     type Term = u64;
     type LeaderId = leader_id_std::LeaderId<u64, u64>;
     type Vote = Vote;
@@ -42,13 +44,13 @@ pub type LogId = openraft::LogId<Term>;
 /// Voters and learners.
 pub type Membership = openraft::Membership<u64, Member>;
 /// A membership and the entry that set it.
-pub type StoredMembership = openraft::StoredMembership<Term, u64, Member>;
+pub type StoredMembership = openraft::StoredMembership<Term, Membership>;
 /// What a snapshot is of.
-pub type SnapshotMeta = openraft::SnapshotMeta<Term, u64, Member>;
+pub type SnapshotMeta = openraft::SnapshotMeta<Term, Membership>;
 /// A snapshot: its meta and a handle to its rows.
-pub type Snapshot = openraft::Snapshot<Term, u64, Member, super::snapshot::SnapshotHandle>;
+pub type Snapshot = openraft::Snapshot<Term, Membership, super::snapshot::SnapshotHandle>;
 /// What an entry holds.
-pub type Payload = openraft::EntryPayload<Proposal, u64, Member>;
+pub type Payload = openraft::EntryPayload<Proposal, Membership>;
 /// One shard's Raft group, as this node takes part in it.
 pub type Group = openraft::Raft<Types, super::state::StateMachine>;
 

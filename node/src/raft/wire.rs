@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 use hansard_storage::LogEntry;
 use openraft::raft::{
-    AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
@@ -83,25 +83,25 @@ pub(super) fn to_append(append: wire::Append) -> Result<AppendEntriesRequest<Typ
 }
 
 /// To the wire.
-pub(super) fn from_appended(result: &StreamAppendResult<Types>) -> wire::Appended {
+pub(super) fn from_appended(result: &AppendResult<Types>) -> wire::Appended {
     use wire::appended::Outcome;
     let outcome = match result {
         Ok(Some(upto)) => Outcome::Upto(from_log_id(upto)),
         Ok(None) => Outcome::Done(wire::Done::default()),
-        Err(StreamAppendError::Conflict(at)) => Outcome::Conflict(from_log_id(at)),
-        Err(StreamAppendError::HigherVote(vote)) => Outcome::Higher(from_vote(vote)),
+        Err(AppendError::Conflict { log_id, hint: _ }) => Outcome::Conflict(from_log_id(log_id)),
+        Err(AppendError::HigherVote(vote)) => Outcome::Higher(from_vote(vote)),
     };
     wire::Appended { outcome: Some(outcome) }
 }
 
 /// From the wire, as the answer to an append whose last log id was `sent`.
-pub(super) fn to_appended(answer: wire::Appended, sent: Option<LogId>) -> Result<StreamAppendResult<Types>, WireError> {
+pub(super) fn to_appended(answer: wire::Appended, sent: Option<LogId>) -> Result<AppendResult<Types>, WireError> {
     use wire::appended::Outcome;
     Ok(match answer.outcome.ok_or_else(|| missing("outcome"))? {
         Outcome::Upto(upto) => Ok(Some(to_log_id(upto))),
         Outcome::Done(_) => Ok(sent),
-        Outcome::Conflict(at) => Err(StreamAppendError::Conflict(to_log_id(at))),
-        Outcome::Higher(vote) => Err(StreamAppendError::HigherVote(to_vote(Some(vote))?)),
+        Outcome::Conflict(at) => Err(AppendError::Conflict { log_id: to_log_id(at), hint: None }),
+        Outcome::Higher(vote) => Err(AppendError::HigherVote(to_vote(Some(vote))?)),
     })
 }
 
@@ -110,15 +110,22 @@ pub(super) fn from_vote_request(request: &VoteRequest<Types>) -> wire::RequestVo
     wire::RequestVote {
         vote: Some(from_vote(&request.vote)),
         last: request.last_log_id.as_ref().map(from_log_id),
-        hand_over: request.leadership_transfer,
+        hand_over: request.leadership_transfer_from.is_some(),
     }
 }
 
-/// From the wire.
-pub(super) fn to_vote_request(request: wire::RequestVote) -> Result<VoteRequest<Types>, WireError> {
-    let mut vote = VoteRequest::new(to_vote(request.vote)?, request.last.map(to_log_id));
-    vote.leadership_transfer = request.hand_over;
-    Ok(vote)
+/// Decodes a vote request for a replica whose current vote is `own`.
+///
+/// The wire says that a leader asked the candidate to take over, but not which leader. The target of a transfer stands
+/// in the next term, and a term has only one leader. So the transfer is from this replica's leader if the terms match.
+pub(super) fn to_vote_request(request: wire::RequestVote, own: Vote) -> Result<VoteRequest<Types>, WireError> {
+    let vote = to_vote(request.vote)?;
+    let is_next_term = own.leader_id.term.checked_add(1) == Some(vote.leader_id.term);
+    Ok(VoteRequest {
+        vote,
+        last_log_id: request.last.map(to_log_id),
+        leadership_transfer_from: (request.hand_over && own.committed && is_next_term).then_some(own),
+    })
 }
 
 /// To the wire.
@@ -196,4 +203,23 @@ pub(super) fn to_membership(membership: wire::Membership) -> Result<StoredMember
         return Err(WireError("the membership is too large to store".to_owned()));
     }
     Ok(StoredMembership::new(log_id, members))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_transfer_overrides_only_the_lease_of_the_leader_that_started_it() {
+        let transfer_from = |hand_over, own| {
+            let request = wire::RequestVote { vote: Some(from_vote(&Vote::new(8, 2))), last: None, hand_over };
+            to_vote_request(request, own).unwrap().leadership_transfer_from
+        };
+        let leader = Vote::new_committed(7, 1);
+        assert_eq!(transfer_from(true, leader), Some(leader));
+        assert_eq!(transfer_from(false, leader), None);
+        for other in [Vote::new_committed(6, 3), Vote::new_committed(8, 3), Vote::new(7, 3)] {
+            assert_eq!(transfer_from(true, other), None, "{other}");
+        }
+    }
 }

@@ -396,13 +396,12 @@ impl ShardHost {
         let admission = Admission::new(store.log(), rescued_term);
         let within = tuning.request_timeout;
         let network = Network::new(shard, peers.clone(), transfers, window, within, admission.clone());
-        let heard = network.heard();
         let group = Group::new(local.id, config, network, log, machine).await;
         let group = group.map_err(|error| HostError::Group { shard, reason: error.to_string() })?;
         let names = Names::of(self.meta().map(|meta| meta.view()));
         let (detector, readers) = (peers.detector().clone(), self.readers.clone());
         let (consensus, clock) =
-            (Consensus { group, progress, heard, admission, names, ticks: peers.ticks }, clocks.clock().clone());
+            (Consensus { group, progress, admission, names, ticks: peers.ticks }, clocks.clock().clone());
         let replica = Replica::start(shard, consensus, store, detector, readers, clock, tuning.clone());
         let seams = Seams { clocks: clocks.clone(), entropy: entropy.clone() };
         Ok(if shard == ShardId::META {

@@ -6,12 +6,12 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, InitializeError, RaftError};
 use openraft::raft::ClientWriteResponse;
-use openraft::{ChangeMembers, Precondition, RaftMetrics};
+use openraft::{ChangeMembers, RaftMetrics};
 
 use super::error::MembershipError;
 use super::lag;
 use super::replica::Replica;
-use crate::raft::types::{Types, log_id, parts};
+use crate::raft::types::{Types, parts};
 use crate::raft::{Member, NodeInfo};
 
 /// How often `objection` is polled while a new replica catches up.
@@ -168,14 +168,7 @@ impl Replica {
         what: &'static str,
         change: ChangeMembers<u64, Member>,
     ) -> Result<(), MembershipError> {
-        self.published(what, self.inner.group.change_membership_if(change, false, [self.committed_in_term()])).await
-    }
-
-    /// Requires that the leader has committed an entry in its own term. Without that, successive leaders can leave a
-    /// joint configuration with disjoint quorums.
-    pub(super) fn committed_in_term(&self) -> Precondition<Types> {
-        let (term, index) = *self.progress().applied().borrow();
-        Precondition::CommittedLeaderId { committed_leader_id: log_id(term, index).leader_id }
+        self.published(what, self.inner.group.change_membership(change, false)).await
     }
 
     /// Waits for a change of the membership, and then until the metrics show it. openraft answers before it updates

@@ -49,10 +49,6 @@ impl Replica {
     }
 
     async fn change_votes(&self, change: ChangeMembers<u64, Member>) -> Result<(), MembershipError> {
-        self.published(
-            "changing the voters",
-            self.inner.group.change_membership_if(change, true, [self.committed_in_term()]),
-        )
-        .await
+        self.published("changing the voters", self.inner.group.change_membership(change, true)).await
     }
 }

@@ -21,7 +21,7 @@ use super::readers::Readers;
 use super::reads::{self, Reader, Unconfirmed};
 use super::succession::Succession;
 use crate::raft::types::{Group, Types};
-use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, ReadAcks, RecordHead, Tuning};
+use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, RecordHead, Tuning};
 use crate::ticks::Ticks;
 
 /// How long a stale read waits for apply to reach the leader's index. Beyond that, asking the leader is faster.
@@ -32,7 +32,6 @@ const CATCHING_UP: Duration = Duration::from_millis(500);
 pub(super) struct Consensus {
     pub(super) group: Group,
     pub(super) progress: Arc<Progress>,
-    pub(super) heard: Arc<ReadAcks>,
     pub(super) admission: Admission,
     pub(super) names: Names,
     pub(super) ticks: Ticks,
@@ -107,9 +106,9 @@ impl Replica {
         tokio::spawn(leadership::keep(watch, told));
         let succession =
             Succession { shard: id, group: group.clone(), detector: detector.clone(), turn: tuning.heartbeat };
-        tokio::spawn(succession.keep());
-        tokio::spawn(heartbeats::run(group.clone(), ticks));
-        tokio::spawn(reads::confirm(consensus, leadership.clone(), tuning.election_max, queue));
+        tokio::spawn(succession.keep(leadership.clone()));
+        tokio::spawn(heartbeats::run(group.clone(), leadership.clone(), ticks));
+        tokio::spawn(reads::confirm(consensus, queue));
         Replica {
             inner: Arc::new(Inner {
                 id,

@@ -11,7 +11,9 @@ use std::time::Duration;
 use hansard_domain::ShardId;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
+use tokio::sync::watch;
 
+use super::leadership::Leadership;
 use crate::raft::{
     Detector, candidate_order, lease,
     types::{Group, Types, Vote},
@@ -32,9 +34,8 @@ pub(super) struct Succession {
 
 impl Succession {
     /// Stands whenever the leader is lost, until the group stops.
-    pub(super) async fn keep(self) {
+    pub(super) async fn keep(self, mut leadership: watch::Receiver<Leadership>) {
         let mut nodes = self.detector.changed();
-        let mut server = self.group.server_metrics();
         loop {
             if let Some(lost) = self.lost()
                 && self.stand(lost).await.is_err()
@@ -42,7 +43,7 @@ impl Succession {
                 return;
             }
             tokio::select! {
-                changed = server.changed() => if changed.is_err() { return },
+                changed = leadership.changed() => if changed.is_err() { return },
                 changed = nodes.changed() => if changed.is_err() { return },
             }
         }

@@ -91,7 +91,7 @@ const EVERY_TEST: &[&str] = &["patience"];
 /// Third parties that only some crates may depend on (by the start of the name), and why.
 const RESERVED: [(&str, &[&str], &str); 3] = [
     ("rocksdb", &["storage"], "only storage may use rocksdb, so that the engine can be replaced"),
-    ("openraft", &["node"], "node is the sole user of openraft, whose alphas break APIs"),
+    ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     ("anyhow", &["cli", "loadtest", "xtask"], "libraries have typed errors (thiserror)"),
 ];
 

@@ -1,11 +1,16 @@
 //! The log is short whatever its entries weigh.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::{TryStreamExt, stream};
+use openraft::storage::{RaftLogReader, RaftLogStorageExt, RaftStateMachine};
+use tokio::sync::watch;
+
 use super::cluster::{Cluster, PATIENCE, SHARD, say, seq, tuning};
-use crate::raft::Tuning;
 use crate::raft::service::Stores;
-use crate::raft::test_store::Kind;
+use crate::raft::test_store::{Kind, TestStore};
+use crate::raft::{LogStore, NoSink, Progress, StateMachine, Tuning};
 
 /// One segment of a test's store, beside the one that is written to.
 const LOG_BYTES: u64 = 8 << 20;
@@ -46,6 +51,30 @@ async fn the_log_is_cut_to_its_bytes_and_who_was_away_gets_a_snapshot() {
     let status = cluster.settled().await;
     assert_eq!(status.record.size, 1 + LONG);
     bounding.into_iter().for_each(|task| task.abort());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_long_log_is_replayed_without_loading_it_into_memory() {
+    let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
+    for id in 0..400 {
+        seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
+    }
+    let expected = cluster.settled().await.record;
+    let mut original = LogStore::new(cluster.nodes[0].host().store(SHARD).unwrap().log(), 1 << 20);
+    let disk = TestStore::new(Kind::Simulated);
+    let store = disk.open();
+    let shard = store.shard(SHARD).unwrap();
+    let mut log = LogStore::new(shard.log(), 1 << 20);
+    log.blocking_append(original.try_get_log_entries(..).await.unwrap()).await.unwrap();
+
+    let entries: Vec<_> = log.entries_stream(..).await.try_collect().await.unwrap();
+    let loaded: usize = entries.iter().map(|entry| entry.to_stored().payload.len()).sum();
+    assert!(loaded < 4_200_000, "{loaded} of 6,400,000 bytes are in memory");
+
+    let (view, progress) = (watch::Sender::default(), Arc::new(Progress::default()));
+    let mut machine = StateMachine::load(shard, view, Arc::new(NoSink), progress.clone(), &tuning()).unwrap();
+    machine.apply(stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await.unwrap();
+    assert_eq!(progress.record(), expected);
 }
 
 /// A forced failover reopens a group in a running process. openraft may then purge the log up to the applied index.
