@@ -40,6 +40,9 @@ use std::{fs::File, process::ExitCode, thread};
 
 use anyhow::{Context, Result, bail};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Deep enough for the futures of nine hosts.
 const STACK: usize = 64 << 20;
 
@@ -51,6 +54,7 @@ struct Args {
     jobs: Option<usize>,
     quiet: bool,
     lying: bool,
+    packets: bool,
     #[cfg(feature = "seeded-bugs")]
     bug: Option<String>,
     #[cfg(feature = "seeded-bugs")]
@@ -58,8 +62,8 @@ struct Args {
     trace: Option<String>,
 }
 
-const USAGE: &str =
-    "usage: hansard-sim --seeds N [--first SEED] [--jobs N] | --seed SEED [--quiet] [--lying-disks] [--trace FILE]";
+const USAGE: &str = "usage: hansard-sim --seeds N [--first SEED] [--jobs N] | --seed SEED [--quiet] [--lying-disks] \
+     [--packets] [--trace FILE]";
 
 fn parse() -> Result<Args> {
     let mut args = Args::default();
@@ -73,6 +77,7 @@ fn parse() -> Result<Args> {
             "--jobs" => args.jobs = Some(value()?.parse()?),
             "--trace" => args.trace = Some(value()?),
             "--quiet" => args.quiet = true,
+            "--packets" => args.packets = true,
             "--lying-disks" => args.lying = true,
             #[cfg(feature = "seeded-bugs")]
             "--bug" => args.bug = Some(value()?),
@@ -113,7 +118,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     os::seize(seed);
     findings::watch_panics();
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
-        trace::begin(!args.quiet, file);
+        trace::begin(!args.quiet, args.packets || file.is_some(), file);
         if seed < offices::FIRST_SEED { run::run(seed, args.lying) } else { offices::run(seed) }
     })?;
     let Ok(report) = simulation.join() else {

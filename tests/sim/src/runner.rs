@@ -56,9 +56,9 @@ pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
 }
 
 fn one(seed: u64, twice: bool, sum: &Mutex<Sum>) -> Result<()> {
-    let output = child(seed)?;
+    let output = child(seed, twice)?;
     let verdict = last_line(&output);
-    let again = if twice { Some(last_line(&child(seed)?)) } else { None };
+    let again = if twice { Some(last_line(&child(seed, twice)?)) } else { None };
     let mut sum = sum.lock().unwrap_or_else(PoisonError::into_inner);
     println!("{verdict}");
     let violations = violations(&output);
@@ -83,9 +83,14 @@ fn one(seed: u64, twice: bool, sum: &Mutex<Sum>) -> Result<()> {
     Ok(())
 }
 
-fn child(seed: u64) -> Result<Output> {
+/// Runs one seed. With `packets`, its hash covers the network traffic, so that two runs can be compared byte for byte.
+fn child(seed: u64, packets: bool) -> Result<Output> {
     let own = std::env::current_exe().context("finding this program")?;
-    Command::new(own).args(["--seed", &seed.to_string(), "--quiet"]).output().context("starting a simulation")
+    Command::new(own)
+        .args(["--seed", &seed.to_string(), "--quiet"])
+        .args(packets.then_some("--packets"))
+        .output()
+        .context("starting a simulation")
 }
 
 fn last_line(output: &Output) -> String {

@@ -1,5 +1,4 @@
-//! What happened, line by line, and a hash over all of it: every message of the network with its bytes, every log line of
-//! the product, every fault, every call of a client.
+//! The trace of a run, and its hash: the product's log lines, faults, client calls and, on request, network packets.
 
 use std::{
     cell::RefCell,
@@ -36,14 +35,15 @@ thread_local! {
     });
 }
 
-/// Begins the trace of this thread. `echo` prints it, without the messages; `file` gets all of it.
-pub(crate) fn begin(echo: bool, file: Option<File>) {
+/// Starts the trace of this thread. `echo` prints it without packets, and `file` receives all of it. `packets` includes
+/// the bytes of every packet, which is slow.
+pub(crate) fn begin(echo: bool, packets: bool, file: Option<File>) {
     TRACE.with_borrow_mut(|trace| {
         trace.echo = echo;
         trace.file = file.map(BufWriter::new);
     });
     // Fails only when it was done before.
-    let _ = tracing::subscriber::set_global_default(Tracer);
+    let _ = tracing::subscriber::set_global_default(Tracer { packets });
 }
 
 /// Moves the time that lines carry.
@@ -86,12 +86,14 @@ fn write(line: &str, readable: bool) {
 }
 
 /// Writes the product's log lines and the network's messages into the trace.
-struct Tracer;
+struct Tracer {
+    packets: bool,
+}
 
 impl Subscriber for Tracer {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
         match metadata.target().starts_with("turmoil") {
-            true => metadata.is_event() || metadata.name() == "node",
+            true => (self.packets && metadata.is_event()) || metadata.name() == "node",
             false => {
                 metadata.is_event() && metadata.target().starts_with("hansard") && *metadata.level() <= Level::DEBUG
             }
