@@ -1,11 +1,12 @@
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use super::cluster::{ANN, ROOM};
 use super::cluster::{Cluster, SHARD, create, say, seq, tuning};
-use crate::raft::Tuning;
 use crate::raft::test_store::Kind;
+use crate::raft::types::{Membership, Payload};
+use crate::raft::{Member, Tuning};
 use crate::shard::MembershipError;
 
 /// Snapshots after a few entries, and no log kept below them.
@@ -108,18 +109,8 @@ async fn a_new_replica_that_is_lost_is_waited_for_until_somebody_objects() {
     assert_eq!(seq(cluster.submit(&say(5, "without it")).await), 2);
 }
 
-/// Two voters that are to be three, and a change that stopped when the three were joined to the two.
+/// Returns a cluster whose change from two voters to three has stopped in joint consensus.
 async fn half_way() -> Cluster {
-    for _ in 0..10 {
-        if let Some(cluster) = try_to_stop_half_way().await {
-            return cluster;
-        }
-    }
-    panic!("no change could be stopped");
-}
-
-/// Metrics may show the first step only after the second is under way, and then it is too late to stop.
-async fn try_to_stop_half_way() -> Option<Cluster> {
     let cluster = Cluster::idle(3, Kind::Simulated, tuning()).await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
@@ -127,19 +118,15 @@ async fn try_to_stop_half_way() -> Option<Cluster> {
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1])).await.expect("founded");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let shard = cluster.nodes[cluster.leader().await].shard();
-    let metrics = shard.inner.group.wait(None);
-    let joint = metrics.metrics(|now| now.membership_config.membership().get_joint_config().len() > 1, "joint");
-    tokio::select! {
-        biased;
-        joint = joint => { joint.expect("the first step"); }
-        whole = shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None) => {
-            whole.expect("both steps");
-            return None;
-        }
-    }
-    shard.membership_committed().await.expect("the first step is committed");
+    let nodes = cluster.infos(&[0, 1, 2]);
+    let voters = |count: usize| nodes[..count].iter().map(|node| node.id).collect();
+    let members: BTreeMap<u64, Member> = nodes.iter().map(|node| (node.id, node.clone().into())).collect();
+    let joint = Membership::new(vec![voters(2), voters(3)], members).expect("all voters are members");
+    let append = shard.inner.group.append_membership(joint, Payload::Blank, []);
+    shard.published("the first step", append).await.expect("the first step is committed");
     assert_eq!(shard.status().voters.len(), 3, "between them");
-    shard.is_joint().then_some(cluster)
+    assert!(shard.is_joint());
+    cluster
 }
 
 /// Any one of three may be missed.
