@@ -36,8 +36,8 @@ impl Replica {
 
     /// Makes these nodes the only members, with and without a vote. Repeating the call resumes where it stopped.
     ///
-    /// New voters, which must already host the shard, first catch up as learners. Then the voters change by joint
-    /// consensus, and the remaining members are removed. Observers are not waited for: see [`Self::catch_up`].
+    /// New voters, which must already host the shard, first catch up as learners. Then the voters change, in one or
+    /// two steps, and the remaining members are removed. Observers are not waited for: see [`Self::catch_up`].
     /// `objection` is polled during the catch-up and aborts the change: the placement may have changed meanwhile, or
     /// the new node may be lost.
     ///
