@@ -1,4 +1,4 @@
-//! "Read and confirmed": a message asks its readers for a yes, and those who have not given it are reminded.
+//! Read confirmations: an author asks readers to confirm a message, and those who have not confirmed are reminded.
 
 use super::save::SavedList;
 use super::{Allowed, Done, Draft, add_entry, set_timer, time_index};
@@ -50,7 +50,7 @@ pub(super) fn remind_now(
     Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
-/// Counts one more request or reminder of the actor's day, unless that would be too many.
+/// Counts a confirmation request or reminder against the actor's daily quota. Returns `false` if it is used up.
 fn take_quota(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<bool, ReadFailed> {
     let (author, day) = (allowed.command.actor, allowed.command.stamp_us / DAY_US);
     let quota = AckQuota::stored(Table::AckQuota, stage.get(Table::AckQuota, author.as_bytes())?);
@@ -87,7 +87,7 @@ pub(super) fn confirm(
     Ok(done)
 }
 
-/// Puts the message among people's saved ones with a reminder that is due, of which pages and e-mails then tell.
+/// Adds the message to each listed user's saved messages with a due reminder, which the web client and e-mails show.
 pub(super) fn remind(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
     let done = Done::Already(allowed.committed(seq, false));
     let Some(AckRequest { remind_us, .. }) = due_request(stage, allowed, room, seq)? else { return Ok(done) };
@@ -99,7 +99,8 @@ pub(super) fn remind(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt,
         }
         let saved = SavedList::load(stage, person, room)?;
         match saved.get(seq) {
-            // What the person has saved themselves stays when they confirm it, and keeps a reminder that is yet to come.
+            // The user saved the message themselves. That bookmark outlasts the confirmation and keeps a later
+            // reminder.
             Some(own) if before.is_none_or(|before| before.time_us != own.remind_us) => {
                 if own.remind_us < remind_us {
                     saved.set(stage, seq, Some(Bookmark { remind_us, send_us: remind_us, ..own }));
@@ -136,7 +137,8 @@ pub(super) fn request(stage: &Stage<'_>, room: RoomAt, seq: u64) -> Result<Optio
     Ok(AckRequest::stored(Table::AckRequest, stage.get(Table::AckRequest, &keys::event(room.id(), seq))?))
 }
 
-/// The request, unless another leader has reminded people meanwhile, or its author has given them more time.
+/// Returns the confirmation request if its reminder is still due. Another leader may have sent the reminder meanwhile,
+/// or the author may have extended the deadline.
 fn due_request(
     stage: &Stage<'_>,
     allowed: &Allowed<'_>,
@@ -150,7 +152,7 @@ fn answer(stage: &Stage<'_>, key: &[u8]) -> Result<Option<Acknowledgement>, Read
     Ok(Acknowledgement::stored(Table::Acknowledgement, stage.get(Table::Acknowledgement, key)?))
 }
 
-/// Writes a request with the time of its next reminder, and keeps its timer in step.
+/// Stores a confirmation request with the time of its next reminder, and moves its timer to that time.
 fn store(stage: &mut Stage<'_>, room: RoomAt, seq: u64, asked: AckRequest, remind_us: i64) {
     if asked.remind_us != remind_us {
         let timer = |due_us| Timer { due_us, task: Task::Remind, room: room.id(), seq };
@@ -186,7 +188,7 @@ mod tests {
         world
     }
 
-    /// Does what a leader does after some hours, and says whom it has reminded.
+    /// Advances the clock by `hours`, sends due reminders as a leader would, and returns the reminded users.
     fn remind_after(world: &mut World, hours: u64) -> Vec<PersonId> {
         let stamp_us = world.pass_hours(hours);
         if due_timers(&world.rows, stamp_us, 9).unwrap().is_empty() {
@@ -201,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_not_confirmed_is_reminded_a_day_before_and_on_the_day() {
+    fn unconfirmed_users_are_reminded_a_day_before_and_at_deadline() {
         let mut world = world();
         world.act_third(CID, Action::Save { room: ROOM, target: 4, remind_us: 0 }).unwrap();
         let kept = |world: &World| [BOB, CID].map(|person| saved(&world.rows, person, None, 9).unwrap().items.len());
@@ -216,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn the_author_reminds_once_an_hour_and_the_planned_reminders_stay() {
+    fn manual_reminders_are_limited_to_one_per_hour() {
         let (mut world, remind) = (world(), Action::RemindNow { room: ROOM, target: 4 });
         assert_eq!(
             [BOB, ANN, ANN].map(|person| world.act_third(person, remind)),
@@ -228,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_yes_is_given_once_to_a_text_that_stays_and_asking_is_bounded() {
+    fn confirmation_request_freezes_text_and_accepts_one_confirmation_per_user() {
         let mut world = world();
         let edit = Action::EditMessage { room: ROOM, target: 4 };
         assert_eq!(world.run(ANN, edit, &Content::text("another")), Err(Refusal::TextFixed));
@@ -245,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn an_auditor_sees_the_answers_of_the_time_in_scope_also_of_who_has_left() {
+    fn auditor_sees_confirmations_in_scope_including_former_members() {
         let mut world = world();
         world.act_third(BOB, CONFIRM).unwrap();
         world.act_third(BOB, Action::Leave { room: ROOM }).unwrap();

@@ -1,5 +1,5 @@
-//! Moves the shard to a newer version of the rule book. Any command that was judged by a newer version does that too;
-//! this one serves idle shards, and makes an entry that records the time of the change.
+//! Moves the shard to a newer policy version. Any command that was evaluated against a newer version does that too.
+//! This command exists for idle shards, and adds an entry that records the time of the change.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::kind::Kind;
@@ -30,7 +30,8 @@ mod tests {
     use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
-    /// A command that was permitted by a version of the book; `rule` says what it found, if it speaks of it.
+    /// Applies a command that was evaluated against the given policy version. `rule` is the rule that matched, if
+    /// relevant.
     fn judged(
         world: &mut World,
         drawn: u64,
@@ -52,12 +53,12 @@ mod tests {
 
     // Promise walls-hold.
     #[test]
-    fn what_was_judged_by_an_earlier_book_is_to_be_judged_again() {
+    fn command_evaluated_against_older_policy_is_refused() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(judged(&mut world, 90, 3, None, ANN, SEND), Ok(3));
         assert_eq!(judged(&mut world, 91, 2, None, BOB, SEND), Err(Refusal::PolicyChanged));
         world.reload();
-        assert_eq!(judged(&mut world, 91, 3, None, BOB, SEND), Ok(4), "the same request, and no other answer");
+        assert_eq!(judged(&mut world, 91, 3, None, BOB, SEND), Ok(4), "a retry with the same request id succeeds");
         assert_eq!(judged(&mut world, 92, 5, None, PersonId::SYSTEM, Action::TakeBook { version: 5 }), Ok(0));
         assert_eq!(judged(&mut world, 93, 3, None, ANN, SEND), Err(Refusal::PolicyChanged));
         assert_eq!(version_of_shard(&world.rows), Ok(5));
@@ -67,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_refused_and_is_possible_meanwhile_is_judged_before_it_is_done() {
+    fn denied_command_that_became_possible_must_be_reevaluated() {
         let mut world = World::with_bob(Role::Member);
         let invite = Action::Invite { room: ROOM, person: CID, role: Role::Member };
         let refused = Command { level: 2, book: 1, rule: 0, ..command(90, ANN, invite, &Content::default()) };
@@ -76,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn the_book_parts_people_and_nobody_else_acts_for_it() {
+    fn system_removes_members_only_under_a_separation_rule() {
         let mut world = World::with_bob(Role::Member);
         let remove = Action::Remove { room: ROOM, person: BOB };
         assert_eq!(judged(&mut world, 90, 1, None, PersonId::SYSTEM, remove), Err(Refusal::NotAllowed));
@@ -93,9 +94,9 @@ mod tests {
         assert_eq!(world.page(BOB, 3).map(|page| page.gaps[0].reason), Ok(GapReason::BeforeMembership));
     }
 
-    // Promise walls-hold: A talk that the rules end can be read, and goes on when they allow it again.
+    // Promise walls-hold: A DM that the policy closes stays readable, and resumes when the policy allows it again.
     #[test]
-    fn a_direct_talk_that_the_book_ends_is_read_and_goes_on_when_they_may_meet_again() {
+    fn dm_closed_by_policy_stays_readable_and_can_reopen() {
         let mut world = World::empty();
         let open = |peer| Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(peer) };
         assert_eq!(judged(&mut world, 90, 1, None, ANN, open(BOB)), Ok(1));

@@ -1,4 +1,5 @@
-//! Branches: an office talks on in a room of its own while it can't reach the origin, and the two are linked later.
+//! Branches: an isolated office continues an unreachable room's conversation in a local room, which is later linked to
+//! that origin room.
 
 use super::{Allowed, Done, Draft, add_entry, join};
 use crate::base::ids::RoomId;
@@ -13,7 +14,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
-/// A branch is private whatever its origin is: nobody finds or enters it but by way of the origin.
+/// Creates a branch. It is always private, so that users can find and join it only through its origin.
 pub(super) fn create(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -25,7 +26,8 @@ pub(super) fn create(
         && let Ok(newest) = RoomId::from_slice(&newest)
         && stage.get(Table::Branch, &keys::branch(false, newest))?.is_some()
     {
-        // A colleague was first, by a replica of the origin that stood elsewhere. The same request joins that branch.
+        // Another user already created a branch, from a replica of the origin at a different position. A retry of this
+        // request joins that branch.
         return Ok(Done::Refused(Refusal::PolicyChanged));
     }
     let room = Room {

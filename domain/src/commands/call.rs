@@ -1,4 +1,4 @@
-//! Records who goes to a call. The call itself is a message whose content says that it is one.
+//! Records that a user joins a call. The call itself is a message whose content has the `call` field set.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;

@@ -1,4 +1,5 @@
-//! Claims a request id in a person's own scope, so that it means one thing in whichever shard the work is then done.
+//! Claims a request id in the user's own request scope, so that the id identifies one request, whichever shard then
+//! executes it.
 
 use super::{Allowed, Done, add_withheld};
 use crate::base::kind::Kind;
@@ -15,7 +16,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -
     claim(stage, allowed, method, None)
 }
 
-/// The answer's seq is the slot and one, for good: every try of the request derives the same room from it.
+/// Claims the request id of a room creation. The outcome's seq is `slot + 1` and never changes, so every retry derives
+/// the same room id.
 pub(super) fn with_slot(stage: &mut Stage<'_>, allowed: &Allowed<'_>, slot: u16) -> Result<Done, ReadFailed> {
     if usize::from(slot) >= SLOTS {
         return Ok(Done::Refused(Refusal::InvalidAction));
@@ -31,13 +33,13 @@ pub(super) fn reuse_room(allowed: &Allowed<'_>) -> Done {
 
 fn claim(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16, slot: Option<u16>) -> Result<Done, ReadFailed> {
     let Command { actor, stamp_us, .. } = *allowed.command;
-    // Each creation of a room begins here, in the one shard that all ids of the person are taken in.
+    // Every room creation starts here, in the user's home shard, so the quota is counted here.
     if method == Kind::RoomCreated.number()
         && let Err(refusal) = quota::count(stage, actor, Quota::Room, stamp_us)?
     {
         return Ok(Done::Refused(refusal));
     }
-    // What it says is said again where its work is done.
+    // The content is withheld, because the shard that executes the request records it again.
     let kind = if slot.is_some() { Kind::SlotClaimed } else { Kind::Claimed };
     let (time_us, commitment) = add_withheld(stage, allowed.command, kind, |header| {
         header.rule = allowed.rule;
@@ -56,7 +58,7 @@ mod tests {
     use crate::testkit::{ANN, BOB, World, command, named};
 
     #[test]
-    fn a_claim_is_for_one_thing_and_one_person() {
+    fn claimed_request_id_cannot_be_reused_by_the_same_user() {
         for level in [1, 2] {
             let mut world = World::empty();
             let claim =
@@ -82,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_claim_of_a_room_says_its_slot_for_good() {
+    fn first_claim_fixes_the_slot_of_a_room() {
         let mut world = World::empty();
         let (plain, slot) = (Action::Claim { method: 1 }, |slot| Action::ClaimSlot { slot });
         let mut claim = |request, level, action, name| {
@@ -94,10 +96,10 @@ mod tests {
             }
         };
         assert_eq!(claim(1, 2, plain, "a"), Ok(0));
-        assert_eq!(claim(1, 3, slot(7), "a"), Ok(0), "over the rise of the level");
+        assert_eq!(claim(1, 3, slot(7), "a"), Ok(0), "retried after a feature level upgrade");
         assert_eq!(claim(2, 3, slot(7), "a"), Ok(8));
         assert_eq!(claim(2, 3, slot(9), "a"), Ok(8), "at another office");
-        assert_eq!(claim(2, 3, plain, "a"), Ok(8), "at a router that knows of no home");
+        assert_eq!(claim(2, 3, plain, "a"), Ok(8), "at a router without a home office");
         assert_eq!(claim(2, 3, slot(7), "b"), Err(Refusal::RequestReused));
         assert_eq!(claim(3, 3, slot(4_096), "a"), Err(Refusal::InvalidAction));
     }

@@ -1,4 +1,4 @@
-//! An operator closes a room for good: its members can still read it, but nothing can be added.
+//! An operator closes a room permanently: its members can still read it, but nothing can be added.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;
@@ -8,7 +8,7 @@ use crate::store::rows::Table;
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Done {
     let done = add_entry(stage, allowed, Kind::Closed, room, Draft::default());
     stage.room_mut(room).closed = true;
-    // Nobody can enter it any more.
+    // A closed room cannot be joined, so it leaves the list of public rooms.
     stage.put(Table::PublicRoom, room.id().as_bytes(), None);
     done
 }
@@ -25,15 +25,15 @@ mod tests {
 
     const CLOSE: Action = Action::Close { room: ROOM };
 
-    // Promise roles-are-enforced: A room that an operator closed can still be read by its members, and takes nothing
-    // more.
+    // Promise roles-are-enforced: A room that an operator closed stays readable for its members, and accepts no new
+    // entries.
     #[test]
-    fn a_closed_room_is_read_and_takes_nothing_more() {
+    fn closed_room_is_read_only() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
         let why = Content { reason: Some("spam".into()), ..Content::default() };
         let refused = Command { level: 2, rule: 0, ..command(900, ANN, CLOSE, &why) };
-        assert_eq!(world.apply(vec![refused]), [Outcome::Refused(Refusal::NotOperator)], "no permit of an operator's");
+        assert_eq!(world.apply(vec![refused]), [Outcome::Refused(Refusal::NotOperator)], "without an operator's permit");
         assert_eq!(world.run_at(2, CID, CLOSE, &why), Ok(3), "operators need not be members");
         world.reload();
         for action in [

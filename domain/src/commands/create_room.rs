@@ -1,4 +1,4 @@
-//! Creates a room with its creator as first owner, or one without an owner: a direct room, or a group talk.
+//! Creates a room. Its creator is the first owner, except in a DM or group DM, which has no owner.
 
 use super::{Allowed, Done, Draft, add_entry, hide, join, list};
 use crate::base::kind::Kind;
@@ -10,8 +10,7 @@ use crate::stage::{MemberAt, RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
-/// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants
-/// to see it.
+/// Creates the room. `people` holds the creator and, for a DM, the peer. Opening an existing DM unhides it.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -33,7 +32,7 @@ pub(super) fn apply(
     }
     let actor = allowed.command.actor;
     let peer = people.1.map(MemberAt::person);
-    // It is in somebody else's list from now on.
+    // A new DM appears in the peer's room list, so it counts as an invitation.
     if peer.is_some()
         && let Err(refusal) = quota::count(stage, actor, Quota::Invitation, allowed.command.stamp_us)?
     {
@@ -69,7 +68,7 @@ pub(super) fn apply(
     Ok(add_entry(stage, allowed, Kind::RoomCreated, at, draft))
 }
 
-/// Two people whom the rule book had parted may talk again.
+/// Reopens a DM between two users whom the policy had separated.
 fn reopen(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, people: (MemberAt, Option<MemberAt>)) -> Done {
     let draft = Draft { person: people.1.map(MemberAt::person), role: Some(Role::Member), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Joined, at, draft);
@@ -112,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn only_public_rooms_are_listed_to_strangers() {
+    fn only_public_rooms_are_listed_to_non_members() {
         for (visibility, seen) in [(Visibility::Public, 1), (Visibility::Private, 0)] {
             let world = World::with_room(visibility);
             let Ok(public) = list_rooms(&world.rows, BOB, RoomFilter::Public, None, 10);
@@ -127,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_direct_room_is_one_for_both_and_none_for_others() {
+    fn dm_is_shared_by_its_two_users_and_hidden_from_others() {
         let mut world = World::empty();
         assert_eq!(world.act(ANN, direct(BOB)), Ok(1));
         assert_eq!(world.act(BOB, direct(ANN)), Ok(1));
@@ -137,7 +136,7 @@ mod tests {
         assert_eq!(world.say(CID, "hi"), Err(Refusal::RoomUnknown));
         assert_eq!(world.page(CID, 0), Err(Refusal::RoomUnknown));
         let Ok(view) = room_view(&world.rows, ANN, ROOM);
-        assert_eq!(view.expect("one of the two").peer, Some(BOB));
+        assert_eq!(view.expect("Ann is in the DM").peer, Some(BOB));
         for action in [
             Action::Leave { room: ROOM },
             Action::Invite { room: ROOM, person: CID, role: Role::Member },
@@ -150,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_must_fit_together() {
+    fn invalid_peer_is_refused() {
         let mut world = World::empty();
         assert_eq!(world.act(ANN, direct(ANN)), Err(Refusal::InvalidAction));
         assert_eq!(world.act(ANN, direct(PersonId::SYSTEM)), Err(Refusal::InvalidAction));

@@ -1,5 +1,5 @@
-//! A worker saves its position in a record. Creating and removing a cursor make entries; advancing it does not, since
-//! each such entry would be more work for the worker.
+//! Saves a worker's position in a shard's audit log. Creating or removing a cursor adds an entry. Advancing it does
+//! not, since each such entry would be more work for the worker.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::ids::ShardId;
@@ -25,7 +25,7 @@ pub(super) fn advance(
     };
     let key = key(command.actor, of);
     let before = stage.get(Table::Cursor, &key)?.map(|row| expect_intact(Cursor::decode(&key, &row), Table::Cursor));
-    // One that says more than there is would skip what comes.
+    // A cursor beyond the end of the audit log would skip future entries.
     let index = if of == stage.shard { index.min(stage.warm.head.size) } else { index };
     let time_us = command.stamp_us.max(stage.warm.head.last_us);
     let Some(before) = before else {
@@ -66,7 +66,7 @@ mod tests {
     use crate::read;
     use crate::testkit::{ANN, SHARD, World, command, named};
 
-    /// What a worker is told, and how many entries that made.
+    /// Applies a worker's action. Returns the outcome's seq and the number of entries added.
     fn does(world: &mut World, drawn: u64, action: Action) -> (u64, u64) {
         let size = world.shard.record_size();
         let command = command(drawn, PersonId::of_worker("export"), action, &named("export"));
@@ -75,17 +75,16 @@ mod tests {
         (seq, world.shard.record_size() - size)
     }
 
-    // Promise exports-are-whole: The cluster keeps how far each worker is, and a worker's progress makes no entries to
-    // read.
+    // Promise exports-are-whole: The cluster stores each worker's position, and advancing it adds no entries.
     #[test]
-    fn a_cursor_moves_forward_and_only_its_begin_and_its_end_are_entries() {
+    fn cursor_only_advances_and_logs_only_creation_and_removal() {
         let mut world = World::with_room(crate::model::room::Visibility::Private);
         for _ in 0..5 {
             assert!(world.say(ANN, "x").is_ok());
         }
         let to = |index| Action::MoveCursor { of: SHARD, index };
         assert_eq!(does(&mut world, 200, to(2)), (2, 1));
-        assert_eq!(does(&mut world, 200, to(2)), (2, 0), "said again");
+        assert_eq!(does(&mut world, 200, to(2)), (2, 0), "a retry");
         assert_eq!(does(&mut world, 201, to(4)), (4, 0));
         assert_eq!(does(&mut world, 202, to(3)), (4, 0), "never back");
         assert_eq!(does(&mut world, 203, to(99)).0, world.shard.record_size(), "not beyond the end");

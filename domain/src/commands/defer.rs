@@ -1,5 +1,5 @@
-//! Keeps a command for `meta` while the office is cut off, and lets go of it once `meta` has answered: see
-//! [`crate::meta::deferred`]. Also notes who was revoked during a cut and spoke in it.
+//! Queues a command for `meta` while the office is isolated, and removes it once `meta` has responded: see
+//! [`crate::meta::deferred`]. Also records that a user sent messages during a partition although they had been revoked.
 
 use super::{Allowed, Done, add_whole, add_withheld};
 use crate::base::ids::PersonId;
@@ -26,7 +26,7 @@ pub(super) fn keep(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done,
     if count >= MAX_DEFERRED {
         return Ok(Done::Refused(Refusal::TooMany));
     }
-    // What it says is said again by meta's entry.
+    // The content is withheld, because the entry in `meta` records it again.
     let (time_us, commitment) = add_withheld(stage, command, Kind::Deferred, |header| {
         (header.rule, header.person, header.target) = (allowed.rule, holder, Some(u64::from(kind)));
     });

@@ -31,7 +31,7 @@ pub(super) fn apply(
     Ok(done)
 }
 
-/// Marks a message as changed by the room's newest entry; gives it back as it is now.
+/// Marks a message as changed by the room's newest entry, and returns the updated row.
 pub(super) fn change(
     stage: &mut Stage<'_>,
     room: RoomAt,
@@ -55,7 +55,7 @@ mod tests {
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     #[test]
-    fn the_old_text_stays_and_points_to_the_new_one() {
+    fn edit_keeps_old_text_and_links_to_new_entry() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "tpyo"), Ok(3));
         let edit = Action::EditMessage { room: ROOM, target: 3 };
@@ -66,9 +66,9 @@ mod tests {
         world.reload();
     }
 
-    // Promise members-only: Whoever may not see a message does not get it by an edit.
+    // Promise members-only: An edit does not reveal a message to a user who may not see it.
     #[test]
-    fn who_came_after_a_message_does_not_get_its_text_by_an_edit() {
+    fn edit_is_withheld_from_members_who_joined_after_the_message() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "before Cid"), Ok(3));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(4));
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn only_authors_edit_and_only_messages() {
+    fn only_authors_can_edit_and_only_their_messages() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "mine"), Ok(3));
         let mut edit =
@@ -92,6 +92,6 @@ mod tests {
             assert_eq!(edit(BOB, target), Err(Refusal::TargetUnknown), "{target}");
         }
         assert_eq!(edit(BOB, 3), Ok(4));
-        assert_eq!(edit(BOB, 4), Err(Refusal::TargetUnknown), "an edit is no message");
+        assert_eq!(edit(BOB, 4), Err(Refusal::TargetUnknown), "an edit cannot be edited");
     }
 }

@@ -1,5 +1,5 @@
-//! Erases contents for good, on a legal ground or because their retention has ended. Position, header and commitment of
-//! each entry remain, so that the record's tree does not change.
+//! Erases contents permanently, on a legal ground or because their retention has ended. Each entry keeps its position,
+//! header and commitment, so the audit log's Merkle tree does not change.
 //!
 //! The proposer, which can read all contents, decides what legal holds protect. Apply checks only which holds and which
 //! edits that decision was based on: a hold is in force in a shard as soon as the shard has learned of it.
@@ -17,7 +17,8 @@ use crate::read::{first_level, labels};
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
-/// `judged`: by which holds, and up to which change of the messages.
+/// Erases entries of a room. `checked_at` is what the proposer's decision was based on: the revision of the legal
+/// holds, and the seq of the last change to the messages.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -62,7 +63,8 @@ pub(super) fn apply(
     Ok(done)
 }
 
-/// The same of texts that were held and never said. No room has them, so that none is told.
+/// Erases the texts of messages that were held for review and never sent. They are in no room, so no room gets an
+/// event.
 pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 != holds {
@@ -100,7 +102,8 @@ pub(super) fn entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, index: u64, ho
     ))
 }
 
-/// From now on nothing is erased here that was judged by earlier holds. They never go back.
+/// Records a new revision of the legal holds, and ignores older ones. The shard then refuses erasures that were checked
+/// against an earlier revision.
 pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 >= revision {
@@ -146,7 +149,7 @@ mod tests {
 
     // Promise erased-is-gone.
     #[test]
-    fn an_erased_text_is_nowhere_and_the_tree_stays_as_it_was() {
+    fn erasure_removes_text_and_keeps_commitments() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(BOB, "my illness"), world.say(ANN, "get well")), (Ok(3), Ok(4)));
         assert_eq!(world.run(BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("my flu")), Ok(5));
@@ -171,13 +174,13 @@ mod tests {
         let Ok(counts) = unread(&world.rows, ANN, &[ROOM]);
         assert_eq!(counts[0].messages, 0);
         let Ok(erasures) = crate::read::keeping::erasures(&world.rows);
-        assert_eq!(erase(&mut world, 0, "3"), Ok(7), "again it changes nothing");
+        assert_eq!(erase(&mut world, 0, "3"), Ok(7), "a second erasure succeeds");
         assert_ne!(crate::read::keeping::erasures(&world.rows), Ok(erasures));
         assert_eq!(erase(&mut world, 0, "1"), Err(Refusal::TargetUnknown), "names cannot be erased before level 4");
     }
 
     #[test]
-    fn a_repeated_erasure_of_what_somebody_said_counts_what_it_erased_before() {
+    fn retried_erasure_by_author_reports_the_original_count() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(BOB, "one"), world.say(ANN, "two"), world.say(BOB, "three")), (Ok(3), Ok(4), Ok(5)));
         let erase = Action::Erase { room: ROOM, holds: 0, changed: u64::MAX };
@@ -195,12 +198,12 @@ mod tests {
 
     // Promise erased-is-gone.
     #[test]
-    fn an_edit_that_no_hold_can_keep_goes_with_its_message_however_late_it_came() {
+    fn last_moment_edit_is_erased_with_its_message() {
         let edit = command(90, BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("my flu"));
         let seen = gone("3", Some("GDPR 17"));
         let erase = Action::Erase { room: ROOM, holds: 0, changed: u64::MAX };
         let erase = Command { level: 2, ..command(91, CID, erase, &seen) };
-        // In one batch, and in two that are committed together.
+        // Apply the commands in one batch, and then in two batches that are committed together.
         for batches in [vec![vec![edit.clone(), erase.clone()]], vec![vec![edit], vec![erase]]] {
             let mut world = World::with_bob(Role::Member);
             assert_eq!(world.say(BOB, "my illness"), Ok(3));
@@ -222,7 +225,7 @@ mod tests {
 
     // Promise holds-keep.
     #[test]
-    fn nothing_is_erased_that_was_edited_since_it_was_judged() {
+    fn erasure_is_refused_if_message_was_edited_after_the_check() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(BOB, "lunch"), world.say(BOB, "hm")), (Ok(3), Ok(4)));
         let judge = |world: &World| {
@@ -246,7 +249,7 @@ mod tests {
 
     // Promise holds-keep.
     #[test]
-    fn nothing_is_erased_by_earlier_holds_than_the_shard_has_heard_of() {
+    fn erasure_checked_against_stale_holds_is_refused() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "evidence"), Ok(3));
         let follow = |world: &mut World, revision| {

@@ -1,5 +1,5 @@
-//! Erases contents: the text, and the salt with which it could be guessed. The commitment stays, so that the record's
-//! tree still verifies. A store that seals contents also destroys the content's key.
+//! Erases contents: the text, and the salt with which it could be guessed. The commitment stays, so that the audit
+//! log's Merkle tree still verifies. An encrypted store also destroys the content's key.
 //!
 //! This module only changes the rows. The calling command decides who may erase what, and why.
 
@@ -12,11 +12,11 @@ use crate::crypto::sealed::Body;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
-/// Erases the contents of a room's entries, and with messages those of all their edits; what was erased before stays as
-/// it is. A message is hidden for good, like a redacted one: pins, mentions and counts lose it, and its thread stays.
+/// Erases the contents of a room's entries and of all edits to them, skipping those already erased. An erased message
+/// is permanently hidden, like a redacted one: it leaves pins, mentions and counts, but its thread stays.
 ///
-/// `by`: the seq of an entry of the room that tells of it, which the messages then name as what changed them; 0 if none
-/// does. `why`: what has become of the contents.
+/// `by` is the seq of the room entry that records the erasure, or 0 if there is none. It becomes the messages'
+/// `changed_by`. `state` is the new state of the contents.
 pub(crate) fn entries(
     stage: &mut Stage<'_>,
     room: RoomAt,
@@ -24,7 +24,7 @@ pub(crate) fn entries(
     by: u64,
     why: ContentState,
 ) -> Result<(), ReadFailed> {
-    // Each message that may have edits, and the last entry that may be one.
+    // The messages that may have edits, and the highest seq at which such an edit can be.
     let (mut changed, mut last_change) = (BTreeSet::new(), 0);
     for &seq in seqs {
         let Some(mut row) = stage.event(room, seq)?.filter(|row| matches!(row.body, Body::Kept { .. })) else {
@@ -50,7 +50,7 @@ pub(crate) fn entries(
             pin::drop(stage, room, seq)?;
         }
     }
-    // Once for all of them: the last edit may stand far behind.
+    // Find the edits of all messages in one scan, since the last edit may be far behind its message.
     let mut next = changed.first().map_or(u64::MAX, |first| first + 1);
     while next <= last_change {
         let block = stage.events_from(room, next)?;
@@ -66,7 +66,7 @@ pub(crate) fn entries(
     Ok(())
 }
 
-/// Leaves the commitment of an entry's content.
+/// Replaces an entry's content with its commitment.
 fn blank(
     stage: &mut Stage<'_>,
     room: RoomAt,
@@ -92,7 +92,7 @@ mod tests {
 
     const EDIT: Action = Action::EditMessage { room: ROOM, target: 3 };
 
-    /// Erases a message; from how many rows.
+    /// Erases a message, and returns the number of rows erased.
     fn erase(world: &mut World, seq: u64) -> usize {
         let Ok(applied) = world.shard.erase_for_tests(&world.rows, ROOM, seq);
         world.rows.commit(&applied.changes);
@@ -105,7 +105,7 @@ mod tests {
 
     // Promise secrets-stay-secret.
     #[test]
-    fn a_message_goes_with_its_edits_and_the_tree_still_verifies() {
+    fn erasing_a_message_erases_its_edits_and_keeps_merkle_root() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "my secret"), Ok(3));
         assert_eq!(world.run(BOB, EDIT, &Content::text("a secret")), Ok(4));
@@ -114,7 +114,7 @@ mod tests {
         let (root, size) = (world.shard.record_root(), world.shard.record_size());
         assert_eq!(erase(&mut world, 3), 3);
         assert!(!holds(&world, "secret") && holds(&world, "hm"));
-        // Makes the leaves again, and compares them with the tree.
+        // Reloading recomputes the leaves and compares them with the Merkle tree.
         world.reload();
         assert_eq!((world.shard.record_root(), world.shard.record_size()), (root, size));
         for index in 0..size {
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn several_messages_go_with_their_edits_wherever_these_stand() {
+    fn erasing_several_messages_erases_their_interleaved_edits() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(
             (world.say(BOB, "one secret"), world.say(BOB, "two secrets"), world.say(BOB, "kept")),
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repeated_request_keeps_its_answer_after_the_erasure() {
+    fn retry_after_erasure_gets_the_original_outcome() {
         let mut world = World::with_bob(Role::Member);
         let send = command(77, BOB, Action::SendMessage { room: ROOM }, &Content::text("once"));
         let first = world.apply(vec![send.clone()]);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn erasing_twice_changes_nothing_and_a_reply_is_counted_out_once() {
+    fn erasing_a_reply_twice_is_idempotent() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "lunch?"), Ok(3));
         assert_eq!(world.run_at(2, BOB, Action::Reply { room: ROOM, target: 3 }, &Content::text("yes")), Ok(4));
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn an_erased_reaction_goes_from_the_messages_sums() {
+    fn erased_reaction_is_removed_from_reaction_totals() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "shipped"), Ok(3));
         let word = Content { reaction: Some("telling".into()), ..Content::default() };

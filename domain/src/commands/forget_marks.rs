@@ -1,8 +1,7 @@
-//! Deletes the deduplication rows of old read marks, some with each command.
+//! Deletes the deduplication rows of old read marks, a limited number per command.
 //!
-//! Before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS) the request of each read mark was remembered, and three readers of
-//! a message doubled its size on disk. Marks never move back, so a repeated request gets a correct answer without that
-//! row.
+//! Below [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), each read mark has such a row, so three readers double a message's
+//! size on disk. Marks never move back, so a retry gets a correct response without that row.
 
 use super::{Allowed, Done};
 use crate::base::ids::RequestId;
@@ -15,18 +14,19 @@ use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table, expect_intact};
 
-/// Blocks of requests that one command looks at. A thousand: some milliseconds in which the shard applies nothing else.
+/// The maximum number of request blocks that one command scans. Scanning them blocks the shard for a few milliseconds.
 const LOOKED_AT: usize = 1_000;
 
-/// Bytes of a person and a scope at the beginning of a block's key.
+/// The length of the user id and request scope with which a block's key starts.
 const OWNER: usize = 32;
 
-/// A block that was looked at.
+/// A scanned block of deduplication rows.
 struct ScannedBlock {
     key: Key,
-    /// It holds nothing but marks.
+    /// Whether the block contains only read marks.
     bare: bool,
-    /// Without marks, if there were any; but its last request stays, which names it.
+    /// The block without its read marks, or `None` if there are none to drop. The last request always stays, since the
+    /// block is keyed by it.
     lighter: Option<Vec<u8>>,
 }
 
@@ -35,7 +35,7 @@ impl ScannedBlock {
         let all = expect_intact(items(block), Table::Dedup);
         let is_mark = |(_, row): &(RequestId, &[u8])| {
             let row = expect_intact(DedupRow::decode(&bytes::Bytes::copy_from_slice(row)), Table::Dedup);
-            // What was refused once is refused for ever.
+            // A refusal is kept, so that a retry is refused again.
             row.action == MARK_READ && matches!(row.outcome, Outcome::Committed { .. })
         };
         let (last, before) = all.split_last().expect("a block has a request");
@@ -46,8 +46,8 @@ impl ScannedBlock {
         Self { key: Key::new(key), bare, lighter: lighter.map(|block| block.bytes().to_vec()) }
     }
 
-    /// Keeps what is to be kept of it. By the highest request of a person and scope new ones are told, so that one
-    /// stays.
+    /// Deletes or shrinks the block. The highest request of each user and scope stays, because new requests are
+    /// recognised by comparing with it.
     fn forget(self, stage: &mut Stage<'_>, highest: bool) {
         if self.bare && !highest {
             stage.forget_requests(self.key, None);
@@ -75,7 +75,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done
             seen.len() < LOOKED_AT
         },
     )?;
-    // Of the last one it is not known yet whether another of its owner follows: the next command begins with it.
+    // It is not yet known whether the last block is its owner's highest, so the next command starts with that block.
     let next = if seen.len() == LOOKED_AT { seen.pop().map(|last| last.key) } else { None };
     let mut all = seen.into_iter().peekable();
     while let Some(block) = all.next() {
@@ -110,8 +110,8 @@ mod tests {
         world.rows.iter().filter(|(table, ..)| *table == Table::Dedup).count()
     }
 
-    /// Marks of the second level, more than one command looks at, each with a request of its own, and messages between
-    /// them.
+    /// Returns a world in which Bob has made `marks` requests at feature level 2. Every hundredth is a message, and the
+    /// others are read marks.
     fn marked(marks: u64) -> World {
         let mut world = World::with_bob(Role::Member);
         for drawn in 1_000..1_000 + marks {
@@ -127,7 +127,7 @@ mod tests {
 
     // Promise retries-are-safe.
     #[test]
-    fn requests_of_marks_go_by_steps_and_those_of_messages_stay() {
+    fn dedup_rows_of_read_marks_are_deleted_in_steps() {
         let marks = 2 * LOOKED_AT as u64 + 200;
         let mut world = marked(marks);
         assert!(requests(&world) as u64 > marks);
@@ -138,7 +138,7 @@ mod tests {
             world.reload();
         }
         assert_eq!(steps, 3);
-        // Messages, what made the room, and the newest mark.
+        // The messages, the two requests that set up the room, and the newest mark remain.
         assert_eq!(requests(&world) as u64, marks / 100 + 3);
         let again = |drawn, action, content| Command { level: LIGHT_MARKS, ..command(drawn, BOB, action, &content) };
         let said = again(1_100, Action::SendMessage { room: ROOM }, Content::text("x"));
@@ -147,10 +147,10 @@ mod tests {
         assert!(matches!(outcomes[0], Outcome::Committed { seq: 4, repeated: true, .. }), "{outcomes:?}");
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
         assert!(matches!(outcomes[1], Outcome::Committed { seq, .. } if seq == counts[0].head), "{outcomes:?}");
-        assert_eq!(counts[0].read, counts[0].head, "a mark that is set again moves nothing back");
+        assert_eq!(counts[0].read, counts[0].head, "a retried mark does not move the read position back");
     }
 
-    /// Bytes of all rows for each message of 100 bytes, said and read one by one by so many people.
+    /// Returns the stored bytes per 100-byte message, when `readers` users mark each message as read.
     fn bytes_a_message(level: u64, readers: u8) -> usize {
         const MESSAGES: u64 = 200;
         let mut world = World::with_room(Visibility::Public);
@@ -158,7 +158,7 @@ mod tests {
         people.clone().for_each(|person| assert!(world.act(person, Action::Join { room: ROOM }).is_ok()));
         for drawn in 0..MESSAGES {
             let seq = world.run_at(level, ANN, Action::SendMessage { room: ROOM }, &Content::text("x".repeat(100)));
-            let read = Action::MarkRead { room: ROOM, seq: seq.expect("it is said") };
+            let read = Action::MarkRead { room: ROOM, seq: seq.expect("the message is sent") };
             for (person, drawn) in people.clone().zip(10_000 + 100 * drawn..) {
                 world.apply(vec![Command { level, ..command(drawn, person, read, &Content::default()) }]);
             }
@@ -167,15 +167,15 @@ mod tests {
     }
 
     #[test]
-    fn who_reads_a_message_makes_it_no_larger() {
+    fn read_marks_add_no_storage_per_message() {
         let [nobody, before, now] = [(3, 0), (2, 3), (3, 3)].map(|(level, readers)| bytes_a_message(level, readers));
         println!("an unread message takes {nobody} bytes; with three readers {now}, and {before} before level 3");
         assert!(before > nobody * 3 / 2 && now < nobody + 10, "{nobody}, {before}, {now}");
     }
 
-    /// Ids that come late meet blocks that go just then.
+    /// Late request ids fall into blocks that are being deleted at the same time.
     #[test]
-    fn replicas_that_commit_other_batches_together_forget_the_same() {
+    fn result_is_independent_of_how_batches_are_grouped() {
         let mut world = World::with_bob(Role::Member);
         let mark = |drawn| command(drawn, BOB, Action::MarkRead { room: ROOM, seq: 1 }, &Content::default());
         for at in 10..30 {

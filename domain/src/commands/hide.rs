@@ -1,5 +1,5 @@
-//! Leaves a room whose membership cannot end (a direct or a closed one): it is hidden and muted for that person until
-//! they ask to see it again. The room does not change, so its members are not told; the record has an entry.
+//! Leaves a room whose membership cannot end (a DM or a closed room): the room is hidden and muted for that user until
+//! they reopen it. The audit log gets an entry, but the room does not change, so its members get no event.
 
 use super::{Allowed, Done, add_whole, list};
 use crate::base::kind::Kind;
@@ -12,13 +12,13 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     done(stage, room, time_us, fingerprint)
 }
 
-/// Shows the room again, as its own request.
+/// Unhides the room, for a request that does nothing else.
 pub(super) fn undo(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
     let (time_us, fingerprint) = show(stage, allowed, room, actor);
     done(stage, room, time_us, fingerprint)
 }
 
-/// Shows the room again; says when, and how the request is known again.
+/// Unhides the room. Returns the entry's time, and the fingerprint that identifies a retry of the request.
 pub(super) fn show(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> (i64, Fingerprint) {
     mark(stage, allowed, room, actor, false)
 }
@@ -40,7 +40,7 @@ fn mark(
     (time_us, Fingerprint::Salted(allowed.command.salt, commitment))
 }
 
-/// The seq is the newest that the room has.
+/// Builds the outcome, whose seq is the room's newest.
 fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, fingerprint: Fingerprint) -> Done {
     let seq = stage.room(room).expect("authorisation found the room").head;
     Done::New(Outcome::Committed { seq, time_us, repeated: false }, fingerprint)
@@ -67,17 +67,18 @@ mod tests {
         world.run_at(2, actor, action, &Content::default())
     }
 
-    /// In how many lists of a person's the room is: of rooms, of what is unread in all of them and in this one.
+    /// Counts the room's appearances in the user's room list, in all their unread counts, and in the unread counts
+    /// requested for this room.
     fn listed(world: &World, person: PersonId) -> [usize; 3] {
         let Ok(rooms) = list_rooms(&world.rows, person, RoomFilter::Joined, None, 10);
         let (Ok(all), Ok(one)) = (unread_all(&world.rows, person, None, 10), unread(&world.rows, person, &[ROOM]));
         [rooms.items.len(), all.items.len(), one.len()]
     }
 
-    // Promise roles-are-enforced: A direct talk can be left: it is hidden and muted for that person alone, and all is
-    // there when it is opened again.
+    // Promise roles-are-enforced: Leaving a DM hides and mutes it for that user only, and reopening it shows all
+    // messages.
     #[test]
-    fn a_direct_talk_is_left_for_oneself_alone_and_keeps_what_is_said() {
+    fn leaving_a_dm_hides_it_only_for_that_user() {
         let mut world = World::empty();
         assert_eq!(world.act(ANN, open(BOB)), Ok(1));
         assert_eq!(world.act(BOB, LEAVE), Err(Refusal::DirectRoom), "at the first level");
@@ -88,7 +89,7 @@ mod tests {
         assert_eq!(world.say(ANN, "still there?"), Ok(2));
         world.reload();
         assert_eq!((listed(&world, BOB), world.seqs(BOB)), ([0; 3], vec![1, 2]), "a read by id shows all");
-        let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("it is still his") };
+        let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("Bob can still see the DM") };
         assert!(view.hidden);
         assert_eq!(at_2(&mut world, BOB, open(ANN)), Ok(1));
         assert_eq!((listed(&world, BOB), world.say(BOB, "yes")), ([1; 3], Ok(3)));

@@ -1,4 +1,5 @@
-//! Brings a reply before those who follow its thread: who began it, has written or was named there, or chose to.
+//! Delivers a reply to the inboxes of its thread's followers: the users who started the thread, replied to it, were
+//! mentioned in it, or chose to follow it.
 
 use super::mention::is_inside;
 use super::reply::root_of;
@@ -16,16 +17,16 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// Notes the reply that was just added.
+/// Adds the room's newest entry, a reply, to the inboxes of the thread's followers.
 pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root: u64) -> Result<(), ReadFailed> {
     if command.level < INBOX {
         return Ok(());
     }
     let (seq, author) = (stage.room_mut(room).head, command.actor);
     let reply = InboxReply { seq, root, time_us: stage.warm.head.last_us, is_read: false };
-    // Who answers has read what came before.
+    // Replying implies that the author has read the earlier replies.
     change(stage, room, author, |all| read_up_to(all, root, seq))?;
-    // Who is asked by name must hear how it goes on. The members of a group would crowd the others out.
+    // Users mentioned by name start following. Members of a mentioned group do not, as they would displace others.
     if !command.mentioned.is_empty() {
         for person in Content::decode(&command.content.open()).unwrap_or_default().people() {
             if is_inside(stage, room, person)? {
@@ -44,7 +45,7 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt, root:
     Ok(())
 }
 
-/// Follows the thread that a message has begun or stands in, or stops that.
+/// Follows or unfollows the thread that the message at `seq` starts or belongs to.
 pub(super) fn follow(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -68,7 +69,8 @@ pub(super) fn follow(
     Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
-/// Makes a person the newest follower of a thread, and returns them all. The first one never has to make room.
+/// Makes a user the newest follower of a thread, and returns all followers. If there are too many, the oldest is
+/// evicted, except for the very first.
 fn add_follower(stage: &mut Stage<'_>, room: RoomAt, root: u64, person: PersonId) -> Result<Vec<PersonId>, ReadFailed> {
     let mut people = followers(stage, room, root)?;
     if people.first() != Some(&person) {
@@ -82,7 +84,7 @@ fn add_follower(stage: &mut Stage<'_>, room: RoomAt, root: u64, person: PersonId
     Ok(people)
 }
 
-/// Moves a thread to the top of a person's list, or without a time takes it off.
+/// Moves a thread to the top of a user's followed threads, or removes it if `time_us` is `None`.
 fn list(
     stage: &mut Stage<'_>,
     room: RoomAt,
@@ -104,7 +106,7 @@ fn list(
     Ok(())
 }
 
-/// A reply is redacted, and waits for nobody any more.
+/// Removes a redacted reply from the inboxes of the thread's followers.
 pub(super) fn redact(stage: &mut Stage<'_>, room: RoomAt, root: u64, seq: u64) -> Result<(), ReadFailed> {
     for person in followers(stage, room, root)? {
         change(stage, room, person, |all| all.retain(|reply| reply.seq != seq))?;
@@ -112,7 +114,7 @@ pub(super) fn redact(stage: &mut Stage<'_>, room: RoomAt, root: u64, seq: u64) -
     Ok(())
 }
 
-/// Marks replies as read. That is never undone, so a request that comes again needs no memory of the first time.
+/// Marks replies as read. This is never undone, so a retry needs no deduplication row.
 pub(super) fn mark_read(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -124,14 +126,14 @@ pub(super) fn mark_read(
     Ok(Done::Already(allowed.committed(seq, false)))
 }
 
-/// `root`: the thread, or 0 for all.
+/// Marks the replies up to `seq` as read, in the thread `root`, or in all threads if `root` is 0.
 fn read_up_to(all: &mut [InboxReply], root: u64, seq: u64) {
     for reply in all {
         reply.is_read |= reply.seq <= seq && (root == 0 || reply.root == root);
     }
 }
 
-/// Changes the replies that a person has in a room, and keeps the newest.
+/// Updates a user's inbox replies for a room, and keeps only the newest `MAX_MENTIONS_KEPT`.
 fn change(
     stage: &mut Stage<'_>,
     room: RoomAt,
@@ -151,7 +153,7 @@ fn change(
     Ok(())
 }
 
-/// Who follows a thread, the latest last. Until anybody replies or chooses, it is the author of its first message.
+/// Returns a thread's followers, newest last. Initially, the only follower is the author of the first message.
 fn followers(stage: &mut Stage<'_>, room: RoomAt, root: u64) -> Result<Vec<PersonId>, ReadFailed> {
     Ok(match stage.get(Table::Participants, &keys::event(room.id(), root))? {
         Some(row) => expect_intact(decode_followers(&row), Table::Participants),
@@ -175,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reply_reaches_who_began_the_thread_and_who_wrote_there_until_it_is_redacted() {
+    fn reply_stays_in_participants_inboxes_until_redacted() {
         let mut world = World::with_bob(Role::Member);
         world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }).unwrap();
         let target = world.say(ANN, "when?").unwrap();
@@ -195,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_thread_is_followed_without_writing_and_left_until_one_writes_again() {
+    fn unfollowed_thread_is_followed_again_after_replying() {
         let mut world = World::with_bob(Role::Member);
         world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }).unwrap();
         let [target, other] = ["when?", "where?"].map(|text| world.say(ANN, text).unwrap());

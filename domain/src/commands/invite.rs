@@ -1,4 +1,4 @@
-//! Adds a person to a room at once. A person who left of their own accord is only invited, and returns by joining.
+//! Adds a user to a room immediately. A user who left voluntarily only gets an invitation, and returns by joining.
 
 use super::{Allowed, Done, Draft, add_entry, join};
 use crate::base::kind::Kind;
@@ -33,7 +33,7 @@ pub(super) fn apply(
     Ok(done)
 }
 
-/// Offers a role to somebody who left, or no longer.
+/// Invites a former member with `role`, or withdraws the invitation if `role` is `None`.
 pub(super) fn offer(stage: &mut Stage<'_>, room: RoomAt, subject: MemberAt, role: Option<Role>) {
     stage.member_mut(subject).invited = role;
     let key = keys::person_room(subject.person(), room.id());
@@ -65,20 +65,20 @@ mod tests {
     }
 
     #[test]
-    fn who_may_invite_whom_as_what() {
+    fn inviting_requires_a_sufficient_role() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(BOB, invite(CID, Role::Owner)), Err(Refusal::NotAllowed));
         assert_eq!(world.act(BOB, invite(CID, Role::Guest)), Ok(3));
         let other = PersonId::from_bytes([9; 16]);
         assert_eq!(world.act(CID, invite(other, Role::Guest)), Err(Refusal::NotAllowed));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: CID }), Ok(4));
-        assert_eq!(world.act(BOB, invite(CID, Role::Member)), Err(Refusal::NotAllowed), "an owner removed");
+        assert_eq!(world.act(BOB, invite(CID, Role::Member)), Err(Refusal::NotAllowed), "a member cannot invite a user whom an owner removed");
         assert_eq!(world.act(ANN, invite(CID, Role::Member)), Ok(5));
         assert_eq!(world.act(ANN, invite(PersonId::SYSTEM, Role::Member)), Err(Refusal::InvalidAction));
     }
     // Promise roles-are-enforced.
     #[test]
-    fn who_left_comes_back_only_by_their_own_wish() {
+    fn former_member_returns_only_by_accepting_the_invitation() {
         let mut world = World::with_bob(Role::Member);
         let (join, leave) = (Action::Join { room: ROOM }, Action::Leave { room: ROOM });
         let none = Content::default;
@@ -94,16 +94,16 @@ mod tests {
         world.reload();
         assert_eq!((world.seqs(BOB), world.say(BOB, "no")), (vec![2, 3], Err(Refusal::RoomUnknown)));
         assert_eq!(invited(&world), [(ROOM, "room".to_owned(), None, Some(Role::Guest))]);
-        assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(6), "it is taken back");
+        assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(6), "the invitation is withdrawn");
         assert_eq!((invited(&world), world.act(BOB, join)), (vec![], Err(Refusal::RoomUnknown)));
-        assert_eq!(world.act(ANN, invite(BOB, Role::Guest)), Ok(7), "it does not re-add the user");
+        assert_eq!(world.act(ANN, invite(BOB, Role::Guest)), Ok(7), "the invitation does not re-add the user");
         assert_eq!(world.act(BOB, join), Ok(8));
         assert_eq!((invited(&world), world.seqs(BOB)), (vec![], vec![2, 3, 8]));
         assert_eq!(world.entry(BOB, 8).role, Some(Role::Guest));
     }
 
     #[test]
-    fn at_the_first_level_an_invitation_brings_back() {
+    fn invitation_readds_former_member_at_level_1() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(BOB, Action::Leave { room: ROOM }), Ok(3));
         assert_eq!(world.act(ANN, invite(BOB, Role::Guest)), Ok(4));
