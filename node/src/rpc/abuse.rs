@@ -1,4 +1,5 @@
-//! Operators' calls about accounts that do harm: see and undo what they have sent, and list what the brake has stopped.
+//! Operator calls for abusive accounts: list or delete the messages that an account has sent, and list the senders that
+//! the spam throttle has blocked.
 
 use std::sync::Arc;
 
@@ -24,8 +25,8 @@ use super::{
 };
 use crate::{shard::ShardHandle, state::Node};
 
-/// How far back an operator may look alone at where a person has posted, in microseconds: a day, plus an hour of slack
-/// for making the request.
+/// How far back an operator without an audit scope may list the rooms in which a user has posted, in microseconds: a
+/// day, plus an hour of slack for making the request.
 pub(super) const ALONE_SEES_US: i64 = 25 * 3_600 * 1_000_000;
 
 pub(super) async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> {
@@ -36,7 +37,7 @@ pub(super) async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(
     Err(status::from_refusal(Refusal::NotOperator))
 }
 
-/// Lists what a person has sent in this shard's rooms, and redacts it if the request says so.
+/// Lists the messages that a user has sent in this shard's rooms, and deletes them if `redact` is set.
 pub(super) async fn look_at_sent(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -53,7 +54,7 @@ pub(super) async fn look_at_sent(
     let (mut found, next) = calls::read(shard, look).await?;
     let now_us = node.member.seams.clock.now_us();
     let takes_two = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
-    // An empty result reveals nothing about the person, so it needs no audit scope.
+    // An empty result reveals nothing about the user, so it needs no audit scope.
     if takes_two && since_us < now_us - ALONE_SEES_US && !found.is_empty() {
         let look = move |rows: &ShardRows| scope_about(rows, who.person, person, now_us);
         if !replica(node)?.read_applied(look).await.map_err(reply::reading)? {
@@ -77,8 +78,8 @@ pub(super) async fn look_at_sent(
     Ok(wire::SentPage { rooms: rooms.collect(), next: next.map(bytes).unwrap_or_default() })
 }
 
-/// Lists the people whose messages are being stopped, and says whether there are more. `after` is looked at only once
-/// the caller is known to be an operator.
+/// Lists the users that the spam throttle is blocking, and returns whether there are more. An invalid `after` is
+/// reported only after the caller is known to be an operator.
 pub(super) async fn stopped(
     node: &Arc<Node>,
     who: Principal,

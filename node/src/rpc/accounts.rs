@@ -1,4 +1,4 @@
-//! Calls about accounts, credentials, groups and two-person acts, all kept in meta.
+//! Handles calls about accounts, credentials, groups and approval requests, all of which are stored in `meta`.
 
 use std::sync::Arc;
 
@@ -31,10 +31,12 @@ use super::{
 };
 use crate::{error::invalid, meta, office, placement::rescue, state::Node};
 
-/// The most index chunks, of thousands of words each, that one search scans for people visible to the caller.
+/// The maximum number of index chunks that one search scans for users visible to the caller. A chunk has thousands of
+/// words.
 const PARTS: usize = 8;
 
-/// Applies an account change if the caller is authorized. A call without a principal accepts an invitation.
+/// Applies an account change if the caller is authorised. The only change allowed without a principal is accepting an
+/// invitation.
 pub(super) async fn change(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -44,7 +46,7 @@ pub(super) async fn change(
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
     let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
     let action = MetaAction::of_people(kind, &wanted.content).map_err(|error| invalid(error.to_string()))?;
-    // Replicas of earlier releases could not decode this action.
+    // Replicas that run an earlier release could not decode this action.
     if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
@@ -90,7 +92,7 @@ pub(super) async fn change(
     let about = move |rows: &ShardRows| {
         let action = match &action {
             MetaAction::Account(action) => action,
-            // A proposed rule book waits for approval as a two-person act.
+            // Proposing a policy creates an approval request.
             MetaAction::Book(BookAction::Propose(_)) => {
                 let act = accounts::act_asked_at(rows, time_us)?;
                 let row = act.map(|act| accounts::act(rows, act)).transpose()?.flatten();
@@ -102,13 +104,13 @@ pub(super) async fn change(
             AccountAction::MakeAccount { issuer, subject, .. } => domain::find_person(rows, issuer, subject)?,
             AccountAction::AcceptInvitation { invitation, person, .. } => {
                 let made = domain::person(rows, *person)?;
-                // Otherwise the invitation set a new password for an existing account.
+                // If no account was created, the invitation set a new password for an existing account.
                 made.or(domain::find_person(rows, accounts::OWN_ISSUER, &invitation.to_string())?)
             }
             action => action.person().map(|person| domain::person(rows, person)).transpose()?.flatten(),
         };
         let act = match action {
-            // Some of these actions wait for a second person's approval.
+            // Some of these actions create an approval request.
             AccountAction::AskAct(_) | AccountAction::Audit(AuditAction::AskScope { .. }) => {
                 accounts::act_asked_at(rows, time_us)?
             }
@@ -126,7 +128,7 @@ pub(super) async fn change(
     Ok(wire::MetaChanged { time_us, repeated, person: person.map(view), act, act_row })
 }
 
-/// People by what they are known by.
+/// Finds users by user name, external id or search query.
 pub(super) async fn find(
     node: &Arc<Node>,
     who: Option<Principal>,
@@ -148,8 +150,8 @@ pub(super) async fn find(
     Ok(wire::PersonPage { people, more: !found.next.is_empty(), next: found.next.into(), total: 0 })
 }
 
-/// Returns one page of a people search. The cursor contains a word and a person's id, so it must point at a person on
-/// the page; otherwise the search ends without a cursor.
+/// Returns one page of a user search. The cursor contains a word and a user id, so it must point at a user on the page
+/// to avoid revealing a hidden one. If that is not possible, the search ends without a cursor.
 pub(super) fn search(
     rows: &ShardRows,
     sight: &Visibility,
@@ -170,8 +172,8 @@ pub(super) fn search(
     Ok(accounts::SearchPage { items, next: Vec::new() })
 }
 
-/// Reads credentials by id, with the people they authenticate, or lists one person's credentials. A router looks up a
-/// secret before it has a principal.
+/// Reads credentials by id, with the users they authenticate, or lists one user's credentials. Reading by id needs no
+/// principal, because a router does so to authenticate a client.
 pub(super) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -206,7 +208,8 @@ pub(super) async fn credentials(
             Ok(found)
         }
     };
-    // Any replica can answer for a credential that it has. A miss must be confirmed, because this replica may lag.
+    // Any replica can return a credential that it has. A miss must be confirmed by the leader, because this replica may
+    // lag.
     let mut found = match wanted.confirmed {
         true => Vec::new(),
         false => replica.read_applied(look(ids.clone())).await.map_err(reply::reading)?,
@@ -224,7 +227,7 @@ pub(super) async fn credentials(
     Ok(wire::CredentialPage { credentials: credentials.collect() })
 }
 
-/// Lists a person's credentials, for that person, a bot's owner and operators.
+/// Lists a user's credentials. The caller must be that user, the bot's owner or an operator.
 pub(super) async fn credentials_of(
     node: &Arc<Node>,
     who: Principal,
@@ -247,7 +250,7 @@ pub(super) async fn credentials_of(
     deferrals::as_in_office(node, person, found).await
 }
 
-/// Whether no use of the credential has been recorded today.
+/// Returns whether this is an unexpired session or token with no recorded use in the last 24 hours.
 fn is_first_use(row: &accounts::Credential, now_s: i64) -> bool {
     let noted_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
     let comes_again = matches!(row.kind, CredentialKind::Browser | CredentialKind::Token);
@@ -266,7 +269,7 @@ fn note_use(node: &Arc<Node>, id: CredentialId) {
     });
 }
 
-/// Groups by id, by what they are known by, by the beginnings of words, or by page.
+/// Reads groups by id, name, external id or word prefix, or lists a page of all groups.
 pub(super) async fn groups(
     node: &Arc<Node>,
     who: Principal,
@@ -308,7 +311,7 @@ fn group_view((id, row): accounts::Group) -> wire::GroupView {
     wire::GroupView { group: bytes(id), row: row.encode().into() }
 }
 
-/// A group's members, or a person's groups.
+/// Lists a group's members, or a user's groups.
 pub(super) async fn memberships(
     node: &Arc<Node>,
     who: Principal,

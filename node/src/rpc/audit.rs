@@ -1,4 +1,4 @@
-//! Records who accesses the record, and answers the calls of records officers.
+//! Records audited accesses to the audit log, and handles the calls of records officers.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ use crate::{
     state::Node,
 };
 
-/// Reads rows for a router that has just written one, or that walks a collection.
+/// Reads raw rows for a router that has just written a row, or that iterates over a collection.
 pub(super) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
@@ -92,7 +92,7 @@ pub(super) async fn list(
         Ok(Ok((found, next)))
     };
     let found = match listed {
-        // What everybody is shown.
+        // These lists are visible to all users.
         Listed::Notices | Listed::Retention | Listed::LeastTimes => read_meta(node, look).await?,
         _ => replica(node)?.read(look).await.map_err(reply::reading)?,
     };
@@ -103,8 +103,8 @@ pub(super) async fn list(
     Ok((rows, next))
 }
 
-/// Authorizes and commits an auditor's access, then returns what the auditor's scopes in that case cover. Only scopes
-/// that grant `wanted` count.
+/// Authorises and commits an auditor's access, then returns what the auditor's scopes in that case cover. Only scopes
+/// that include `grant` count.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     principal: Principal,
@@ -117,7 +117,7 @@ pub(super) async fn reaches(
     audit_search::reaches(node, principal.person, &case, time_us, wanted).await
 }
 
-/// Commits an audit action through meta's leader, on whichever node that is, and returns the commit time.
+/// Commits an audit action through the leader of `meta`, which may be another node, and returns the commit time.
 pub(super) async fn commit(
     node: &Arc<Node>,
     principal: Principal,
@@ -135,8 +135,8 @@ pub(super) async fn commit(
     }
 }
 
-/// Records an access that the caller's role permits. Identical calls within a minute, such as one to each shard, share
-/// one entry.
+/// Records an access that the caller's role permits. Identical calls within a minute, such as one call to each shard,
+/// share one audit event.
 pub(super) async fn look_by_role(
     node: &Arc<Node>,
     principal: Principal,
@@ -188,7 +188,7 @@ async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Re
     }
 }
 
-/// Waits until the local replica of meta has applied its record up to `time_us`.
+/// Waits until the local replica of `meta` has applied its audit log up to `time_us`.
 pub(super) async fn catch_up(meta: &MetaShard, time_us: i64) -> Result<(), Status> {
     let mut applied = meta.progress().applied();
     loop {
@@ -200,7 +200,7 @@ pub(super) async fn catch_up(meta: &MetaShard, time_us: i64) -> Result<(), Statu
     }
 }
 
-/// Brings holds into this shard that were placed or lifted by this time.
+/// Applies to this shard the legal holds that were placed or lifted up to the requested time.
 pub(super) async fn follow_holds(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -211,7 +211,6 @@ pub(super) async fn follow_holds(
     Ok(wire::Done::default())
 }
 
-/// Refuses a caller who is not a records officer.
 pub(super) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Result<(), Status> {
     let who = principal.person;
     let officer = replica(node)?.read_applied(move |rows| audit::is_officer(rows, who)).await;

@@ -1,5 +1,5 @@
-//! Auditors' searches, and their exports with proofs. Each is recorded as an entry before it is answered, and shows no
-//! more than `audit` does.
+//! Handles auditors' searches, and their exports with proofs. Each access is recorded in the audit log before the
+//! response is sent, and returns no more than the auditor's scopes cover.
 
 use std::{sync::Arc, time::Duration};
 
@@ -27,7 +27,7 @@ use super::{
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
-/// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that grant `wanted`
+/// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that include `grant`
 /// count.
 pub(super) async fn reaches(
     node: &Arc<Node>,
@@ -40,7 +40,7 @@ pub(super) async fn reaches(
     known_reaches(node, auditor, case, time_us, wanted).await
 }
 
-/// Like `reaches`, but from the scopes that this node has applied so far.
+/// Like `reaches`, but does not wait: uses the scopes that this node has applied so far.
 pub(super) async fn known_reaches(
     node: &Arc<Node>,
     auditor: PersonId,
@@ -65,8 +65,8 @@ pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
     }
 }
 
-/// Passes an auditor's search to a search worker. The worker uses the same recorded access to ask the shards which hits
-/// are in scope.
+/// Forwards an auditor's search to a search worker. The worker refers to the same recorded access when it asks the
+/// shards which hits are in scope.
 pub(super) async fn search(
     node: &Arc<Node>,
     principal: Principal,
@@ -87,7 +87,7 @@ pub(super) async fn search(
     node.search_workers.ask(site, &person, &search, Some(wire::Looking { case, time_us }), left).await
 }
 
-/// Messages of a room with all their versions, as the record has them.
+/// Exports the audit log entries of a room's messages, including all their versions.
 pub(super) async fn export(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -96,7 +96,7 @@ pub(super) async fn export(
 ) -> Result<wire::RecordEntries, Status> {
     check_seqs(&wanted.seqs)?;
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
-    // If no scope covers a direct conversation, the answer must not even reveal that it exists.
+    // If no scope covers a DM or group DM, the response must not reveal that it exists.
     let now_us = node.member.seams.clock.now_us();
     let seen = known_reaches(node, principal.person, &wanted.case, now_us, Grant::Reading).await?;
     let seqs = wanted.seqs.clone();
@@ -108,12 +108,12 @@ pub(super) async fn export(
     let (case, reason, what) = (wanted.case.clone(), wanted.reason.clone(), wanted.what.clone());
     let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), what, direct };
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
-    // The next leader may know other scopes and would then propose a different action under the same request id.
+    // The next leader may have applied different scopes, and would then propose a different action under the same
+    // request id.
     let request = if direct { RequestId::derive_answer(&[b"direct export", request.as_bytes()]) } else { request };
     let committed = commit(node, principal, request, export).await;
     let time_us = committed.map_err(|why| if direct { direct_refused(why) } else { why })?;
-    // A scope that this node has only just applied may also cover the direct conversation without permitting its
-    // export.
+    // A scope that this node has only just applied may also cover the DM without permitting its export.
     let grant = if is_direct { Grant::DirectExports } else { Grant::Reading };
     let reaches = reaches(node, principal.person, &case, time_us, grant).await?;
     let (id, seqs) = (shard.id(), wanted.seqs.clone());
@@ -122,7 +122,7 @@ pub(super) async fn export(
     Ok(wire::RecordEntries { entries: found.iter().map(|entry| entry.encode().into()).collect(), next: 0 })
 }
 
-/// Rewords an out-of-scope refusal to say which scope the export of a direct conversation needs.
+/// Rewords an out-of-scope refusal to state which scope is needed to export a DM.
 fn direct_refused(why: Status) -> Status {
     let reason = Refusal::OutOfScope.reason();
     if !status::has_reason(&why, reason) {

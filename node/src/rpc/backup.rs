@@ -1,4 +1,4 @@
-//! `BackupService`: the data that backups are made from.
+//! Implements `BackupService`, which streams the data for backups.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
@@ -18,26 +18,25 @@ use tonic::{Request, Response, Status};
 use super::handshake;
 use crate::{backup_barrier, error::HandshakeError, raft::blocking::blocking, shard::Replica, state::Node};
 
-/// Chunks that were read and wait to be sent.
+/// The maximum number of chunks that are read ahead of sending.
 const AHEAD: usize = 4;
 
-/// Bytes of log entries in one message, not counting the entry that crosses the limit.
+/// The size limit for the log entries in one message, in bytes. The entry that crosses the limit is still included.
 const PAGE: usize = 1 << 20;
 
-/// How long a replica may take to apply what others have.
+/// How long to wait for the local replica to apply the requested index.
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
 /// The lowest average rate at which a client must read, in bytes per second. A reader pins a snapshot, and with it the
 /// space of everything deleted meanwhile. Even the slowest backups read faster.
 const SLOWEST: u64 = 256 << 10;
 
-/// How far a reader may fall behind `SLOWEST`.
+/// How far a reader may fall behind `MIN_READ_RATE`.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Shards whose rows are read at a time: those of two backups.
+/// The maximum number of shards whose rows are read concurrently, which is enough for two backups.
 const READERS: usize = 8;
 
-/// Serves `BackupService`.
 pub(crate) struct Backup {
     node: Arc<Node>,
     readers: Arc<Semaphore>,

@@ -1,7 +1,7 @@
-//! Limits what one link may have in flight: calls and bytes of pages, in total and for each shard.
+//! Limits the calls and page bytes that one link may have in flight, in total and per shard.
 //!
-//! A shard's limits apply first, so that a stalled shard leaves room for the others. A person who has filled them still
-//! leaves room for other people.
+//! The per-shard limits apply first, so that a stalled shard leaves capacity for other shards. Likewise, a user who
+//! exhausts a shard's limits leaves capacity for other users.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -17,37 +17,39 @@ use crate::{
     sync::{Quota, Share},
 };
 
-/// Calls under way on one link, answers that wait to be sent included. At 16 KiB a call it holds 128 MiB at the very
-/// most.
+/// The maximum number of calls in flight on one link, including responses that wait to be sent. At 16 KiB per call,
+/// they use at most 128 MiB.
 const CALLS: usize = 8_192;
 
-/// The most calls in flight for one shard on one link.
+/// The maximum number of calls in flight for one shard on one link.
 const CALLS_PER_SHARD: usize = 4_096;
 
-/// Extra calls per person once a shard's limit is reached, so that a light user is not refused because of heavy ones.
+/// The extra calls allowed per user once a shard's limit is reached, so that heavy users cannot starve a light user.
 const CALLS_BEYOND: usize = 64;
 
-/// When this many people have an extra quota, the idle quotas are dropped.
+/// Idle extra quotas are dropped once this many users have an extra quota.
 const PEOPLE: usize = 1_024;
 
-/// Paged reads in flight for one shard on one link. The limit is low because they wait for the byte budget as well as
-/// for a quorum.
+/// The maximum number of paged reads in flight for one shard on one link. The limit is low because they wait for the
+/// byte budget as well as for a quorum.
 const PAGE_CALLS_PER_SHARD: usize = 256;
 
-/// KiB of pages under way on one link, those that wait to be sent included: their answers are far larger than their
-/// questions.
+/// The maximum size of the pages in flight on one link, in KiB, including pages that wait to be sent. Pages need their
+/// own limit because they are far larger than their requests.
 const PAGES_KIB: usize = 8 << 10;
 
-/// One shard's share of `PAGES_KIB`: the largest answer, or seven of the pages with which sessions catch up.
+/// One shard's share of `MAX_PAGES_KIB`. It fits the largest response, or seven of the pages that sessions use to catch
+/// up.
 const PAGES_KIB_PER_SHARD: usize = MAX_ANSWER_KIB as usize;
 
-/// KiB of the empty page with which a follow from now on begins: it has the person's spells of membership alone.
+/// The size of the empty page that starts a `from_now` follow, in KiB. The page contains only the user's membership
+/// intervals.
 const EMPTY_PAGE_KIB: u32 = 2;
 
-/// Shards whose bounds are kept; beyond any cluster's number.
+/// Idle shards are dropped once this many are tracked. No cluster has this many shards.
 const SHARDS: usize = 4_096;
 
-/// The limits of one link.
+/// The in-flight limits of one link.
 pub(super) struct Bounds {
     calls: Arc<Semaphore>,
     pages: Arc<Semaphore>,
@@ -69,7 +71,6 @@ pub(super) struct Page {
 }
 
 impl Bounds {
-    /// Creates the limits of a link with no calls in flight.
     pub(super) fn new() -> Bounds {
         Bounds {
             calls: Arc::new(Semaphore::new(CALLS)),
@@ -78,7 +79,7 @@ impl Bounds {
         }
     }
 
-    /// Whether the link has as many calls under way as it may.
+    /// Returns whether the link has reached its call limit.
     pub(super) fn is_full(&self) -> bool {
         self.calls.available_permits() == 0
     }
@@ -88,9 +89,12 @@ impl Bounds {
         let _ = self.calls.acquire().await;
     }
 
-    /// Acquires a permit for a call to a shard, and, if its answer is a page of `kib` KiB, the budget that it must wait
-    /// for. Waits while the link is at its limit, which holds the router's stream back. `Err` is a permit for sending a
-    /// refusal: the shard has too many calls, and this person has used their extra share.
+    /// Acquires a permit for a call to a shard. If the response is a page of `kib` KiB, also returns the byte budget
+    /// that the call must wait for. Waits while the link is at its limit, which applies backpressure to the router's
+    /// stream.
+    ///
+    /// # Errors
+    /// Returns a permit for sending a refusal if the shard has too many calls and this user's extra quota is used up.
     pub(super) async fn enter(
         &mut self,
         shard: ShardId,
@@ -99,7 +103,7 @@ impl Bounds {
     ) -> Result<(Permit, Option<Page>), Permit> {
         let of_link = match self.calls.clone().try_acquire_owned() {
             Ok(of_link) => of_link,
-            Err(_) => self.calls.clone().acquire_owned().await.expect("it is never closed"),
+            Err(_) => self.calls.clone().acquire_owned().await.expect("the semaphore is never closed"),
         };
         let pages = &self.pages;
         let shard = of_shard(&mut self.shards, shard);
@@ -145,13 +149,13 @@ impl Shard {
 impl Page {
     /// Waits for the page's byte budget. The caller holds the permits until the page has been sent.
     pub(super) async fn wait(self) -> [OwnedSemaphorePermit; 2] {
-        let of_shard = self.of_shard.acquire_many_owned(self.kib).await.expect("it is never closed");
-        let of_link = self.of_link.acquire_many_owned(self.kib).await.expect("it is never closed");
+        let of_shard = self.of_shard.acquire_many_owned(self.kib).await.expect("the semaphore is never closed");
+        let of_link = self.of_link.acquire_many_owned(self.kib).await.expect("the semaphore is never closed");
         [of_shard, of_link]
     }
 }
 
-/// The largest size of the call's answer in KiB, or 0 if the call is not a paged read.
+/// Returns the maximum size of the call's response in KiB, or 0 if the call is not a paged read.
 pub(super) fn kib(call: &NodeCall) -> u32 {
     match &call.call {
         Some(Call::ReadHistory(wanted)) if wanted.from_now => EMPTY_PAGE_KIB,
@@ -177,26 +181,26 @@ mod tests {
         ShardId::from_bytes([number; 16])
     }
 
-    // Promise resources-are-bounded: Pages are bounded by their bytes; a shard that stalls leaves room for the others.
+    // Promise resources-are-bounded: Pages are limited by size, and a stalled shard leaves capacity for other shards.
     #[tokio::test]
-    async fn a_shard_that_stalls_leaves_room_for_the_pages_of_others() {
+    async fn stalled_shard_leaves_page_budget_for_other_shards() {
         let mut bounds = Bounds::new();
         let mut held = Vec::new();
         let mut take = async |number| {
-            let Ok((_permit, page)) = bounds.enter(shard(number), ANN, history()).await else { panic!("few calls") };
+            let Ok((_permit, page)) = bounds.enter(shard(number), ANN, history()).await else { panic!("within the call limit") };
             let page = page.expect("history is a page").wait().now_or_never();
             page.map(|page| held.push(page)).is_some()
         };
         for number in 1..=3 {
             assert!(take(number).await, "shard {number} has room");
-            assert!(!take(number).await, "one page of 1 MiB, reckoned with 2, for a shard");
+            assert!(!take(number).await, "a shard fits one page of 1 MiB, which is budgeted as 2 MiB");
         }
         assert!(!take(4).await, "at most 8 MiB for a link");
         held.clear();
     }
 
     #[tokio::test]
-    async fn follows_from_now_on_do_not_wait_for_each_other() {
+    async fn from_now_follows_do_not_block_each_other() {
         let call = Some(Call::ReadHistory(ReadHistory { from_now: true, ..ReadHistory::default() }));
         let (kib, mut bounds, mut held) = (kib(&NodeCall { call, ..NodeCall::default() }), Bounds::new(), Vec::new());
         for _ in 0..PAGE_CALLS_PER_SHARD {
@@ -206,7 +210,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn calls_are_bounded_for_each_shard_and_proposals_wait_for_no_page() {
+    async fn calls_are_limited_per_shard_with_extra_quota_per_user() {
         let mut bounds = Bounds::new();
         let mut held = Vec::new();
         for _ in 0..CALLS_PER_SHARD + CALLS_BEYOND {
@@ -221,7 +225,7 @@ mod tests {
         }
         assert!(bounds.enter(shard(1), ANN, history()).await.is_err());
         for kib in [0, history()] {
-            held.push(bounds.enter(shard(1), BEN, kib).await.unwrap_or_else(|_| panic!("Ben has none")).0);
+            held.push(bounds.enter(shard(1), BEN, kib).await.unwrap_or_else(|_| panic!("Ben has spare quota")).0);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `EnterBranch`: finds the branch that a person means, and asks the origin whether they belong there.
+//! Handles `EnterBranch`: finds the requested branch, and checks with the origin room that the user may join.
 
 use bytes::Bytes;
 use hansard_domain::{
@@ -22,7 +22,7 @@ use crate::{
     state::Node,
 };
 
-/// Returns the id of the branch, of which the person is a member then.
+/// Adds the user to the branch and returns the branch's id.
 pub(super) async fn enter(
     node: &Node,
     view: &MetaView,
@@ -39,13 +39,13 @@ pub(super) async fn enter(
     };
     let known = calls::read(shard, move |rows| find(rows, origin, named, (person, request)).map(Ok)).await?;
     if let Some(known) = known.as_ref().filter(|known| known.is_repeated) {
-        // The origin may be back by now, which would refuse the request if it were new.
+        // This is a retry. The origin may be reachable again by now, so treating the request as new could refuse it.
         shard.copied().await.map_err(reply::proposing)?;
         return Ok(bytes(known.branch));
     }
     let office = view.place(shard.id()).and_then(|place| place.home.as_ref()).map(|home| home.site.as_str());
     match (named, &known, office) {
-        // A stranger is told the same whether or not there is such a room or branch.
+        // A non-member gets the same refusal whether or not the room or branch exists.
         (Some(_), None, _) => return refuse(Refusal::NotMember).await,
         (None, _, None) => return refuse(Refusal::NoHomeShard).await,
         _ => {}
@@ -75,7 +75,7 @@ pub(super) async fn enter(
     let request = ProposeRequest { actor: person, operator: false, request, action, content: content.encode() };
     match shard.enter_branch(request).await.map_err(reply::proposing)? {
         Outcome::Committed { .. } => Ok(bytes(branch.0)),
-        // An earlier try has got through meanwhile, and the next one finds that.
+        // An earlier attempt has committed in the meantime. The next retry will find its result.
         Outcome::Refused(Refusal::RequestReused) if is_member(shard, branch.0, person).await? => {
             Err(reply::not_leader(None))
         }
@@ -83,15 +83,15 @@ pub(super) async fn enter(
     }
 }
 
-/// A branch that is there.
 struct ExistingBranch {
     branch: RoomId,
     origin: Origin,
-    /// The person has made this request there before, and is a member.
+    /// Whether the user has already made this request in the branch, and is a member.
     is_repeated: bool,
 }
 
-/// The branch of `origin` that is `named`, or else its newest one in the shard.
+/// Returns the branch of `origin` with the id `named`. If no id is given, returns the origin's newest branch in this
+/// shard.
 fn find(
     rows: &ShardRows,
     origin: RoomId,
@@ -113,7 +113,7 @@ async fn is_member(shard: &ShardHandle, room: RoomId, person: PersonId) -> Resul
     Ok(member.is_some_and(|member| member.is_current()))
 }
 
-/// The id of a new branch, in one of the shard's slots.
+/// Derives the id of a new branch, in one of the shard's slots.
 fn derive(view: &MetaView, shard: ShardId, (origin, office, since): (RoomId, &str, u64)) -> Option<RoomId> {
     let id = RoomId::derive_branch(view.cluster?, origin, office, since);
     let ordinal = view.shards.iter().position(|place| place.shard == shard)?;

@@ -1,4 +1,4 @@
-//! Dispatches a router's call: checks the principal and the placement's epoch, then passes the call to its handler.
+//! Dispatches a router's call: checks the principal and the placement epoch, then passes the call to its handler.
 
 use std::{sync::Arc, time::Duration};
 
@@ -34,7 +34,7 @@ use crate::{
     throttles::brake::{self, HeldMessage},
 };
 
-/// The caller, checked against the revocation epochs in meta.
+/// The caller, checked against the revocation epochs in `meta`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Principal {
     pub(super) person: PersonId,
@@ -42,7 +42,7 @@ pub(super) struct Principal {
     pub(super) provision: bool,
 }
 
-/// The call's span, under the router's.
+/// Creates the call's tracing span as a child of the router's span.
 pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
     let span = tracing::debug_span!("call", id);
     if !traceparent.is_empty() {
@@ -51,12 +51,12 @@ pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
     span
 }
 
-/// A proposal as a router asks for it.
+/// A proposal from a router, with its routing information.
 pub(super) struct RoutedProposal {
     shard: ShardId,
-    /// The epoch of the shard's placement, as the router knows it.
+    /// The shard's placement epoch, as known to the router.
     epoch: u64,
-    /// The person's epoch when the session was admitted.
+    /// The user's revocation epoch when the session was admitted.
     person_epoch: u64,
     pub(super) request: ProposeRequest,
 }
@@ -95,12 +95,11 @@ pub(super) struct BatchContext {
     view: Option<Arc<MetaView>>,
     deferred: Arc<Waiting>,
     shards: Vec<ShardHandle>,
-    /// The time by which the brake counts.
+    /// The current time on the spam throttle's clock, in seconds.
     now_s: u32,
 }
 
 impl BatchContext {
-    /// Reads the current state.
     pub(super) fn new(node: &Arc<Node>) -> BatchContext {
         BatchContext {
             node: node.clone(),
@@ -111,8 +110,8 @@ impl BatchContext {
         }
     }
 
-    /// Runs the checks that the shard does not make itself and returns the proposal's shard, along with the held
-    /// message if the brake holds it.
+    /// Runs the checks that the shard does not make itself. Returns the proposal's shard, and the held message if the
+    /// spam throttle holds it.
     pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
         check_person(wanted.request.actor, wanted.person_epoch, view, &self.deferred)?;
@@ -135,7 +134,7 @@ impl BatchContext {
     }
 }
 
-/// The answer to a proposal.
+/// Converts a proposal's outcome to its response.
 pub(super) fn proposed(
     node: &Node,
     outcome: Result<hansard_domain::Outcome, ProposeError>,
@@ -146,11 +145,11 @@ pub(super) fn proposed(
     Ok(Outcome::Proposed(wire::Proposed { provisional, ..proposed }))
 }
 
-/// Answers any call that is not a proposal.
+/// Handles any call that is not a proposal.
 pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) -> Result<Outcome, Status> {
     let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
     match dispatch(node, call, confirmed).await {
-        // This is the right node to ask, so the leader that is missing is meta's.
+        // The router reached the right node, so the unreachable leader is the leader of `meta`.
         Err(why) if status::has_reason(&why, reason::NOT_LEADER) && serves_alone(node, shard) => {
             Err(status::office_alone(&node.member.local.site))
         }
@@ -158,7 +157,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall, confirmed: Co
     }
 }
 
-/// Whether this node answers for a shard in an office that is alone.
+/// Returns whether this node serves `shard` in an isolated office.
 fn serves_alone(node: &Node, shard: ShardId) -> bool {
     match shard {
         ShardId::META => office::standing_in(&node.member).is_some(),
@@ -244,7 +243,7 @@ async fn dispatch(node: &Arc<Node>, call: wire::NodeCall, confirmed: Confirmed) 
     in_shard(node, &addressed(node, &view, &call)?, principal, asked).await
 }
 
-/// Answers a read from the rows of a replica that can't reach its leader.
+/// Serves a read from the local rows of a replica that cannot reach its leader.
 async fn as_of(cx: ReadContext<'_>, asked: &Call) -> Result<wire::AsOf, Status> {
     let shard = cx.shard()?;
     let time_us = follower_reads::as_of_us(cx.node, cx.view, &shard)?;
@@ -260,14 +259,14 @@ async fn as_of(cx: ReadContext<'_>, asked: &Call) -> Result<wire::AsOf, Status> 
     }
 }
 
-/// The shard that a call is for, if it is here.
+/// Returns the local replica of the call's shard. Fails if there is none, or if the router's placement is stale.
 pub(super) fn addressed(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
     let shard: ShardId = id_of_bytes("shard", &call.shard)?;
     check_epoch(view, shard, call.epoch)?;
     node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
 }
 
-/// Refuses a call of a router whose placement of the shard is older than ours.
+/// Refuses a call if the router's placement epoch for the shard is older than this node's.
 fn check_epoch(view: &MetaView, shard: ShardId, known: u64) -> Result<(), Status> {
     let epoch = view.place(shard).map_or(0, |place| place.epoch);
     if known < epoch { Err(reply::stale_epoch(epoch)) } else { Ok(()) }
@@ -287,7 +286,7 @@ fn check_person(person: PersonId, epoch: u64, view: &MetaView, deferred: &Waitin
     if person == PersonId::SYSTEM {
         return Err(crate::error::invalid("the system user cannot be a principal"));
     }
-    // A router may have taken over the epoch of somebody who is cut off here.
+    // A router may have adopted the `LOCKED_OUT` epoch of a user who was suspended in this office.
     if epoch < view.epoch_of(person).epoch.max(deferred.epoch_of(person)) || epoch == LOCKED_OUT {
         let why = "the user's sessions were revoked after this session started";
         return Err(status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, why));
@@ -330,7 +329,7 @@ async fn find_room(shard: &ShardHandle, wanted: &wire::ReadRoom) -> Result<wire:
     Ok(wire::NextRoom { room: if found { wanted.room.clone() } else { Bytes::new() }, bot: Bytes::new() })
 }
 
-/// A public room of people whom the rule book keeps apart from the caller does not exist for that caller.
+/// Refuses a file read with `RoomUnknown` if the policy hides the public room from the caller.
 async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
     let room = match call {
         _ if node.member.host.rules().version() == 0 => return Ok(()),
@@ -364,7 +363,7 @@ async fn report_refusals(
     Ok(Outcome::Done(wire::Done::default()))
 }
 
-/// A linearizable read whose rules may refuse.
+/// Runs a linearizable read, and converts a refusal to a status.
 pub(super) async fn read<T: Send + 'static>(
     shard: &ShardHandle,
     read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
@@ -394,7 +393,7 @@ async fn history(
     Ok(history_page(page, age))
 }
 
-/// The read of a page. It asks the rule book itself, so that any replica can make it.
+/// Returns a closure that reads a history page. The closure checks the policy itself, so any replica can run it.
 fn history_of(
     shard: &ShardHandle,
     Principal { person, .. }: Principal,
@@ -424,7 +423,7 @@ fn history_page(page: read::Page, age: Duration) -> wire::HistoryPage {
         head_seq: page.head,
         ended: page.ended,
         visible: page.sight.intervals().iter().map(views::range).collect(),
-        // Rounded up: it is a bound.
+        // Round up, because the staleness is an upper bound.
         staleness_ms: u32::try_from(age.as_micros().div_ceil(1_000)).unwrap_or(u32::MAX),
         reactions: page.reactions.into_iter().map(views::reactions).collect(),
         threads: page.threads.into_iter().map(views::thread).collect(),

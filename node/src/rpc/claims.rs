@@ -1,4 +1,4 @@
-//! Claims a request id in its person's home shard, and with it the slot of a new room. Finds the outcomes of earlier
+//! Claims a request id, and the slot of a new room, in the user's home shard. Also finds the outcomes of earlier
 //! attempts.
 
 use hansard_domain::{
@@ -39,7 +39,7 @@ pub(super) async fn claim(
     let answer =
         shard.submit(ProposeRequest { request, actor, operator, action, content: wanted.content.clone() }).await;
     if !wanted.knows_slots && matches!(answer, Ok(Answer::Committed { seq: 1.., .. })) {
-        // That router would derive a second room from the request.
+        // A router that does not support slots would derive a second room id from the same request.
         return Err(status::unknown_outcome(
             "this request was first sent to a router that supports offices: retry it there",
         ));

@@ -1,6 +1,8 @@
-//! Calls by which routers coordinate through a node: turns, counts of wrong passwords and of lockouts, and the identity
-//! provider's keys. The state behind them is in memory. All but the keys is kept by the leader of meta alone, and
-//! starts anew when the leader changes. In an office that is alone, the leader of its first shard counts passwords.
+//! Calls through which routers coordinate: task leases, counts of wrong passwords and lockouts, and the identity
+//! provider's keys.
+//!
+//! The state is in memory. Except for the keys, only the leader of `meta` holds it, and it resets when the leader
+//! changes. In an isolated office, the leader of the office's first shard counts password attempts.
 
 use std::sync::Arc;
 
@@ -20,13 +22,13 @@ use crate::{
     throttles::{Throttles, mass_lockout},
 };
 
-/// The most people that one call may report for lockout.
+/// The maximum number of users that one call may report for deprovisioning.
 const LEAVERS: usize = 10_000;
-/// The longest name of a key set's origin, in bytes.
+/// The maximum length of a key set's origin, in bytes.
 const ORIGIN_BYTES: usize = 2_048;
-/// Bytes of a key set, as routers take them.
+/// The maximum size of a key set, in bytes. Routers apply the same limit.
 const KEYS_BYTES: usize = 256 << 10;
-/// Bytes of a text in these calls.
+/// The maximum length of a text field in these calls, in bytes.
 const TEXT_BYTES: usize = 1_024;
 
 /// Grants or renews a router's lease on a task that only one router should run.
@@ -38,7 +40,7 @@ pub(super) async fn take_turn(node: &Node, wanted: &wire::TakeTurn) -> Result<wi
     Ok(wire::Turn { own: node.routers.turns.take(wanted, Instant::now()) })
 }
 
-/// Counts a password attempt and says whether the password may be checked.
+/// Counts a password attempt, and returns how long the caller must wait before the password may be checked.
 pub(super) async fn count_guess(node: &Node, tried: &wire::CountGuess) -> Result<wire::Guess, Status> {
     let wire::CountGuess { account, address, right, most } = tried;
     if account.len() > TEXT_BYTES || address.len() > TEXT_BYTES {
@@ -66,7 +68,7 @@ pub(super) async fn count_guess(node: &Node, tried: &wire::CountGuess) -> Result
     Ok(wire::Guess { wait_ms: u32::try_from(wait.as_millis()).unwrap_or(u32::MAX) })
 }
 
-/// Whether so many people are locked out at once that it is held to be a mistake.
+/// Returns whether so many users are being deprovisioned at once that the change is blocked as a likely mistake.
 pub(super) async fn count_leavers(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -89,12 +91,12 @@ pub(super) async fn count_leavers(
     Ok(wire::Leavers { held: held.map_err(reply::reading)? })
 }
 
-/// Confirms with a quorum that this node leads meta, since only that node keeps this state.
+/// Confirms with a quorum that this node leads `meta`, since only the leader holds the coordination state.
 async fn confirm(node: &Node) -> Result<(), Status> {
     replica(node)?.read(|_| Ok(())).await.map_err(reply::reading)
 }
 
-/// Takes a router's identity provider keys and returns the newest known set.
+/// Stores a router's identity provider keys, and returns the newest known key set.
 pub(super) fn share_keys(node: &Node, told: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
     if told.origin.len() > ORIGIN_BYTES || told.keys.len() > KEYS_BYTES {
         return Err(invalid("the identity provider's key set or origin is too large"));

@@ -1,4 +1,4 @@
-//! Which offices are cut off, as this node sees it, for the cluster's status.
+//! Reports the isolated offices for the cluster status, as seen from this node.
 
 use std::time::Duration;
 
@@ -10,8 +10,8 @@ use crate::{
     shard::{Standing, silence},
 };
 
-/// Its own office if that is alone, and else those of which no node answers. An office that is alone hears no other,
-/// which says nothing about them.
+/// Returns this node's own office if it is isolated, or else the offices in which no node is reachable. An isolated
+/// office cannot reach any other office, so it cannot tell their state.
 pub(super) fn offices(node: &ClusterMember, view: &MetaView) -> Vec<wire::CutOffice> {
     let own = |since_us, left| {
         let site = node.local.site.clone();
@@ -40,7 +40,7 @@ pub(super) fn offices(node: &ClusterMember, view: &MetaView) -> Vec<wire::CutOff
     unheard.collect()
 }
 
-/// Rounded up, so that 0 says that the lease is over.
+/// Rounds up to whole seconds, so that 0 means that the lease has expired.
 fn seconds(time: Duration) -> u64 {
     time.as_secs() + u64::from(time.subsec_nanos() > 0)
 }

@@ -1,4 +1,4 @@
-//! Calls for `meta` that the leader of an office's first shard answers while the office is alone.
+//! Handles calls for `meta` while the office is isolated. The leader of the office's first shard serves them.
 
 use hansard_domain::{
     CredentialId, Outcome, PersonId,
@@ -21,7 +21,8 @@ use crate::{
     state::Node,
 };
 
-/// Takes a command that policy has permitted, if it only takes away or signs a browser in.
+/// Defers a permitted command until `meta` is reachable. Only commands that revoke access or sign a browser in can be
+/// deferred.
 pub(super) async fn take(
     node: &Node,
     (first, lease): (ShardHandle, LeaseLeft),
@@ -60,7 +61,7 @@ pub(super) async fn take(
     Ok(changed)
 }
 
-/// A person as `meta` will have them once it has the cut.
+/// Returns the user as `meta` will store them once it has applied the deferred suspension.
 fn cut_off(mut person: domain::PersonView, changes: &Attributes) -> wire::PersonView {
     person.account.attributes = person.account.attributes.changed(changes);
     person.account.attributes.set_flag(Attribute::Inactive, true);
@@ -68,7 +69,8 @@ fn cut_off(mut person: domain::PersonView, changes: &Attributes) -> wire::Person
     view(person)
 }
 
-/// Finds a browser's session among those that wait in the office's first shard, by its id or by the provider's.
+/// Finds a browser session among the deferred commands in the office's first shard, by its own id or by the identity
+/// provider's session id.
 pub(super) async fn session(
     node: &Node,
     first: &ShardHandle,
@@ -97,8 +99,8 @@ pub(super) async fn session(
     Ok(wire::CredentialPage { credentials: found.into_iter().collect() })
 }
 
-/// A person's credentials as `meta` last had them, with the sessions that this office has begun while it is alone, and
-/// without what it has ended. Their owner and the identity provider end sessions by this list.
+/// Adjusts a user's credentials from `meta` for an isolated office: adds the sessions that the office has started, and
+/// removes the credentials that it has revoked. The user and the identity provider use this list to end sessions.
 pub(super) async fn as_in_office(
     node: &Node,
     person: PersonId,
@@ -110,7 +112,7 @@ pub(super) async fn as_in_office(
     for (id, session) in
         waiting.commands.iter().filter(|one| one.holder == Some(person)).filter_map(|one| one.session())
     {
-        // A cut may begin after `meta` has taken a session, and before the office has let go of it.
+        // A partition may start after `meta` has stored a session, but before the office has dropped its deferred copy.
         if credentials.iter().all(|(known, _)| *known != id) {
             credentials.push((id, session));
         }
@@ -119,7 +121,7 @@ pub(super) async fn as_in_office(
     Ok(credentials)
 }
 
-/// A command may have been committed by then, so its outcome is unknown.
+/// Reports a storage error as an unknown outcome, because the command may already have been committed.
 fn unreadable(error: StoreError) -> Status {
     tracing::error!(%error, "cannot read from storage");
     status::unknown_outcome("the node cannot read from storage")
