@@ -12,12 +12,12 @@ use super::blocking::blocking;
 /// How many times per `keep` period partial snapshots are checked for growth.
 const LOOKS: u32 = 5;
 
-/// The time between two checks, if a snapshot that does not grow is kept for `keep`.
+/// Returns the interval between checks, given that a snapshot that stops growing is kept for `keep`.
 pub(crate) fn period(keep: Duration) -> Duration {
     keep / LOOKS
 }
 
-/// Runs until it is aborted, or storage fails.
+/// Drops partial snapshots that have not grown for `keep`. Runs until the task is aborted or storage fails.
 pub(crate) async fn drop_abandoned(store: Store, keep: Duration) {
     let mut seen: HashMap<ShardId, (Partial, Instant)> = HashMap::new();
     loop {
@@ -33,7 +33,7 @@ pub(crate) async fn drop_abandoned(store: Store, keep: Duration) {
             tracing::info!(%shard, last = partial.last.1, chunks = partial.taken.chunks, "dropping an abandoned snapshot");
             match blocking(|| store.abandon(shard, partial)) {
                 Ok(()) => drop(seen.remove(&shard)),
-                // A failure has called the fatal hook.
+                // Storage has already called the fatal error hook.
                 Err(error) => return tracing::error!(%shard, %error, "failed to drop an abandoned snapshot"),
             }
         }
@@ -52,7 +52,7 @@ mod tests {
     const KEEP: Duration = Duration::from_secs(50);
 
     #[tokio::test(start_paused = true)]
-    async fn what_grows_stays_and_what_does_not_goes_in_time() {
+    async fn partial_snapshot_is_dropped_once_it_stops_growing() {
         let place = TestStore::new(Kind::Simulated);
         let store = place.open();
         let (from, to) = (ShardId::from_bytes([1; 16]), ShardId::from_bytes([2; 16]));
@@ -65,12 +65,12 @@ mod tests {
         let dropping = tokio::spawn(drop_abandoned(store.clone(), KEEP));
         let mut writer = target.install().expect("a writer");
         while let Some(chunk) = reader.next_chunk().expect("a chunk") {
-            writer.write(&chunk).expect("it is taken");
+            writer.write(&chunk).expect("the chunk is written");
             drop(writer);
             sleep(KEEP - Duration::from_secs(11)).await;
-            writer = target.resume(target.partial().expect("it is kept while it grows")).expect("the transfer resumes");
+            writer = target.resume(target.partial().expect("a growing snapshot is kept")).expect("the transfer resumes");
         }
-        // While somebody takes it in, it is not touched, however long that takes.
+        // A partial snapshot is never dropped while a writer has it open.
         sleep(KEEP * 3).await;
         assert!(target.partial().is_some());
         drop(writer);

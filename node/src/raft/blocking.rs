@@ -2,8 +2,8 @@
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// Runs `work` here without starving other tasks: the thread's tasks move to another one for the time being. In a
-/// single-threaded runtime, which is a simulation's, the work runs in line, so that it stays deterministic.
+/// Runs `work` on the current thread, moving the thread's other tasks elsewhere so that they are not starved. In a
+/// single-threaded runtime, as in simulations, `work` runs inline to stay deterministic.
 pub(crate) fn blocking<T>(work: impl FnOnce() -> T) -> T {
     match Handle::current().runtime_flavor() {
         RuntimeFlavor::CurrentThread => work(),

@@ -1,9 +1,9 @@
-//! The failure detector: which other nodes are lost.
+//! The failure detector, which decides which other nodes are lost.
 //!
-//! A node is lost when it has ended (no stream from it is open, and its address refuses connections), or when nothing
-//! has come from it for [`SILENT_BEATS`] heartbeats. A live node is never silent, as it sends heartbeats over its stream
-//! (see [`super::peers`]). Only planned sleeps count as silence, so a process that was itself paused does not blame its
-//! peers.
+//! A node is lost when its process has exited (it has no open stream to this node, and its address refuses
+//! connections), or when it has been silent for [`MISSED_HEARTBEATS`] heartbeats. A live node is never silent, because
+//! it sends heartbeats over its stream (see [`super::peers`]). Only the scheduled length of each sleep counts as
+//! silence, so a process that was itself paused does not blame its peers.
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -21,7 +21,7 @@ pub(super) const SILENT_BEATS: u32 = 3;
 /// The number of checks per heartbeat while a node is about to be lost.
 const CLOSE_CHECKS: u32 = 5;
 
-/// The usual time between two checks, if a node is lost after `silence`.
+/// Returns the normal interval between checks, given that a node is lost after `silence`.
 pub(crate) fn period(silence: Duration) -> Duration {
     silence / SILENT_BEATS
 }
@@ -34,7 +34,7 @@ pub struct Detector {
 }
 
 impl Detector {
-    /// Starts with no node lost. A node that is silent for `silence` will be.
+    /// Starts the detector with no node lost. A node becomes lost after it has been silent for `silence`.
     #[expect(clippy::disallowed_methods, reason = "the job `failure-detector`")]
     pub(super) fn start(silence: Duration, ticks: Ticks) -> Arc<Detector> {
         let detector = Arc::new(Detector::new(silence));
@@ -60,7 +60,7 @@ impl Detector {
         }
     }
 
-    /// Signals whenever a node may have become lost.
+    /// Returns a receiver that is notified whenever a node may have become lost.
     pub fn changed(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }
@@ -73,7 +73,7 @@ impl Detector {
         InboundStream { detector: self.clone(), signs }
     }
 
-    /// The node did not take a connection.
+    /// Records a failed attempt to connect to the node.
     pub(super) fn not_connected(&self, node: u64, error: &(dyn Error + 'static)) {
         if is_refused(error) {
             self.signs(node).seen(|seen| seen.refused = true);
@@ -81,12 +81,12 @@ impl Detector {
         }
     }
 
-    /// The node took a connection.
+    /// Records that the stream to the node was opened.
     pub(super) fn connected(&self, node: u64) {
         self.signs(node).seen(|seen| (seen.refused, seen.is_connected) = (false, true));
     }
 
-    /// The stream to the node has ended.
+    /// Records that the stream to the node was closed.
     pub(super) fn disconnected(&self, node: u64) {
         self.signs(node).seen(|seen| seen.is_connected = false);
     }
@@ -100,7 +100,8 @@ impl Detector {
         self.nodes.lock().expect("lock not poisoned").entry(node).or_default().clone()
     }
 
-    /// Adds a sleep to the silence of each node. Returns whether one could be lost within the next heartbeat.
+    /// Adds `slept` to each node's silence. Returns whether any node could become lost within the next heartbeat
+    /// interval.
     fn check(&self, slept: Duration) -> bool {
         let nodes: Vec<_> = self.nodes.lock().expect("lock not poisoned").values().cloned().collect();
         let mut is_close = false;
@@ -140,18 +141,18 @@ pub(super) struct Liveness {
 struct LivenessState {
     /// The number of open streams from the node.
     streams: usize,
-    /// Its address refused the last connection.
+    /// Whether the node's address refused the last connection attempt.
     refused: bool,
-    /// A stream to the node is open.
+    /// Whether a stream to the node is open.
     is_connected: bool,
-    /// When its latest message arrived, if that was after the last check.
+    /// When the node's latest message arrived, if that was after the last check.
     heard: Option<Instant>,
-    /// For how long it had been silent at the last check.
+    /// How long the node had been silent at the last check.
     silent: Duration,
 }
 
 impl Liveness {
-    /// A message came from the node.
+    /// Records that a message arrived from the node.
     pub(super) fn heard(&self) {
         self.seen(|seen| (seen.heard, seen.silent) = (Some(Instant::now()), Duration::ZERO));
     }
@@ -168,7 +169,7 @@ pub struct InboundStream {
 }
 
 impl InboundStream {
-    /// A message came over it.
+    /// Records that a message arrived on this stream.
     pub(super) fn heard(&self) {
         self.signs.heard();
     }
@@ -185,7 +186,7 @@ impl Drop for InboundStream {
     }
 }
 
-/// Whether nothing listens at the address: the process has ended, while its machine goes on.
+/// Whether `error` is a refused connection, which means that the process has exited but its machine is still up.
 fn is_refused(error: &(dyn Error + 'static)) -> bool {
     let mut cause = Some(error);
     while let Some(error) = cause {
@@ -209,28 +210,28 @@ mod tests {
 
     // Promise fast-failover.
     #[tokio::test]
-    async fn a_node_has_ended_when_its_streams_are_gone_and_its_address_refuses() {
+    async fn node_is_lost_when_streams_close_and_connections_are_refused() {
         let detector = Arc::new(Detector::new(SILENCE));
         let mut changed = detector.changed();
         let (first, second) = (detector.opened(7), detector.opened(7));
         assert!(!detector.lost(7));
         detector.not_connected(7, &refusal());
-        assert!(!detector.lost(7), "it still sends to us, so another process refused the connection");
+        assert!(!detector.lost(7), "the node still has open streams, so another process refused the connection");
         drop(first);
         assert!(!detector.lost(7));
         changed.mark_unchanged();
         drop(second);
         assert!(detector.lost(7) && changed.has_changed().unwrap());
-        assert!(!detector.lost(8), "others are judged by their own signs");
+        assert!(!detector.lost(8), "other nodes are unaffected");
         let back = detector.opened(7);
-        assert!(!detector.lost(7), "it is back");
+        assert!(!detector.lost(7), "the node has reconnected");
         detector.connected(7);
         drop(back);
-        assert!(!detector.lost(7), "a stream that breaks is no sign while the address answers");
+        assert!(!detector.lost(7), "a closed stream is not enough while the address accepts connections");
     }
 
     #[test]
-    fn only_a_refusal_says_that_nobody_listens() {
+    fn only_connection_refused_errors_count_as_refused() {
         let wrapped = tonic::Status::from_error(Box::new(refusal()));
         assert!(is_refused(&refusal()) && is_refused(&wrapped));
         for kind in [io::ErrorKind::TimedOut, io::ErrorKind::ConnectionReset, io::ErrorKind::NetworkUnreachable] {
@@ -240,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_node_is_lost_until_its_next_message() {
+    fn silent_node_is_lost_until_its_next_message() {
         let detector = Detector::new(SILENCE);
         let (changed, signs, step) = (detector.changed(), detector.signs(7), SILENCE / 15);
         assert!(!detector.check(step));

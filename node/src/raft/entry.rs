@@ -1,8 +1,8 @@
-//! Log entries and their payload's format.
+//! Raft log entries and their payload format.
 //!
-//! A payload is `version u8 = 1`, `kind u8` (0 blank, 1 batch, 2 membership), then the kind's body: nothing, domain's
-//! batch format, or the membership format of [`super::membership`]. Term, index, length and checksum are storage's
-//! frame around it.
+//! A payload is `version u8 = 1`, `kind u8` (0 blank, 1 batch, 2 membership), then a body: nothing, the `domain`
+//! crate's batch format, or the format of [`super::membership`]. The `storage` crate wraps the payload in a frame with
+//! the term, index, length and checksum.
 
 use std::fmt;
 
@@ -23,18 +23,18 @@ const MEMBERSHIP: u8 = 2;
 /// Why a payload cannot be read.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum PayloadError {
-    /// Written by a newer release.
+    /// The payload was written by a newer release.
     #[error("log payload version {0} is newer than this release supports ({PAYLOAD_VERSION}): start the newer release")]
     Version(u8),
-    /// Not a kind that this release knows.
+    /// The payload kind is unknown to this release.
     #[error("log payload kind {0} is unknown")]
     Kind(u8),
-    /// It ends too early, or holds what cannot be.
+    /// The payload is truncated or contains invalid data.
     #[error("log payload is malformed: {0}")]
     Malformed(&'static str),
 }
 
-/// A log entry. Its frame is the log's and the wire's: made once, by the leader that appended it.
+/// A Raft log entry. The leader encodes its frame once, and the same bytes are used on disk and on the wire.
 #[derive(Clone)]
 pub struct Entry {
     log_id: LogId,
@@ -43,29 +43,26 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// The entry that storage holds.
+    /// Decodes an entry from its stored form.
     pub fn from_stored(stored: LogEntry) -> Result<Entry, PayloadError> {
         let payload = decode_payload(stored.payload.clone())?;
         Ok(Entry { log_id: log_id(stored.term, stored.index), payload, stored: Some(stored) })
     }
 
-    /// The entry as storage holds it: the frame it came in, or a new one.
+    /// Returns the stored form, reusing the original frame if the entry was decoded from one.
     pub fn to_stored(&self) -> LogEntry {
         let (term, index) = parts(&self.log_id);
         self.stored.clone().unwrap_or_else(|| LogEntry::new(term, index, &encode_payload(&self.payload)))
     }
 
-    /// What it holds.
     pub fn payload(&self) -> &Payload {
         &self.payload
     }
 
-    /// What it holds, without the entry.
     pub fn into_payload(self) -> Payload {
         self.payload
     }
 
-    /// Its position.
     pub fn position(&self) -> LogId {
         self.log_id
     }
@@ -103,16 +100,17 @@ pub fn batch_payload(capacity: usize) -> BytesMut {
     payload
 }
 
-/// The encoded batch inside a batch's payload.
+/// Returns the encoded batch inside a batch payload.
 ///
 /// # Panics
-/// If the payload is not a batch's: only [`decode_payload`] and [`batch_payload`] make proposals.
+/// Panics if `payload` is of another kind. Only [`decode_payload`] and [`batch_payload`] create the payloads of
+/// proposals.
 pub fn batch_of(payload: &Bytes) -> Bytes {
     assert!(payload.len() >= 2 && payload[1] == BATCH, "a proposal holds a batch");
     payload.slice(2..)
 }
 
-/// A payload as the log keeps it.
+/// Encodes a payload in the log's format.
 pub fn encode_payload(payload: &Payload) -> Bytes {
     match payload {
         Payload::Blank => Bytes::from_static(&[PAYLOAD_VERSION, BLANK]),
@@ -125,7 +123,7 @@ pub fn encode_payload(payload: &Payload) -> Bytes {
     }
 }
 
-/// The payload that the log keeps in `bytes`.
+/// Decodes a payload from the log's format.
 pub fn decode_payload(bytes: Bytes) -> Result<Payload, PayloadError> {
     let (Some(&version), Some(&kind)) = (bytes.first(), bytes.get(1)) else {
         return Err(PayloadError::Malformed("shorter than its header"));

@@ -24,7 +24,7 @@ fn golden(name: &str) -> Vec<u8> {
 }
 
 #[test]
-fn payloads_have_the_bytes_of_the_golden_files() {
+fn encoded_payloads_match_golden_files() {
     assert_eq!(encode_payload(&Payload::Membership(members())), golden("membership"));
     let stored = StoredMembership::new(Some(log_id(3, 7)), members());
     assert_eq!(membership::encode_stored(&stored), golden("stored"));
@@ -35,7 +35,7 @@ fn payloads_have_the_bytes_of_the_golden_files() {
 }
 
 #[test]
-fn payloads_come_back() {
+fn payloads_round_trip() {
     let batch = Payload::Normal(Proposal::stored(Bytes::from_static(b"\x01\x01abc")));
     for payload in [Payload::Blank, batch, Payload::Membership(members()), Payload::Membership(Membership::default())] {
         assert_eq!(decode_payload(encode_payload(&payload)).unwrap(), payload);
@@ -47,28 +47,29 @@ fn payloads_come_back() {
 }
 
 #[test]
-fn what_cannot_be_read_is_told_apart() {
+fn invalid_payloads_fail_with_distinct_errors() {
     assert_eq!(decode_payload(Bytes::from_static(&[2, 0])), Err(PayloadError::Version(2)));
     assert_eq!(decode_payload(Bytes::from_static(&[1, 9])), Err(PayloadError::Kind(9)));
     assert!(matches!(decode_payload(Bytes::from_static(&[1])), Err(PayloadError::Malformed(_))));
     assert!(matches!(decode_payload(Bytes::from_static(&[1, 0, 0])), Err(PayloadError::Malformed(_))));
     let whole = golden("membership");
     for cut in 2..whole.len() {
-        assert!(decode_payload(Bytes::copy_from_slice(&whole[..cut])).is_err(), "cut at {cut}");
+        assert!(decode_payload(Bytes::copy_from_slice(&whole[..cut])).is_err(), "truncated at {cut}");
     }
 }
 
 #[test]
-fn an_entry_keeps_the_frame_it_came_in() {
+fn entry_reuses_its_original_frame() {
     let stored = LogEntry::new(3, 7, &[1, 0]);
     let entry = Entry::from_stored(stored.clone()).unwrap();
     assert_eq!(entry.to_stored().encoded().as_ptr(), stored.encoded().as_ptr());
 }
 
 #[test]
-fn a_membership_has_one_form() {
+fn unsorted_or_duplicate_voters_are_rejected() {
     let whole = golden("membership");
-    // After version, kind, two configurations of one and two voters: the two ids of the second.
+    // The offset of the second configuration's two ids. They follow the version, the kind, the number of
+    // configurations, the first configuration (one voter) and the second one's voter count.
     let second = 2 + 1 + 2 + 8 + 2;
     let mut turned = whole.clone();
     turned[second..second + 16].rotate_left(8);
@@ -79,7 +80,7 @@ fn a_membership_has_one_form() {
 }
 
 #[test]
-fn a_membership_that_no_log_can_keep_is_refused() {
+fn membership_too_large_to_encode_is_rejected() {
     use hansard_proto::cluster::v1 as wire;
     let node = wire::NodeInfo { id: 1, ..wire::NodeInfo::default() };
     let one = wire::VoterSet { nodes: vec![1] };
@@ -91,7 +92,7 @@ fn a_membership_that_no_log_can_keep_is_refused() {
 }
 
 #[test]
-fn no_entry_follows_the_last_index() {
+fn append_after_maximum_index_is_rejected() {
     use hansard_proto::cluster::v1 as wire;
     let append = wire::Append {
         vote: Some(wire::Vote { term: 1, node: 1, committed: true }),
@@ -103,7 +104,7 @@ fn no_entry_follows_the_last_index() {
 }
 
 #[test]
-fn what_an_entry_came_in_is_not_kept_with_it() {
+fn decoded_entry_does_not_retain_receive_buffer() {
     use hansard_proto::cluster::v1 as wire;
     let sent = LogEntry::new(1, 1, &[1, 0]).encoded();
     let received = Bytes::from([&[0; 1_000], &sent[..]].concat());
@@ -114,5 +115,5 @@ fn what_an_entry_came_in_is_not_kept_with_it() {
     };
     let read = convert::to_append(append).unwrap();
     assert_eq!(read.entries[0].to_stored().encoded(), sent);
-    assert!(received.is_unique(), "the entry holds on to what it came in");
+    assert!(received.is_unique(), "the entry retains the receive buffer");
 }

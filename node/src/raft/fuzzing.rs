@@ -1,5 +1,5 @@
-//! For `tests/fuzz`, not part of the library's interface: the readers of consensus, which are private to the crate,
-//! each followed by its writer.
+//! Entry points for `tests/fuzz`, not part of the library's interface. Each function runs a private consensus decoder
+//! and encodes the result again.
 
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::consensus_request::Call;
@@ -14,20 +14,20 @@ use super::{membership, take_snapshot};
 
 type Read = Result<Vec<u8>, Box<dyn std::error::Error + Send + Sync>>;
 
-/// The payload of a log entry.
+/// Round-trips the payload of a log entry.
 ///
 /// # Errors
-/// The reader's, here and below.
+/// Returns the decoder's error, as do the other functions of this module.
 pub fn log_payload(bytes: &[u8]) -> Result<Vec<u8>, PayloadError> {
     decode_payload(bytes.to_vec().into()).map(|payload| encode_payload(&payload).to_vec())
 }
 
-/// A membership, as it stands beside the applied mark.
+/// Round-trips a membership in the form stored with the applied mark.
 pub fn stored_membership(bytes: &[u8]) -> Result<Vec<u8>, PayloadError> {
     membership::decode_stored(bytes).map(|stored| membership::encode_stored(&stored))
 }
 
-/// A request of a peer, its log entries included.
+/// Round-trips a peer's request, including its log entries.
 pub fn consensus_request(bytes: &[u8]) -> Read {
     let mut request = wire::ConsensusRequest::decode(bytes)?;
     request.call = match request.call.take() {
@@ -47,7 +47,8 @@ fn vote_again(vote: wire::RequestVote) -> Result<wire::RequestVote, WireError> {
     convert::to_vote_request(vote, Vote::new_committed(2, 1)).map(|request| convert::from_vote_request(&request))
 }
 
-/// A peer's answer, as that to an append whose last log id is fixed, and to a hand-over by a fixed leader.
+/// Round-trips a peer's response. Append responses are decoded against a fixed last log id, and leadership transfer
+/// responses against a fixed leader.
 pub fn consensus_response(bytes: &[u8]) -> Read {
     let mut response = wire::ConsensusResponse::decode(bytes)?;
     let (leader, last) = (Vote::new_committed(2, 1), log_id(2, 9));
@@ -68,7 +69,8 @@ pub fn consensus_response(bytes: &[u8]) -> Read {
     Ok(response.encode_to_vec())
 }
 
-/// A message of a snapshot: its head, which must also fit beside an applied mark, a chunk of rows, or its tail.
+/// Round-trips a snapshot message: the head, a chunk of rows or the tail. The head's membership must also be storable
+/// with an applied mark.
 pub fn snapshot_message(bytes: &[u8]) -> Read {
     let message = wire::InstallSnapshotRequest::decode(bytes)?;
     let Some(Chunk::Head(head)) = message.chunk else { return Ok(message.encode_to_vec()) };

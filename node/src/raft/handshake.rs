@@ -1,4 +1,4 @@
-//! The headers of every stream to another node: the cluster, the sender, and the node that is meant.
+//! The headers of every stream to another node, which identify the cluster, the sender and the intended recipient.
 
 use std::sync::{Arc, OnceLock};
 
@@ -8,31 +8,31 @@ use tonic::metadata::MetadataMap;
 
 /// Header: the sender's cluster, 32 hexadecimal digits.
 pub const CLUSTER: &str = "hansard-cluster";
-/// Header: the id of the node that is meant. Another node may have got its address.
+/// Header: the id of the intended recipient. Another node may have taken over its address.
 pub const TO: &str = "hansard-to";
 
-/// Header: the id of the node that speaks.
+/// Header: the id of the sending node.
 pub const FROM: &str = "hansard-from";
 
-/// The id of a node in one of these headers; none if it is missing or no number.
+/// Returns the node id in `header`, or `None` if the header is missing or not a number.
 pub fn node(headers: &MetadataMap, header: &str) -> Option<u64> {
     headers.get(header)?.to_str().ok()?.parse().ok()
 }
 
-/// The cluster, once this node belongs to one. Clones are the same one.
+/// The cluster id for handshakes, set once this node has joined a cluster. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub struct Handshake(Arc<OnceLock<ClusterId>>);
 
 impl Handshake {
-    /// From now on streams name this cluster.
+    /// Sets the cluster id that new streams send.
     ///
     /// # Panics
-    /// If they have named another one: a node never changes its cluster.
+    /// Panics if a different id was already set, because a node never changes its cluster.
     pub fn set(&self, cluster: ClusterId) {
         assert_eq!(*self.0.get_or_init(|| cluster), cluster, "a node never changes its cluster");
     }
 
-    /// A request that says what the other node checks.
+    /// Wraps `message` in a request with the handshake headers that the recipient checks.
     pub fn request<T>(&self, from: u64, to: u64, message: T) -> Request<T> {
         let mut request = Request::new(message);
         let headers = request.metadata_mut();

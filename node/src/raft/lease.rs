@@ -1,5 +1,4 @@
-//! The lease that a follower grants its leader: no vote for another while it runs. It ends early once the leader is
-//! lost.
+//! The leader lease, during which a follower votes for no other node. The lease ends early if the leader is lost.
 
 use std::time::Duration;
 
@@ -19,26 +18,26 @@ use super::{
 /// election over the slowest link takes less than one.
 const INSISTING: u32 = 2;
 
-/// Ends the lease of the leader of `vote` at this replica, for the rest of its term; does nothing if the term is over.
+/// Ends this replica's lease for the leader of `vote`, for the rest of that term. Does nothing if the term is over.
 ///
-/// openraft ends it when a leader hands over to another node; a leader that is lost has left its office in the same
-/// way.
+/// openraft ends a lease on a leadership transfer, so a lost leader is treated as if it had transferred its leadership.
 ///
 /// # Errors
-/// The group has stopped.
+/// Fails if the Raft group has stopped.
 pub(crate) async fn end(group: &Group, vote: Vote) -> Result<(), Fatal<Types>> {
     let request = TransferLeaderRequest::new(vote, vote.leader_id.voted_for, None);
     group.handle_transfer_leader(request).await.map(drop)
 }
 
-/// Answers a pre-vote request.
+/// Responds to a pre-vote request.
 ///
-/// It is denied while the leader is still heard, even if this replica ended the lease earlier by mistake. If the leader
-/// is lost, the lease ends at once. A candidate with an older log, or with an equal log and a later place in the
-/// candidate order, is denied too, and this replica stands instead: two candidates would split the vote.
+/// The request is denied while the leader is still in contact, even if this replica ended the lease earlier by mistake.
+/// If the leader is lost, the lease ends immediately. A candidate with an older log, or with an equal log and a later
+/// place in the candidate order, is also denied. This replica then stands instead, because two candidates would split
+/// the vote.
 ///
 /// # Errors
-/// The group has stopped.
+/// Fails if the Raft group has stopped.
 pub(super) async fn pre_vote(
     group: &Group,
     detector: &Detector,
@@ -60,8 +59,8 @@ pub(super) async fn pre_vote(
     }
     let (candidate, theirs) = (request.vote.leader_id, request.last_log_id);
     let mut answer = group.pre_vote(request).await?;
-    // The election is open if the leader is lost or no node has won this term. The latter is limited in time, because
-    // other nodes may be unable to hear this replica.
+    // The election is open if the leader is lost or no node has won this term. The second case has a time limit,
+    // because this replica's messages may not be reaching the other nodes.
     let open = lost || (!vote.committed && within(lease * INSISTING));
     if open && candidate.term > vote.leader_id.term && is_voter(group) {
         let first = candidate_order::precedes(shard, me, candidate.voted_for) && within(lease * INSISTING);

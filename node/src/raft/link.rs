@@ -1,8 +1,8 @@
-//! One open consensus stream: its outgoing requests, and the callers that await their answers.
+//! One open consensus stream: its outgoing requests, and the callers that await their responses.
 //!
-//! Two queues feed it. Short, urgent requests (votes, heartbeats) leave first; appends keep their order, and their
-//! senders wait when too many bytes are queued. A request whose caller has given up is never sent: on a slow link it
-//! would delay its own replacement.
+//! The stream has two queues. Short, urgent requests (votes, heartbeats) are sent first. Appends keep their order, and
+//! their senders wait when too many bytes are queued. A request whose caller has given up is never sent, because on a
+//! slow link it would delay its own retry.
 
 use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
@@ -19,16 +19,16 @@ use hansard_proto::cluster::v1::consensus_request::Call;
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 
-/// Bytes of appends that wait to be written. Beyond it senders wait: the link is slower than what its shards produce.
+/// The maximum total size of queued appends. Above it, the link is not keeping up with its shards, and senders wait.
 const QUEUED_BYTES: usize = 8 << 20;
-/// The minimum that an append is charged against `QUEUED_BYTES`, so that about a thousand can wait at most.
+/// The minimum size that an append is charged against `MAX_QUEUED_BYTES`, which limits the queue to 1,024 appends.
 const LEAST_BYTES: usize = 8 << 10;
-/// Other requests that wait to be written: a few of each shard.
+/// The maximum number of queued urgent requests, enough for a few per shard.
 const URGENT: usize = 1_024;
 /// Bytes per second of the slowest link on which followers are expected to keep up: 4 Mbit/s. It is used to estimate
 /// how long unanswered requests may still be in transit.
 const SLOWEST: u64 = 512 << 10;
-/// The cap on that estimate of transit time.
+/// The upper limit of a request's estimated transit time.
 const LONGEST_WAY: Duration = Duration::from_secs(8);
 /// After this long, an abandoned request is assumed to have been dropped by the peer.
 const FORGOTTEN: Duration = Duration::from_secs(30);
@@ -38,11 +38,11 @@ pub(super) struct Link {
     room: Arc<Semaphore>,
     urgent_room: Arc<Semaphore>,
     next_id: AtomicU64,
-    /// Absent once the stream has ended.
+    /// `None` once the stream has closed.
     open: Mutex<Option<Open>>,
 }
 
-/// A request that waits to be written.
+/// A request that has not been sent yet.
 struct Queued {
     request: wire::ConsensusRequest,
     answer: oneshot::Sender<wire::ConsensusResponse>,
@@ -53,7 +53,7 @@ struct Queued {
     _room: OwnedSemaphorePermit,
 }
 
-/// A request that has left.
+/// A request that has been sent and awaits its response.
 struct Sent {
     answer: oneshot::Sender<wire::ConsensusResponse>,
     left: Instant,
@@ -62,10 +62,10 @@ struct Sent {
 
 #[derive(Default)]
 struct Open {
-    /// A heartbeat is due.
+    /// Whether a heartbeat is due.
     beat: bool,
     urgent: VecDeque<Queued>,
-    /// Appends, and what must not overtake them.
+    /// Appends with entries, and requests that must not overtake them.
     ordered: VecDeque<Queued>,
     waiting: HashMap<u64, Sent>,
     /// The total bytes of the requests in `waiting`.
@@ -73,7 +73,7 @@ struct Open {
     reader: Option<Waker>,
 }
 
-/// What the sender of a request waits for.
+/// The channels on which the sender of a request waits.
 pub(super) struct Receipt {
     /// Yields, once the request is sent, the time by which it arrives even on the slowest link. `None` for an urgent
     /// request, which is useless if it is late.
@@ -82,7 +82,7 @@ pub(super) struct Receipt {
 }
 
 impl Link {
-    /// A link, and the requests that its stream sends; the stream writes all that wait at once.
+    /// Creates a link and the stream of its outgoing requests. The stream yields all queued requests without pausing.
     pub(super) fn new() -> (Arc<Link>, Outgoing) {
         let link = Arc::new(Link {
             room: Arc::new(Semaphore::new(QUEUED_BYTES)),
@@ -111,7 +111,8 @@ impl Link {
         append.entries.is_empty() && !self.open().as_ref().is_some_and(|open| open.ordered.iter().any(stands_on))
     }
 
-    /// Queues a request. Appends of one caller leave in the order of its calls. `None` if the stream has ended.
+    /// Queues a request. One caller's appends are sent in the order of its calls. Returns `None` if the stream has
+    /// closed.
     pub(super) async fn send(&self, shard: ShardId, call: Call, urgent: bool) -> Option<Receipt> {
         let bytes = bytes_of(&call);
         let room = if urgent { self.urgent_room.clone().acquire_owned().await } else { self.room(bytes).await };
@@ -160,7 +161,7 @@ impl Link {
         wake(reader);
     }
 
-    /// Hands an answer to the caller that awaits it.
+    /// Delivers a response to the caller that awaits it.
     pub(super) fn answered(&self, answer: wire::ConsensusResponse) {
         let mut open = self.open();
         let Some(open) = open.as_mut() else { return };
@@ -171,7 +172,7 @@ impl Link {
         }
     }
 
-    /// The stream has ended: no more answers will come.
+    /// Closes the link after its stream has ended, which fails all pending requests.
     pub(super) fn abandon(&self) {
         let open = self.open().take();
         self.room.close();
@@ -181,7 +182,7 @@ impl Link {
 }
 
 impl Open {
-    /// What is written next.
+    /// Returns the next request to send, skipping requests whose caller has given up.
     fn next(&mut self, now: Instant) -> Option<wire::ConsensusRequest> {
         if std::mem::take(&mut self.beat) {
             return Some(wire::ConsensusRequest::default());
@@ -198,14 +199,15 @@ impl Open {
         let Queued { request, answer, leaves, bytes, .. } = queued;
         self.on_the_way += bytes;
         if let Some(leaves) = leaves {
-            // The caller may have given up this very moment.
+            // The caller may have just given up.
             let _ = leaves.send(now + way(self.on_the_way));
         }
         self.waiting.insert(request.id, Sent { answer, left: now, bytes });
         request
     }
 
-    /// Drops abandoned requests that have had no response for `FORGOTTEN`. Until then their bytes count as in transit.
+    /// Drops abandoned requests that have had no response for `ABANDONED_TIMEOUT`. Until then their bytes count as in
+    /// transit.
     fn forget(&mut self, now: Instant) {
         let on_the_way = &mut self.on_the_way;
         self.waiting.retain(|_, sent| {
@@ -240,7 +242,7 @@ impl Drop for Outgoing {
     }
 }
 
-/// Bytes of a request, but for the few that wrap them.
+/// Returns the size of a request's entries, ignoring the few bytes of framing.
 fn bytes_of(call: &Call) -> usize {
     match call {
         Call::Append(append) => append.entries.iter().map(Bytes::len).sum(),
@@ -269,7 +271,7 @@ mod tests {
     const OTHER: ShardId = ShardId::from_bytes([8; 16]);
     const APPEND: usize = 512 << 10;
 
-    /// An append of so many bytes of entries after that index.
+    /// Builds an append with `bytes` bytes of entries that follow index `previous`.
     fn append(previous: u64, bytes: usize) -> Call {
         let entries = if bytes == 0 { Vec::new() } else { vec![Bytes::from(vec![0; bytes])] };
         let previous = Some(wire::LogId { index: previous, ..wire::LogId::default() });
@@ -278,10 +280,10 @@ mod tests {
 
     async fn send(link: &Link, shard: ShardId, call: Call) -> Receipt {
         let urgent = link.is_urgent(shard, &call);
-        link.send(shard, call, urgent).await.expect("the stream stands")
+        link.send(shard, call, urgent).await.expect("the stream is open")
     }
 
-    /// Ids of what is written at once.
+    /// Returns the ids of all requests that are ready to be sent.
     fn written(outgoing: &mut Outgoing) -> Vec<u64> {
         std::iter::from_fn(|| outgoing.next().now_or_never().flatten()).map(|request| request.id).collect()
     }
@@ -290,10 +292,10 @@ mod tests {
         link.answered(wire::ConsensusResponse { id, answer: None });
     }
 
-    // Promise resources-are-bounded: On a slow link, what waits is bounded by bytes, votes and signs of life leave
-    // first, and what was given up is not sent.
+    // Promise resources-are-bounded: On a slow link, the queue is bounded by bytes, votes and heartbeats are sent
+    // first, and abandoned requests are not sent.
     #[tokio::test(start_paused = true)]
-    async fn senders_wait_when_many_bytes_wait_and_votes_and_beats_do_not() {
+    async fn full_queue_blocks_appends_but_not_votes_or_heartbeats() {
         let (link, mut outgoing) = Link::new();
         let mut receipts = Vec::new();
         for index in 0..(QUEUED_BYTES / APPEND) as u64 {
@@ -302,13 +304,13 @@ mod tests {
         let sender = link.clone();
         let more = tokio::spawn(async move { send(&sender, OTHER, append(0, 1)).await });
         tokio::time::sleep(Duration::from_secs(9)).await;
-        assert!(!more.is_finished(), "8 MiB wait");
+        assert!(!more.is_finished(), "8 MiB are already queued");
         let vote = send(&link, OTHER, Call::Vote(wire::RequestVote::default())).await;
         link.beat();
         link.beat();
         let first: Vec<u64> = (0..3).filter_map(|_| outgoing.next().now_or_never().flatten()).map(|r| r.id).collect();
-        assert_eq!(first, [0, 17, 1], "a sign of life, the vote, and then appends in order");
-        let more = more.await.expect("there is room");
+        assert_eq!(first, [0, 17, 1], "the heartbeat, the vote, and then appends in order");
+        let more = more.await.expect("the queue has capacity");
         assert_eq!(written(&mut outgoing), (2..=16).chain([18]).collect::<Vec<_>>());
         answer(&link, 17);
         answer(&link, 18);
@@ -316,7 +318,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_thousand_appends_wait_however_short_they_are() {
+    async fn number_of_queued_small_appends_is_bounded() {
         let (link, mut outgoing) = Link::new();
         let mut receipts = Vec::new();
         for index in 0..(QUEUED_BYTES / LEAST_BYTES) as u64 {
@@ -328,16 +330,16 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[tokio::test(start_paused = true)]
-    async fn what_nobody_awaits_is_not_sent_and_gives_its_room_to_what_is_queued_instead() {
+    async fn abandoned_requests_are_not_sent_and_free_capacity() {
         let (link, mut outgoing) = Link::new();
         let mut receipts = Vec::new();
         for index in 0..(QUEUED_BYTES / APPEND) as u64 {
             receipts.push(send(&link, SHARD, append(index, APPEND)).await);
         }
-        let kept = receipts.pop().expect("there are some");
+        let kept = receipts.pop().expect("appends were queued");
         drop(receipts);
-        // The stream takes nothing meanwhile.
-        let again = send(&link, SHARD, append(0, APPEND)).now_or_never().expect("the dead have made room");
+        // The stream has not been polled yet, so the abandoned appends are still queued.
+        let again = send(&link, SHARD, append(0, APPEND)).now_or_never().expect("abandoned appends free capacity");
         let given_up = send(&link, SHARD, append(1, APPEND)).await;
         drop(given_up);
         assert_eq!(written(&mut outgoing), [16, 17]);
@@ -347,7 +349,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn appends_without_entries_overtake_all_but_the_entries_that_they_stand_on() {
+    async fn empty_appends_overtake_only_unrelated_entries() {
         let (link, mut outgoing) = Link::new();
         let _entries = [send(&link, SHARD, append(10, 1)).await, send(&link, OTHER, append(50, 1)).await];
         let _heartbeats = [send(&link, SHARD, append(10, 0)).await, send(&link, OTHER, append(10, 0)).await];
@@ -355,38 +357,38 @@ mod tests {
         assert_eq!(written(&mut outgoing), [3, 4, 1, 2, 5]);
         let _news = send(&link, SHARD, append(12, 0)).await;
         let _entries = send(&link, OTHER, append(51, 1)).await;
-        assert_eq!(written(&mut outgoing), [6, 7], "what has left is not overtaken");
+        assert_eq!(written(&mut outgoing), [6, 7], "entries already sent do not hold back an empty append");
     }
 
     // Promise resources-are-bounded.
     #[tokio::test(start_paused = true)]
-    async fn the_time_of_an_append_begins_when_it_leaves_and_counts_what_is_on_the_way() {
+    async fn append_deadline_starts_at_send_and_includes_transit_time() {
         let (link, mut outgoing) = Link::new();
         let mut first = send(&link, SHARD, append(0, APPEND)).await;
         let second = send(&link, SHARD, append(1, APPEND)).await;
         tokio::time::sleep(Duration::from_secs(9)).await;
-        let mut leaves = first.leaves.take().expect("it is an append");
-        assert!(leaves.try_recv().is_err(), "it waits");
+        let mut leaves = first.leaves.take().expect("appends have an arrival time");
+        assert!(leaves.try_recv().is_err(), "the append is still queued");
         assert_eq!(written(&mut outgoing), [1, 2]);
         let now = Instant::now();
         assert_eq!(leaves.await, Ok(now + Duration::from_secs(1)));
-        assert_eq!(second.leaves.expect("it is an append").await, Ok(now + Duration::from_secs(2)));
-        // Of the first the answer comes; the second is awaited by nobody, but may be on the way.
+        assert_eq!(second.leaves.expect("appends have an arrival time").await, Ok(now + Duration::from_secs(2)));
+        // The first append gets its response. The second is abandoned, but still counts as in transit.
         answer(&link, 1);
         drop(second.answer);
         let third = send(&link, SHARD, append(2, APPEND)).await;
         assert_eq!(written(&mut outgoing), [3]);
-        assert_eq!(third.leaves.expect("it is an append").await, Ok(now + Duration::from_secs(2)));
+        assert_eq!(third.leaves.expect("appends have an arrival time").await, Ok(now + Duration::from_secs(2)));
         answer(&link, 3);
         tokio::time::sleep(FORGOTTEN).await;
         link.beat();
         let fourth = send(&link, SHARD, append(3, APPEND)).await;
         assert_eq!(written(&mut outgoing), [0, 4]);
-        assert_eq!(fourth.leaves.expect("it is an append").await, Ok(Instant::now() + Duration::from_secs(1)));
+        assert_eq!(fourth.leaves.expect("appends have an arrival time").await, Ok(Instant::now() + Duration::from_secs(1)));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_end_of_the_stream_ends_all_waits() {
+    async fn closing_the_stream_fails_all_pending_requests() {
         let (link, mut outgoing) = Link::new();
         let left = send(&link, SHARD, append(0, QUEUED_BYTES)).await;
         assert_eq!(written(&mut outgoing), [1]);
@@ -396,7 +398,7 @@ mod tests {
         tokio::task::yield_now().await;
         drop(outgoing);
         assert!(left.answer.await.is_err() && queued.answer.await.is_err());
-        assert!(waits.await.expect("it does not panic"));
+        assert!(waits.await.expect("the task does not panic"));
         assert!(link.send(SHARD, Call::Vote(wire::RequestVote::default()), true).await.is_none());
     }
 }

@@ -1,4 +1,4 @@
-//! The log adapter: openraft's log storage over a shard's part of the node's log.
+//! Implements openraft's log storage on a shard's part of the node's log.
 
 use std::collections::VecDeque;
 use std::fmt::Debug;
@@ -19,21 +19,21 @@ use super::types::{LogId, Payload, Types, Vote, log_id};
 /// exceeded only when apply falls behind; the entries are then decoded from the log.
 const REMEMBERED: usize = 64;
 
-/// The most bytes of batches that one read for the state machine holds in memory. After a restart, the read can cover
-/// the whole log.
+/// The maximum bytes of batches that one read for the state machine holds in memory. After a restart, the read can
+/// cover the whole log.
 const APPLY_BYTES: usize = 4 << 20;
 
-/// A shard's log, as openraft sees it. Clones share it.
+/// A shard's log, adapted for openraft. Clones share the same log.
 #[derive(Clone)]
 pub struct LogStore {
     log: ShardLog,
-    /// Bytes of entries in one read for replication.
+    /// The maximum bytes of entries in one read for replication.
     read_bytes: usize,
     made_here: Arc<Mutex<VecDeque<(LogId, Proposal)>>>,
 }
 
 impl LogStore {
-    /// The adapter over `log`; one replication read yields at most about `read_bytes`.
+    /// Creates the adapter for `log`. One replication read returns at most about `read_bytes`.
     pub fn new(log: ShardLog, read_bytes: usize) -> LogStore {
         LogStore { log, read_bytes, made_here: Arc::default() }
     }
@@ -61,7 +61,7 @@ impl LogStore {
         let from = from.max(first);
         let mut stored = self.log.read(from, to, max_bytes)?;
         if stored.is_empty() && from == 0 && to > 1 {
-            // A log that was never purged starts at 0, where it was founded, or at 1.
+            // A log that was never purged starts at index 0 if it was bootstrapped, and otherwise at 1.
             stored = self.log.read(1, to, max_bytes)?;
         }
         stored.into_iter().map(|entry| Entry::from_stored(entry).map_err(invalid)).collect()
@@ -85,7 +85,7 @@ fn to_vote(stored: hansard_storage::Vote) -> Vote {
     if stored.committed { Vote::new_committed(stored.term, stored.node) } else { Vote::new(stored.term, stored.node) }
 }
 
-/// `from` and the exclusive end of a range of indexes.
+/// Converts a range of indexes to its inclusive start and exclusive end.
 fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {
     let from = match range.start_bound() {
         Bound::Included(&from) => from,
@@ -136,7 +136,7 @@ struct Pages {
     to: u64,
     page: VecDeque<Entry>,
     failed: bool,
-    /// The size of all batches so far.
+    /// The total size of the batches read so far.
     bytes: usize,
 }
 

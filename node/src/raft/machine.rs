@@ -1,4 +1,4 @@
-//! One interface over the two state machines: a shard of rooms, and meta.
+//! A common interface to the two kinds of state machine: room shards and `meta`.
 
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -15,15 +15,15 @@ use super::entry::batch_of;
 use super::proposal::{Decoded, Outcomes};
 use super::sink::Applied;
 
-/// A shard's rules and what they keep in memory.
+/// A shard's state machine and its in-memory state.
 pub enum Machine {
-    /// Rooms.
+    /// A shard that holds rooms.
     Rooms(Box<Shard>),
-    /// Nodes, placement, people; its view is published after each commit.
+    /// The `meta` shard (nodes, placement, users), and the channel on which its view is published after each commit.
     Meta(Box<Meta>, watch::Sender<Arc<MetaView>>),
 }
 
-/// What several entries' commands did.
+/// The effects of applying the commands of several entries.
 pub struct Effects {
     /// Rows to change.
     pub changes: Vec<Change>,
@@ -31,33 +31,33 @@ pub struct Effects {
     pub applied: Applied,
     /// Outcomes of each batch, in order.
     pub outcomes: Vec<Outcomes>,
-    /// Rows from which something was erased.
+    /// The rows from which data was erased.
     pub erased: Vec<(Table, Key)>,
 }
 
 /// Why a batch was not applied. Either error stops the replica, since skipping an entry would make it diverge.
 #[derive(Debug, thiserror::Error)]
 pub enum MachineError {
-    /// The rows cannot be read.
+    /// Reading the rows failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// An entry is no batch of this kind of shard.
+    /// An entry is not a valid batch for this kind of shard.
     #[error("cannot decode a committed entry: {0}; keep the data directory, and upgrade or report a bug")]
     Batch(String),
 }
 
-/// The record of a shard: what must be equal on all replicas at the same applied index.
+/// The size and root of a shard's audit log, which must be equal on all replicas at the same applied index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecordHead {
-    /// Leaves.
+    /// The number of leaves.
     pub size: u64,
-    /// Root of the Merkle tree over them.
+    /// The root of the Merkle tree over the leaves.
     pub root: [u8; 32],
 }
 
 impl Machine {
-    /// Loads the rules' state from the rows, with so many bytes for rows that are kept in memory. `view` is told what
-    /// meta's rows say; rooms do not use it.
+    /// Loads the state machine from `rows`, with a row cache of `cache_bytes`. For `meta`, also publishes the loaded
+    /// state to `view`, which room shards do not use.
     pub fn load(
         id: ShardId,
         rows: &ShardRows,
@@ -74,7 +74,7 @@ impl Machine {
         }
     }
 
-    /// The batch in `payload`.
+    /// Decodes the batch in `payload`.
     pub fn decode(&self, payload: &Bytes) -> Result<Decoded, MachineError> {
         decode(matches!(self, Machine::Meta(..)), payload)
     }
@@ -105,7 +105,7 @@ impl Machine {
         }
     }
 
-    /// Publishes what the last commit changed.
+    /// Publishes the view of `meta` after a commit. Does nothing for a room shard.
     pub fn committed(&self) {
         if let Machine::Meta(meta, view) = self {
             view.send_replace(Arc::new(meta.view().clone()));
@@ -120,7 +120,7 @@ impl Machine {
         }
     }
 
-    /// The record's tree after the last apply.
+    /// Returns the audit log's Merkle tree as of the last apply.
     pub fn record(&self) -> &Frontier {
         match self {
             Machine::Rooms(shard) => shard.record(),
@@ -139,16 +139,16 @@ fn decode(meta: bool, payload: &Bytes) -> Result<Decoded, MachineError> {
 }
 
 impl Decoded {
-    /// The batch in a payload of this shard's log.
+    /// Decodes the batch in a payload of `shard`'s log.
     ///
     /// # Errors
-    /// The payload is not a valid batch for this shard.
+    /// Fails if the payload is not a valid batch for this shard.
     pub fn read(shard: ShardId, payload: &Bytes) -> Result<Self, MachineError> {
         decode(shard == ShardId::META, payload)
     }
 }
 
-/// Bytes of a room, of a member, or of a person's newest request in memory, their places in tables included.
+/// The memory used by one cached room, member or user's newest request, including table overhead.
 const CACHED_ROW_BYTES: usize = 200;
 
 /// How many rooms and members fit into a cache of `bytes`. Each room is assumed to have four active members, each with
@@ -158,7 +158,7 @@ fn cached_rows(bytes: usize) -> (usize, usize) {
     (rooms, 4 * rooms)
 }
 
-/// A bug for tests: see [`Bug::ApplyReadsClock`].
+/// Injects a deliberate bug for tests: see [`Bug::ApplyReadsClock`].
 fn stamp_here(batch: &mut Arc<Batch>) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     Arc::make_mut(batch).commands.iter_mut().for_each(|command| command.stamp_us = now.as_micros() as i64);

@@ -1,8 +1,8 @@
-//! The format of a membership, in log entries and beside the applied mark.
+//! The encoding of a Raft membership, in log entries and in the applied mark.
 //!
 //! `configs u8`, each `voters u16, ids u64…` ascending; then `nodes u16`, each `id u64, name, site, address`, ascending
-//! by id, a text being `length u16` and UTF-8. A stored membership is `0`, or `1, term u64, index u64`, and the
-//! membership.
+//! by id. A string is `length u16` followed by UTF-8. A stored membership is prefixed with `0`, or with `1, term u64,
+//! index u64`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use super::entry::PayloadError;
 use super::node_info::Member;
 use super::types::{Membership, StoredMembership, log_id, parts};
 
-/// Whether a membership is small enough for [`encode`]; all of ours are by far.
+/// Whether a membership is small enough for [`encode`]. Real memberships are far below the limits.
 pub(super) fn fits(membership: &Membership) -> bool {
     let (configs, most) = (membership.get_joint_config(), usize::from(u16::MAX));
     let texts = |node: &Member| [&node.name, &node.site, &node.address].iter().all(|text| text.len() <= most);
@@ -41,14 +41,14 @@ pub(super) fn encode(membership: &Membership, out: &mut Vec<u8>) {
     }
 }
 
-/// Reads a membership; nothing may follow it.
+/// Decodes a membership. Fails if there are trailing bytes.
 pub(super) fn decode(bytes: &[u8]) -> Result<Membership, PayloadError> {
     let mut rest = bytes;
     let membership = read(&mut rest)?;
     if rest.is_empty() { Ok(membership) } else { Err(PayloadError::Malformed("trailing bytes after the membership")) }
 }
 
-/// A membership and the entry that set it, as the applied mark keeps them.
+/// Encodes a membership and the id of the entry that set it, for the applied mark.
 pub(crate) fn encode_stored(stored: &StoredMembership) -> Vec<u8> {
     let mut out = Vec::new();
     match stored.log_id() {
@@ -64,7 +64,7 @@ pub(crate) fn encode_stored(stored: &StoredMembership) -> Vec<u8> {
     out
 }
 
-/// Reads what [`encode_stored`] wrote; nothing at all is the empty membership.
+/// Decodes the output of [`encode_stored`]. Empty input gives the empty membership.
 pub(crate) fn decode_stored(bytes: &[u8]) -> Result<StoredMembership, PayloadError> {
     let mut rest = bytes;
     let set_by = match take(&mut rest, 1) {
@@ -76,11 +76,11 @@ pub(crate) fn decode_stored(bytes: &[u8]) -> Result<StoredMembership, PayloadErr
     Ok(StoredMembership::new(set_by, decode(rest)?))
 }
 
-/// The voters stored in the applied mark ([`hansard_storage::AppliedMark::membership`]): one set of node ids, or two
-/// during joint consensus, each of which needs a majority.
+/// Returns the voters stored in the applied mark ([`hansard_storage::AppliedMark::membership`]): one set of node ids,
+/// or two during joint consensus, each of which needs a majority.
 ///
 /// # Errors
-/// Bytes that [`encode_stored`] has not written.
+/// Fails if `stored` was not written by [`encode_stored`].
 pub fn voters_of(stored: &[u8]) -> Result<Vec<BTreeSet<u64>>, PayloadError> {
     Ok(decode_stored(stored)?.membership().get_joint_config().clone())
 }

@@ -1,8 +1,8 @@
-//! The adapters from openraft's traits to `storage`, `domain` and the wire. Only `shard` also names openraft, to drive
-//! it.
+//! Adapts openraft's traits to `storage`, `domain` and the wire protocol. The only other module that uses openraft is
+//! `shard`, which drives it.
 //!
-//! All shards share one consensus stream to each peer, and one failure detector watches nodes, not shards. Applied
-//! entries go to an [`ApplySink`] in the order of the log, after their rows are committed.
+//! All shards share one consensus stream to each peer, and one failure detector monitors nodes rather than shards.
+//! Applied entries go to an [`ApplySink`] in log order, after their rows are committed.
 
 pub(crate) mod abandoned_snapshots;
 mod admission;

@@ -1,4 +1,4 @@
-//! openraft's network over the peers' streams.
+//! Implements openraft's network traits on the peers' consensus streams.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ use crate::ticks::Ticks;
 
 type AppendAnswers<'s> = BoxStream<'s, Result<AppendResult<Types>, RPCError<Types>>>;
 
-/// Makes one shard's clients of other nodes.
+/// Creates one shard's clients for other nodes.
 pub struct Network {
     shard: ShardId,
     peers: Arc<Peers>,
@@ -48,7 +48,8 @@ pub struct Network {
 }
 
 impl Network {
-    /// `window` appends may be under way to each node; each request is answered `within` that time or has failed.
+    /// Creates the factory. Up to `window` appends may be in flight to each node, and a request fails after `timeout`
+    /// without a response.
     pub fn new(
         shard: ShardId,
         peers: Arc<Peers>,
@@ -78,7 +79,7 @@ impl RaftNetworkFactory<Types> for Network {
     }
 }
 
-/// One shard's client of one other node.
+/// One shard's client for one other node.
 pub struct Client {
     pub(super) shard: ShardId,
     peer: Arc<Peer>,
@@ -90,18 +91,18 @@ pub struct Client {
     delivered: Arc<Delivered>,
 }
 
-/// What is known of an append that is under way.
+/// An append that awaits its response.
 pub(super) struct InFlight {
     pub(super) pending: Pending,
     sent: Option<LogId>,
-    /// Index of the last committed entry when it was sent.
+    /// The commit index at the time the append was sent.
     committed: u64,
-    /// Bytes of its entries.
+    /// The total size of the append's entries.
     pub(super) bytes: usize,
 }
 
 impl Client {
-    /// Sends an append, which tells that entries up to `tells` are committed.
+    /// Sends an append that announces `commit` as the last committed entry.
     pub(super) async fn send(
         &self,
         request: &AppendEntriesRequest<Types>,
@@ -118,7 +119,7 @@ impl Client {
         Ok(InFlight { pending, sent, committed, bytes })
     }
 
-    /// The answer to an append.
+    /// Waits for the response to an append.
     pub(super) async fn appended(&self, in_flight: InFlight) -> Result<AppendResult<Types>, RPCError<Types>> {
         let InFlight { pending, sent, committed, .. } = in_flight;
         let Answer::Append(answer) = pending.answer().await.map_err(rpc_error)? else { return Err(foreign()) };
@@ -146,7 +147,7 @@ impl Client {
 
 fn rpc_error(error: PeerError) -> RPCError<Types> {
     match error {
-        // openraft backs off: it will not hammer a node that is away or does not serve the shard.
+        // `Unreachable` makes openraft back off from a node that is down or does not serve the shard.
         PeerError::Down { .. } | PeerError::NotAdmitted | PeerError::Unavailable { .. } => {
             RPCError::Unreachable(Unreachable::new(&error))
         }

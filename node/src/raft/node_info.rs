@@ -7,13 +7,13 @@ use hansard_proto::cluster::v1 as wire;
 /// A node's identity and address.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct NodeInfo {
-    /// Random, drawn at the first start, never used again by another node or by this one after its disk was wiped.
+    /// A random id, generated at the first start. It is never reused, even by this node after its disk is wiped.
     pub id: u64,
-    /// Its name, for people.
+    /// The node's human-readable name.
     pub name: String,
-    /// Its site: replicas are spread over sites.
+    /// The node's site. Replicas are spread over sites.
     pub site: String,
-    /// Where nodes and routers reach it, `host:port`.
+    /// The `host:port` at which nodes and routers reach this node.
     pub address: String,
 }
 
@@ -35,7 +35,7 @@ impl From<NodeInfo> for wire::NodeInfo {
     }
 }
 
-/// A node as a membership keeps it, under its id.
+/// A node's details in a Raft membership, which stores them under the node's id.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Member {
     /// See [`NodeInfo::name`].
@@ -47,7 +47,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// The node with this id.
+    /// Combines these details with the node's `id`.
     pub fn node(&self, id: u64) -> NodeInfo {
         NodeInfo { id, name: self.name.clone(), site: self.site.clone(), address: self.address.clone() }
     }

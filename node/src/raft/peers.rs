@@ -1,7 +1,8 @@
-//! The other nodes: one consensus stream to each, for all shards.
+//! Maintains one consensus stream to each other node, shared by all shards.
 //!
-//! A request is matched to its answer by id. While the stream is down, requests fail at once; it is opened again in the
-//! background, at growing intervals. While it stands, signs of life go over it: nodes are watched, not shards.
+//! Responses are matched to requests by id. While a stream is down, requests fail immediately, and a background task
+//! reconnects with exponential backoff. An open stream carries heartbeats, so failures are detected per node, not per
+//! shard.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,58 +25,52 @@ use super::link::{Link, Receipt};
 use super::node_info::NodeInfo;
 use crate::ticks::Ticks;
 
-/// The first pause before a lost stream is opened again; doubled up to [`MAX_PAUSE`].
+/// The initial delay before reconnecting, doubled up to [`MAX_BACKOFF`].
 const MIN_PAUSE: Duration = Duration::from_millis(50);
-/// The longest pause: a node that comes back is found within a second.
+/// The maximum delay before reconnecting, so that a restarted node is found within a second.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 /// How long an append may wait in the stream's queue. A full queue drains in about half that time on the slowest link.
 const MAX_QUEUED: Duration = Duration::from_secs(30);
-/// Largest message on a consensus stream, bytes: an append of 1 MiB of entries, one entry above it, and what wraps
-/// them.
+/// The maximum size of a message on a consensus stream. It allows for an append of 1 MiB of entries, one more entry,
+/// and framing.
 pub const MAX_MESSAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// How to reach other nodes.
+/// The settings for connecting to other nodes.
 #[derive(Clone)]
 pub struct Dial {
-    /// Makes connections.
     pub transport: Arc<dyn Transport>,
-    /// This node's identity, where links are encrypted.
+    /// This node's TLS identity, if links are encrypted.
     pub tls: Option<Arc<Tls>>,
     /// The headers that every stream starts with.
     pub handshake: Handshake,
 }
 
-/// Why a request got no answer.
+/// Why a request got no response.
 #[derive(Debug, thiserror::Error)]
 pub enum PeerError {
     /// No stream is open, or it broke. The request may have arrived.
     #[error("no link to node {node}")]
     Down {
-        /// The node.
         node: u64,
     },
-    /// No answer in time. The request may have arrived.
+    /// The request timed out. It may still have arrived.
     #[error("no response from node {node} within {after:?}")]
     Late {
-        /// The node.
         node: u64,
-        /// How long was waited.
         after: Duration,
     },
-    /// This node's own replica may not take part. Nothing was sent.
+    /// This node's own replica is not admitted to consensus. Nothing was sent.
     #[error("this node's replica is not admitted to consensus yet")]
     NotAdmitted,
-    /// The node does not serve the shard. Nothing was done.
+    /// The node does not serve the shard, and did not process the request.
     #[error("node {node} does not serve the shard: {reason}")]
     Unavailable {
-        /// The node.
         node: u64,
-        /// What it said.
         reason: String,
     },
 }
 
-/// The streams to all other nodes of this one.
+/// This node's streams to all other nodes.
 pub struct Peers {
     local: NodeInfo,
     dial: Dial,
@@ -95,12 +90,10 @@ impl Peers {
         Arc::new(Peers { local, dial, detector, beat, ticks, peers: Mutex::default() })
     }
 
-    /// This node.
     pub fn local(&self) -> &NodeInfo {
         &self.local
     }
 
-    /// Which nodes are lost.
     pub fn detector(&self) -> &Arc<Detector> {
         &self.detector
     }
@@ -137,7 +130,7 @@ impl Peers {
         peer.is_some_and(|peer| peer.link().is_none() || self.detector.lost(node))
     }
 
-    /// A channel to a node for the other calls of its services; it connects when it is used.
+    /// Returns a channel for the node's other gRPC services. It connects on first use.
     pub fn channel(&self, node: &NodeInfo) -> std::io::Result<Channel> {
         channel(self.dial.transport.clone(), &node.address, self.dial.tls.clone(), Role::Node)
     }
@@ -149,7 +142,7 @@ impl Peers {
         }
     }
 
-    /// The peer, its stream being opened if this is its first use.
+    /// Returns the peer for `node`, and starts connecting if this is its first use.
     #[expect(clippy::disallowed_methods, reason = "ends with the peer")]
     pub(super) fn peer(&self, node: &NodeInfo) -> Arc<Peer> {
         let mut peers = self.peers.lock().expect("lock not poisoned");
@@ -169,7 +162,7 @@ pub(super) struct Peer {
     node: Mutex<NodeInfo>,
     dial: Dial,
     link: RwLock<Option<Arc<Link>>>,
-    /// Wakes the connecting task: the address changed, or the peer is closed.
+    /// Wakes the connection task when the address changes or the peer is closed.
     changed: Notify,
     closed: AtomicBool,
 }
@@ -184,7 +177,7 @@ impl Peer {
         self.id
     }
 
-    /// Where it is, as far as is known.
+    /// Returns the peer's last known identity and address.
     pub(super) fn node(&self) -> NodeInfo {
         self.node.lock().expect("lock not poisoned").clone()
     }
@@ -193,7 +186,7 @@ impl Peer {
         channel(self.dial.transport.clone(), &self.node().address, self.dial.tls.clone(), Role::Node)
     }
 
-    /// A streaming call to it, with the handshake's headers.
+    /// Builds a streaming request to this peer, with the handshake headers.
     pub(super) fn request<T>(&self, message: T) -> tonic::Request<T> {
         self.dial.handshake.request(self.local, self.id, message)
     }
@@ -239,7 +232,7 @@ impl Peer {
         Ok(Pending { node: self.id, began, within, deadline, receipt, result: None })
     }
 
-    /// Sends a request and awaits its answer.
+    /// Sends a request and waits for its response.
     pub(super) async fn call(
         &self,
         shard: ShardId,
@@ -250,7 +243,7 @@ impl Peer {
     }
 }
 
-/// A request whose answer is awaited.
+/// A request that awaits its response.
 pub(super) struct Pending {
     node: u64,
     began: Instant,
@@ -261,7 +254,7 @@ pub(super) struct Pending {
 }
 
 impl Pending {
-    /// Waits until there is an answer or its time is over. Cancel safe.
+    /// Waits until the response arrives or the request times out. Cancel safe.
     pub(super) async fn ready(&mut self) {
         if self.result.is_none() {
             self.result = Some(match self.response().await {
@@ -272,7 +265,7 @@ impl Pending {
         }
     }
 
-    /// Waits until it has left, then for its response.
+    /// Waits until the request has been sent, and then for its response.
     async fn response(&mut self) -> Result<Result<wire::ConsensusResponse, RecvError>, Elapsed> {
         if let Some(leaves) = &mut self.receipt.leaves {
             // If the sender was dropped, the link has closed, and awaiting the response reports that.
@@ -284,10 +277,10 @@ impl Pending {
         tokio::time::timeout_at(self.deadline, &mut self.receipt.answer).await
     }
 
-    /// The answer.
+    /// Waits for the response and returns its body.
     pub(super) async fn answer(mut self) -> Result<wire::consensus_response::Answer, PeerError> {
         self.ready().await;
-        self.result.expect("it is ready")
+        self.result.expect("`ready` sets the result")
     }
 
     fn read(&self, response: wire::ConsensusResponse) -> Result<wire::consensus_response::Answer, PeerError> {
@@ -301,7 +294,7 @@ impl Pending {
     }
 }
 
-/// Keeps a stream to the peer open until it is closed.
+/// Keeps a stream to the peer open, reconnecting until the peer is closed.
 async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, ticks: Ticks, beat: Duration) {
     let (mut pause, mut logged) = (MIN_PAUSE, false);
     while !peer.is_closed() {
@@ -320,7 +313,7 @@ async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, ticks: Ticks, 
     }
 }
 
-/// Opens a stream, gives signs of life and reads answers until it ends. `Ok` if it had been open.
+/// Opens a stream, then sends heartbeats and reads responses until it closes. Returns `Ok` if the stream was opened.
 async fn run_link(peer: &Arc<Peer>, detector: &Detector, ticks: Ticks, beat: Duration) -> Result<(), tonic::Status> {
     let channel = peer.channel().map_err(|error| tonic::Status::invalid_argument(error.to_string()))?;
     let mut client = PeerServiceClient::new(channel)
