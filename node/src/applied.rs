@@ -1,4 +1,4 @@
-//! Reads from the metrics of nodes and routers how far each has applied the cluster's writes.
+//! Parses the metrics of nodes and routers to find out how far each has applied the cluster's writes.
 
 use std::collections::BTreeMap;
 
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_without_positions_has_reached_nothing() {
+    fn page_without_positions_never_counts_as_caught_up() {
         assert!(!AppliedPositions::default().reached_by("hansard_other 1"));
     }
 }

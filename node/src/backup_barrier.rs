@@ -16,20 +16,22 @@ use crate::{
     sync::Mutex,
 };
 
-/// The longest pause, even if its caller disappears: two round trips between distant offices, and a commit.
+/// The maximum length of a pause, even if the caller disappears. It allows for two round trips between distant offices,
+/// and a commit.
 const MOST: Duration = Duration::from_secs(1);
 
-/// After a pause, shards run for this many times as long, so that pauses cannot stop a cluster.
+/// The cooldown after a pause, as a multiple of the pause's length. It prevents repeated pauses from stalling the
+/// cluster.
 const GO_ON: u32 = 3;
 
-/// Holds at most one pause at a time, and enforces a rest between two.
+/// Allows one pause at a time, and enforces a cooldown between pauses.
 #[derive(Default)]
 pub(crate) struct BackupBarrier(Mutex<State>);
 
 #[derive(Default)]
 struct State {
     holding: Option<Pause>,
-    /// The earliest time at which another pause is granted.
+    /// The earliest time at which the next pause may start.
     not_before: Option<Instant>,
 }
 
@@ -55,10 +57,10 @@ pub(crate) struct ShardPosition {
 }
 
 impl BackupBarrier {
-    /// Holds all shards that this node leads, under a name by which they are released.
+    /// Pauses all shards that this node leads. Pass the same `id` to `release` to resume them.
     ///
     /// # Errors
-    /// Returns the reason why the shards cannot be paused; the caller may retry.
+    /// Returns the reason why the shards cannot be paused. The caller may retry.
     #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
     pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<ShardPosition>, String> {
         let since = Instant::now();
@@ -68,7 +70,7 @@ impl BackupBarrier {
             if state.not_before.is_some_and(|at| at > since) {
                 return Err("the shards were paused too recently".to_owned());
             }
-            // Waiting for a shard already delays it, so set the rest period now in case the call is cancelled.
+            // Waiting for a shard already delays its writes, so set the cooldown now in case the call is cancelled.
             state.not_before = Some(until + MOST * GO_ON);
         }
         let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
@@ -89,7 +91,7 @@ impl BackupBarrier {
     /// Resumes the shards. Returns whether they stayed paused until now, with no other node leading them meanwhile.
     pub(crate) async fn release(&self, id: u64) -> bool {
         let Some(shards) = self.let_go(id) else { return false };
-        // A quorum that follows this term now has followed no later one.
+        // If a quorum still confirms this term, no leader of a later term can have existed during the pause.
         let led = shards.into_iter().map(|(replica, term)| async move {
             let confirmed = replica.read_index().await.is_ok();
             let leads = *replica.leadership().borrow();
@@ -108,15 +110,15 @@ impl BackupBarrier {
 }
 
 impl State {
-    /// Starts the rest period after a pause that began at `since`.
+    /// Starts the cooldown after a pause that began at `since`.
     fn go_on(&mut self, since: Instant) {
         let now = Instant::now();
         self.not_before = Some(now + (now - since) * GO_ON);
     }
 }
 
-/// Says why there can be no backup, if a shard is out of reach in a cluster with offices. Each try would else pause the
-/// shards on this side of a cut for as long as it waits for the others.
+/// Fails if the cluster has offices and this node cannot reach a quorum of some shard. Without this check, every backup
+/// attempt during a network partition would pause the reachable shards while it waits for the others.
 pub(crate) fn check_offices(node: &ClusterMember) -> Result<(), String> {
     let Some(view) = node.view().filter(|view| !view.offices.is_empty()) else { return Ok(()) };
     let mut sites = BTreeSet::new();
@@ -138,7 +140,7 @@ pub(crate) fn check_offices(node: &ClusterMember) -> Result<(), String> {
 async fn hold(replica: Replica) -> Result<PausedShard, String> {
     let term = replica.leadership().borrow().term;
     let gate = replica.stand_still().await;
-    // A quorum says that no other node leads, and all that was committed is applied here.
+    // The read index confirms that this node is still the leader and has applied every committed entry.
     replica.read_index().await.map_err(|error| error.to_string())?;
     Ok(PausedShard { replica, term, _gate: gate })
 }

@@ -1,4 +1,4 @@
-//! A node's configuration, and the seams through which it reaches the outside world.
+//! A node's configuration, and its replaceable interfaces to the outside world.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -12,26 +12,28 @@ use hansard_storage::{Keyring, OpenError, Options, Store};
 
 use crate::{error::RunError, raft::Tuning};
 
-/// The default number of shards: 4 led by each of 3 nodes, few enough to share entries, enough to use all cores.
+/// The default number of shards, so that each of 3 nodes leads 4. That is few enough for commands to share Raft
+/// entries, and enough to use all cores.
 pub const DEFAULT_SHARDS: usize = 12;
 
-/// Most shards that a founding takes: each costs heartbeats (see `docs/adr`), and ordinals are small numbers.
+/// The maximum number of shards at bootstrap. Each shard costs heartbeats (see `docs/adr`), and shard ordinals must
+/// stay small.
 pub const MAX_SHARDS: usize = 256;
 
 /// The default for how long erased data may stay on disk: an hour. Half of it is spent collecting further erasures, so
 /// that they share one cleanup.
 const FORGET_WITHIN: Duration = Duration::from_secs(3_600);
 
-/// The shortest such time: followers and the disk need a moment.
+/// The minimum for `forget_within`, since followers and the disk need some time.
 const LEAST_FORGET_WITHIN: Duration = Duration::from_secs(2);
 
-/// A replica that placement does not know is kept for so long after it was asked for, unless the configuration says
-/// otherwise: its move may still be under way.
+/// The default for `keep_moved`.
 const KEEP_MOVED: Duration = Duration::from_secs(60);
-/// The slowest rate of snapshots: a mebibyte a second.
+/// The minimum snapshot rate: 1 MiB per second.
 const LEAST_SNAPSHOT_RATE: u64 = 1 << 20;
 
-/// The longest wait for a turn to stop. With the drain itself it fits the 120 s that the manifests and units grant.
+/// The maximum for `drain_wait`. Together with the drain itself, it fits the 120 s that the Kubernetes manifests and
+/// systemd units allow.
 const MOST_DRAIN_WAIT: Duration = Duration::from_secs(90);
 
 /// A node's configuration.
@@ -39,74 +41,77 @@ const MOST_DRAIN_WAIT: Duration = Duration::from_secs(90);
 pub struct NodeConfig {
     /// The node's display name, unique in the cluster. If it is taken, digits of the node's id are appended.
     pub name: String,
-    /// The site where it stands; replicas are spread over sites.
+    /// The node's site. Replicas are spread over sites.
     pub site: String,
-    /// Where it listens for nodes and routers, `host:port`.
+    /// The `host:port` on which to listen for nodes and routers.
     pub listen: String,
-    /// Where the others reach it, `host:port`; the listen address if `None`.
+    /// The `host:port` at which other processes reach this node. Defaults to the listen address.
     pub advertise: Option<String>,
-    /// Where it listens for probes and scrapes, plaintext, `host:port`.
+    /// The `host:port` on which to serve health probes and metrics, in plaintext.
     pub metrics_listen: String,
-    /// The data directory, for this node alone.
+    /// The data directory, which must not be shared with another node.
     pub data: PathBuf,
-    /// The same list on every node: where the nodes that found the cluster are reached.
+    /// The addresses of the cluster's initial nodes. The list is the same on every node.
     pub seeds: Vec<String>,
-    /// How many nodes found the cluster: all of `seeds`. 0: this node never founds one.
+    /// The number of initial nodes, which are all of `seeds`. If 0, this node never bootstraps a cluster.
     pub bootstrap_expect: u32,
-    /// Shards to found the cluster with.
+    /// The number of shards to create at bootstrap.
     pub shards: usize,
-    /// Whether the cluster is founded for load tests; all founders must agree. It counts only at the founding.
+    /// Whether to bootstrap the cluster for load tests. All initial nodes must agree. It has no effect after bootstrap.
     pub for_load_tests: bool,
-    /// If the data directory is that of the node with this id, its files are put aside in it, and the node begins anew.
+    /// If the data directory belongs to the node with this id, its files are moved aside within the directory, and the
+    /// node starts empty.
     pub rejoin: Option<u64>,
-    /// Certificates; without them the node speaks plaintext.
+    /// The TLS certificates. Without them, the node uses plaintext.
     pub tls: Option<TlsPaths>,
-    /// Plaintext is asked for, beyond loopback.
+    /// Whether plaintext is allowed on addresses other than loopback.
     pub allow_plaintext: bool,
     /// The interval between heartbeats to each other node. A node that misses three counts as lost.
     pub heartbeat: Duration,
     /// The shortest election timeout; the longest is 1.5 times this. It is the fallback for failures that the failure
     /// detector misses: a follower then waits out the leader's lease (the longest timeout) and its own timeout.
     pub election: Duration,
-    /// How long the node waits for its turn when it is told to stop; zero: it stops at once.
+    /// How long the node waits for its turn to drain after a stop request. If zero, it stops immediately.
     pub drain_wait: Duration,
     /// For this long after its start, the node asks not to be given leaderships. Routers may still resolve its name to
     /// an earlier address.
     pub leadership_delay: Duration,
-    /// A shard's state becomes durable, and the log before it may go, every so many entries; a follower that is further
-    /// behind gets a snapshot.
+    /// The number of entries between snapshots. A snapshot makes a shard's state durable, so that the log before it can
+    /// be purged. A follower that is further behind receives a snapshot.
     pub snapshot_entries: u64,
-    /// Bytes of the log that the node keeps, of all shards together; what is older is purged, and a follower that is
-    /// further behind gets a snapshot.
+    /// The size of the Raft log to retain for all shards together, in bytes. Older entries are purged, and a follower
+    /// that needs them receives a snapshot.
     pub log_bytes: u64,
     /// The rate limit, in bytes per second, that applies separately to snapshots sent, snapshots received and old log
     /// entries sent.
     pub snapshot_bytes_per_second: u64,
-    /// Bytes of a snapshot's chunks.
+    /// The size of a snapshot chunk, in bytes.
     pub snapshot_chunk_bytes: usize,
-    /// The cluster's keys, with which the node seals what it stores; none: it stores all in the clear.
+    /// The cluster keys for encryption at rest. If `None`, the node stores everything unencrypted.
     pub keys: Option<Arc<Keyring>>,
-    /// How long the disk may hold what was erased.
+    /// How long erased data may stay on disk.
     pub forget_within: Duration,
-    /// How long the node keeps a replica that placement does not know after it was asked for: its move may still be
-    /// under way.
+    /// How long the node keeps a replica that it was asked to host, but that the placement does not list. The replica's
+    /// move may still be in progress.
     pub keep_moved: Duration,
-    /// Memory that the node keeps of what is on its disk.
+    /// The sizes of the storage caches and buffers.
     pub memory: Memory,
-    /// The newest feature level that the node serves: this program's, unless a test has it play an earlier release.
+    /// The newest feature level that the node supports. Tests lower it to simulate an earlier release.
     pub newest_level: u64,
 }
 
-/// Memory for what is stored, in bytes; the node's other memory is bounded by constants (see docs/load-test/performance.md).
+/// The sizes of the storage caches and buffers, in bytes. The node's other memory is bounded by constants (see
+/// docs/load-test/performance.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
-    /// Blocks of the state, with their indexes and filters: what people read again is served from here.
+    /// The cache for blocks of the state, with their indexes and filters. It serves repeated reads.
     pub block_cache: usize,
-    /// Rows on their way to the disk, of all shards: three buffers of a third of it.
+    /// The buffers for rows that are not flushed to disk yet, for all shards. There are three buffers, each a third of
+    /// this size.
     pub write_buffers: usize,
-    /// The newest entries of the log, of all shards: what followers and apply are fed from.
+    /// The cache for the newest log entries of all shards, which serves replication and apply.
     pub log_cache: usize,
-    /// Rooms, members and newest requests of one shard that are used again and again.
+    /// The per-shard cache for frequently used rooms, members and recent requests.
     pub shard_cache: usize,
 }
 
@@ -119,13 +124,10 @@ impl Default for Memory {
 /// The node's interfaces to the outside world, which tests can replace.
 #[derive(Clone)]
 pub struct Seams {
-    /// The network.
     pub transport: Arc<dyn Transport>,
-    /// The time of day.
     pub clock: Arc<dyn Clock>,
-    /// Randomness.
     pub entropy: Arc<dyn Entropy>,
-    /// Opens the store; `None`: the file system and RocksDB.
+    /// Opens the store. If `None`, the file system and RocksDB are used.
     pub open: Option<OpenStore>,
 }
 
@@ -133,7 +135,7 @@ pub struct Seams {
 pub type OpenStore = Arc<dyn Fn(Options) -> Result<Store, OpenError> + Send + Sync>;
 
 impl NodeConfig {
-    /// A node with the documented defaults.
+    /// Creates a configuration with the documented defaults.
     pub fn new(name: impl Into<String>, site: impl Into<String>, data: impl Into<PathBuf>) -> Self {
         Self {
             name: name.into(),
@@ -165,7 +167,7 @@ impl NodeConfig {
         }
     }
 
-    /// The timing and bounds of the node's Raft groups.
+    /// Returns the timing and limits of the node's Raft groups.
     pub(crate) fn tuning(&self) -> Tuning {
         let tuning = Tuning::from_millis(self.heartbeat.as_millis() as u64, self.election.as_millis() as u64)
             .with_snapshot_entries(self.snapshot_entries);
@@ -178,10 +180,10 @@ impl NodeConfig {
         }
     }
 
-    /// Refuses what can't work, with what to do about it.
+    /// Validates the configuration.
     ///
     /// # Errors
-    /// [`RunError::Config`].
+    /// Returns [`RunError::Config`] with a message that explains how to fix the setting.
     pub fn check(&self) -> Result<(), RunError> {
         let refuse = |why: String| Err(RunError::Config(why));
         if self.name.is_empty() || self.name.len() > 128 {
@@ -262,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn says_what_to_do() {
+    fn invalid_config_error_explains_the_fix() {
         assert!(NodeConfig::new("n1", "boston", "/nonexistent").check().is_ok());
         assert!(refusal(|config| config.listen = "0.0.0.0:1".into()).contains("allow-plaintext"));
         assert!(refusal(|config| config.bootstrap_expect = 3).contains("initial node"));
@@ -274,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn knows_loopback() {
+    fn loopback_addresses_are_recognised() {
         assert!(is_loopback("127.0.0.1:1") && is_loopback("[::1]:1") && is_loopback("localhost:1"));
         assert!(!is_loopback("10.0.0.1:1") && !is_loopback("node-0.hansard:1"));
     }

@@ -5,7 +5,7 @@ use prometheus_client::{
     metrics::{counter::Counter, family::Family},
 };
 
-/// Why something was refused.
+/// The metric label for the reason of a refusal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(crate) struct Reason {
     reason: String,
@@ -21,22 +21,22 @@ pub(crate) struct Counters {
 }
 
 impl Counters {
-    /// A router's call.
+    /// Counts a call from a router.
     pub(crate) fn called(&self) {
         self.calls.inc();
     }
 
-    /// So many terms of a shard have begun.
+    /// Counts new Raft terms of a shard.
     pub(crate) fn terms_begun(&self, terms: u64) {
         self.terms.inc_by(terms);
     }
 
-    /// A command was committed.
+    /// Counts a committed command.
     pub(crate) fn committed(&self) {
         self.proposals.inc();
     }
 
-    /// A call was refused. The reasons are ours, so the label is bounded.
+    /// Counts a refused call. The server defines the reasons, so the label's cardinality is bounded.
     pub(crate) fn refused(&self, reason: &str) {
         self.refusals.get_or_create(&Reason { reason: reason.to_owned() }).inc();
     }

@@ -1,4 +1,4 @@
-//! Ties branches to their origins, which lie in other shards and mostly in other offices.
+//! Keeps branches in sync with their origin rooms, which are in other shards and usually in other offices.
 
 pub(crate) mod origins;
 pub(crate) mod rejoin;

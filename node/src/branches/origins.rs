@@ -1,4 +1,4 @@
-//! What the leader of a branch's shard asks of the replicas of its origin, and their answers.
+//! The requests that the leader of a branch's shard sends to the replicas of the origin room, and their handlers.
 
 use std::time::Duration;
 
@@ -21,31 +21,31 @@ use crate::member::{
     shard_calls::{ask, elsewhere, nearest_first},
 };
 
-/// How long a replica waits for its leader, and then for its own rows.
+/// How long a replica waits for its leader's read index, and then again to apply up to that index.
 const CATCH_UP: Duration = Duration::from_secs(2);
-/// How long it waits for a leader that it has lost: two trips over an ocean.
+/// How long a replica waits for a leader that it already considers unreachable: two intercontinental round trips.
 const LAST_TRY: Duration = Duration::from_millis(750);
 
-/// An origin as a replica has told it.
+/// The state of an origin room, as reported by one of its replicas.
 pub(crate) struct OriginAnswer {
     pub(crate) origin: OriginView,
-    /// The replica can't reach its leader, so that this is how the origin stood before.
+    /// The replica cannot reach its leader, so `origin` may be stale.
     pub(crate) is_out_of_reach: bool,
     /// Whether the name that the branch copied has been erased.
     pub(crate) is_name_erased: bool,
 }
 
-/// Why no replica told.
+/// The reason why no replica returned the origin room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum OriginError {
-    /// None can be reached, or their rows are older than the lease.
+    /// No replica is reachable, or their state is older than the lease.
     OutOfReach,
-    /// One may in a moment: it has only just lost its leader.
+    /// A retry may succeed soon, for example because a replica has only just lost its leader.
     NotNow,
 }
 
-/// Reads a room, and which of at most [`MAX_PAGE`] people are in it, at the nearest replica that answers.
-/// `branched_seq` is the room's newest seq when a branch copied its name, or 0 to get the name for a new branch.
+/// Reads a room from the nearest replica that responds, including which of `people` (at most [`MAX_PAGE`]) are members.
+/// `branched_seq` is the room's newest seq at the time a branch copied its name, or 0 to get the name for a new branch.
 pub(crate) async fn read(
     member: &ClusterMember,
     view: &MetaView,
@@ -69,7 +69,7 @@ pub(crate) async fn read(
     Err(untold)
 }
 
-/// Has a room link to its branch. Returns whether that is settled; if not, it is to be asked again.
+/// Links a room to its branch. Returns `false` if the request must be retried.
 pub(super) async fn link(member: &ClusterMember, view: &MetaView, room: RoomId, branch: RoomId, name: String) -> bool {
     let cluster = member.binding.to_wire();
     let request = &wire::LinkBranchRequest { cluster, room: bytes(room), branch: bytes(branch), name };
@@ -85,7 +85,7 @@ pub(super) async fn link(member: &ClusterMember, view: &MetaView, room: RoomId, 
     false
 }
 
-/// Answers [`read`] from this node's replica.
+/// Handles a [`read`] request using this node's replica.
 pub(crate) async fn read_here(
     member: &ClusterMember,
     asked: &wire::ReadOriginRequest,
@@ -97,7 +97,7 @@ pub(crate) async fn read_here(
     let people: Result<Vec<_>, _> = asked.people.iter().map(|person| PersonId::from_slice(person)).collect();
     let (people, view) = (people.map_err(invalid)?, member.view().ok_or_else(elsewhere)?);
     let replica = view.shard_of(room).and_then(|place| member.host.replica(place.shard)).ok_or_else(elsewhere)?;
-    // A leader that was lost is asked all the same: a machine that stalled for some seconds is no reason for a branch.
+    // Try the leader even if it is considered unreachable: a stall of a few seconds should not cause a branch.
     let was_lost = leader_contact::is_out_of_reach(&view, &replica);
     let within = if was_lost { LAST_TRY } else { CATCH_UP };
     let index = tokio::time::timeout(within, leader_contact::confirmed_index(member, &replica, within)).await;
@@ -136,7 +136,7 @@ pub(crate) async fn read_here(
     })
 }
 
-/// Answers [`link`], if this node leads the room's shard.
+/// Handles a [`link`] request. Fails unless this node leads the room's shard.
 pub(crate) async fn link_here(
     member: &ClusterMember,
     asked: &wire::LinkBranchRequest,
@@ -152,7 +152,7 @@ pub(crate) async fn link_here(
     }
 }
 
-/// `None` if it can't be read: a member who is left out would be removed from the branch.
+/// Returns `None` if any part of the response is invalid, because a skipped member would be removed from the branch.
 fn told(answer: wire::ReadOriginResponse) -> Option<OriginAnswer> {
     let seat = |seat: &wire::OriginSeat| {
         let (person, role) = (PersonId::from_slice(&seat.person).ok()?, u8::try_from(seat.role).ok()?);

@@ -1,5 +1,6 @@
-//! Brings the branches of the shards that this node leads in line with their origins, as soon as those can be reached:
-//! members, roles and closing first, and then the link. Every step may be repeated, also by the next leader.
+//! Reconciles the branches in the shards that this node leads with their origin rooms, once those are reachable.
+//! Members, roles and the closed state are synced first, and then the link. Every step is idempotent, also across
+//! leader changes.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -15,21 +16,22 @@ use hansard_storage::ShardRows;
 use super::origins;
 use crate::{member::ClusterMember, shard::ShardHandle};
 
-/// The pause between two rounds.
+/// The interval between reconciliation rounds.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
-/// How many branches of a shard that wait for their link are looked at in a round.
+/// The maximum number of branches that have not rejoined their origin yet to check per shard and round.
 const WAITING: usize = 64;
-/// The same of those that have it. They are compared in turn for good, as people go on leaving their origins.
+/// The maximum number of rejoined branches to check per shard and round. They are checked in rotation indefinitely,
+/// because users keep leaving the origin rooms.
 const REJOINED: usize = 2;
-/// Branches that are compared at once.
+/// The maximum number of branches to reconcile concurrently.
 const AT_ONCE: usize = 8;
 
-/// Runs until the node stops.
+/// Reconciles branches periodically until the node stops.
 pub(crate) async fn run(member: &ClusterMember) {
     let mut resume_after: HashMap<(ShardId, bool), Option<RoomId>> = HashMap::new();
     loop {
         member.host.tick(PERIOD).await;
-        // A restore forgets the offices, and keeps their branches.
+        // A restored cluster has no offices, but still has their branches.
         let Some(view) = member.view().filter(|view| !view.offices.is_empty() || !view.before.is_empty()) else {
             continue;
         };
@@ -53,9 +55,9 @@ pub(crate) async fn run(member: &ClusterMember) {
     }
 }
 
-/// `None` if it is to be done again.
+/// Reconciles one branch with its origin room. Returns `None` if it must be retried.
 async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, room: RoomId) -> Option<()> {
-    // The members are read before the origin is, so that none is removed who has only just come into both.
+    // Read the branch's members before the origin's, so that a user who has just joined both is not removed.
     let look = move |rows: &ShardRows| {
         Ok((read::room_state(rows, room)?, read::present(rows, room)?, branches::name(rows, room)?))
     };
@@ -75,7 +77,7 @@ async fn follow(member: &ClusterMember, view: &MetaView, shard: &ShardHandle, ro
             shard.follow_origin(action).await.ok()?;
         }
         has_ended = told.origin.has_ended();
-        // Retention repeats a name that is still in use before its first entry expires.
+        // Retention rewrites a name that is still in use before the entry that first set the name expires.
         is_name_erased = told.is_name_erased && copied_name.as_ref().is_some_and(|copy| *copy != told.origin.name);
     }
     if !origin.rejoined {

@@ -1,4 +1,4 @@
-//! Gathers signatures for the records that this node leads.
+//! Collects checkpoint signatures for the audit logs of the shards that this node leads.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,30 +13,33 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use super::{Keys, origin};
 use crate::{member::ClusterMember, sync::Mutex};
 
-/// The interval between checks for records that have grown. With a round trip to the next site it stays below a second.
+/// The interval between checks for audit logs that have grown. Together with a round trip to the nearest site, it stays
+/// below a second.
 pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
-/// How long an answer may take. More than half of them are enough; the others are added when they come.
+/// The timeout for a voter's signatures. A majority is enough to publish a checkpoint. Later signatures are added as
+/// they arrive.
 const ANSWER: Duration = Duration::from_secs(1);
 
-/// The most rounds in flight. Rounds overlap when a voter does not answer.
+/// The maximum number of rounds in flight. Rounds overlap when a voter does not respond.
 const ROUNDS: usize = 4;
 
-/// The newest checkpoints of the records that this node leads, or led.
+/// The newest checkpoints of the shards that this node leads or has led.
 pub(crate) struct Checkpoints {
-    /// What this node signs with.
+    /// This node's signing keys.
     pub(crate) keys: Keys,
     newest: Mutex<BTreeMap<ShardId, Gathered>>,
-    /// Since when records have entries that no checkpoint covers, microseconds UTC.
+    /// For each shard, the time since which its audit log has had entries that no checkpoint covers, in microseconds
+    /// UTC.
     uncovered_us: Mutex<BTreeMap<ShardId, i64>>,
 }
 
-/// A checkpoint that enough have signed.
+/// A checkpoint that a majority of the voters have signed.
 pub(crate) struct Signed {
     pub(crate) checkpoint: Checkpoint,
-    /// The signed note.
+    /// The checkpoint and its signatures, in the signed note format.
     pub(crate) note: String,
-    /// When the record had this size, in microseconds UTC.
+    /// The time at which the audit log had this size, in microseconds UTC.
     pub(crate) made_us: i64,
 }
 
@@ -44,7 +47,7 @@ pub(crate) struct Signed {
 #[derive(Clone)]
 struct Gathered {
     checkpoint: Checkpoint,
-    /// When the record had this size, in microseconds UTC.
+    /// The time at which the audit log had this size, in microseconds UTC.
     made_us: i64,
     /// The keys of the shard's voters. A voter whose key is not known yet still counts towards the majority.
     voters: BTreeMap<NodeId, Option<Verifier>>,
@@ -66,12 +69,11 @@ impl Gathered {
 }
 
 impl Checkpoints {
-    /// There is no checkpoint yet.
     pub(crate) fn new(keys: Keys) -> Self {
         Self { keys, newest: Mutex::default(), uncovered_us: Mutex::default() }
     }
 
-    /// The newest one of a shard that more than half of its voters have signed.
+    /// Returns the newest checkpoint of a shard that a majority of its voters have signed.
     pub(crate) fn newest(&self, shard: ShardId) -> Option<Signed> {
         let held = self.newest.lock();
         let Gathered { checkpoint, made_us, signatures, .. } = held.get(&shard)?;
@@ -79,8 +81,8 @@ impl Checkpoints {
         Some(Signed { checkpoint: *checkpoint, note: note.to_string(), made_us: *made_us })
     }
 
-    /// Whether the newest one of a shard has a signature by a key that was replaced since. Verifiers refuse that, and the
-    /// next round signs it anew.
+    /// Whether a shard's newest checkpoint has a signature from a key that has since been replaced. Verifiers reject
+    /// such a checkpoint, and the next round signs it again.
     pub(crate) fn has_replaced_key(&self, shard: ShardId, view: &MetaView) -> bool {
         let now = voters(view, shard);
         self.newest.lock().get(&shard).is_some_and(|held| {
@@ -88,12 +90,13 @@ impl Checkpoints {
         })
     }
 
-    /// Since when a record has entries that no checkpoint covers, microseconds UTC; none if all are.
+    /// Returns the time since which a shard's audit log has had entries that no checkpoint covers, in microseconds UTC,
+    /// or `None` if all entries are covered.
     pub(crate) fn uncovered_us(&self, shard: ShardId) -> Option<i64> {
         self.uncovered_us.lock().get(&shard).copied()
     }
 
-    /// Notes which records wait for a checkpoint now.
+    /// Records which shards are currently waiting for a checkpoint.
     fn wait(&self, due: &BTreeMap<ShardId, Gathered>) {
         let mut uncovered_us = self.uncovered_us.lock();
         uncovered_us.retain(|shard, _| due.contains_key(shard));
@@ -102,7 +105,7 @@ impl Checkpoints {
         }
     }
 
-    /// Whether the newest is of this size, and signed by enough of these voters.
+    /// Whether a shard's newest checkpoint has this size and these voters, so that no new checkpoint is needed.
     fn stands(&self, shard: ShardId, size: u64, voters: &BTreeMap<NodeId, Option<Verifier>>) -> bool {
         self.newest.lock().get(&shard).is_some_and(|held| held.checkpoint.size == size && held.voters == *voters)
     }
@@ -110,7 +113,7 @@ impl Checkpoints {
     fn put(&self, gathered: &Gathered) {
         let mut held = self.newest.lock();
         let shard = gathered.checkpoint.origin.shard;
-        // Of two rounds under way the earlier one may end later.
+        // Overlapping rounds may finish out of order.
         if held.get(&shard).is_none_or(|held| held.checkpoint.size <= gathered.checkpoint.size) {
             held.insert(shard, gathered.clone());
             // Entries that are still uncovered are no older than this checkpoint.
@@ -121,7 +124,7 @@ impl Checkpoints {
     }
 }
 
-/// Runs until it is aborted.
+/// Collects signatures for new checkpoints periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, checkpoints: &Checkpoints) {
     let mut timer = std::pin::pin!(node.host.tick(PERIOD));
     let mut rounds = FuturesUnordered::new();
@@ -140,14 +143,14 @@ pub(crate) async fn run(node: &ClusterMember, checkpoints: &Checkpoints) {
     }
 }
 
-/// The keys of a shard's voters.
+/// Returns the public keys of a shard's voters.
 pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option<Verifier>> {
     let key = |id: &NodeId| Some(Verifier::of_node(view.cluster?, *id, view.nodes.get(id)?.key?));
     let voters = view.place(shard).map(|place| place.voters.as_slice()).unwrap_or_default();
     voters.iter().map(|id| (*id, key(id))).collect()
 }
 
-/// Returns the records that need a new checkpoint because they have grown or their voters have changed.
+/// Returns the shards that need a new checkpoint because their audit log has grown or their voters have changed.
 fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, Gathered> {
     let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { return BTreeMap::new() };
     let led = node
@@ -208,7 +211,7 @@ async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMa
     }
 }
 
-/// Takes a signature, and publishes the checkpoint as soon as enough have signed it.
+/// Adds a signature, and publishes the checkpoint as soon as a majority has signed it.
 fn take(checkpoints: &Checkpoints, gathered: &mut Gathered, by: NodeId, signature: &[u8]) {
     if gathered.add(by, signature) && gathered.counts() {
         checkpoints.put(gathered);
@@ -220,7 +223,7 @@ async fn ask(node: &ClusterMember, other: NodeId, records: Vec<wire::RecordSize>
         let mut peer = node.peer_clients.client(&node.lookup(other)?.address).ok()?;
         let request = wire::SignRecordsRequest { cluster: node.binding.to_wire(), records };
         let answer = tokio::time::timeout(ANSWER, peer.sign_records(request)).await;
-        // A node that is down, or of a release that signs nothing, is asked again in the next round.
+        // If the node is down, or its release cannot sign, the next round retries.
         Some(answer.ok()?.ok()?.into_inner().records)
     };
     (other, asked.await.unwrap_or_default())

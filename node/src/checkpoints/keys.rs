@@ -1,5 +1,5 @@
-//! This node's signing key. It is generated at the first start and registered in `meta`, whose record publishes which
-//! node it belongs to.
+//! This node's signing key. The key is generated at the first start and registered in `meta`, whose audit log publishes
+//! which node owns it.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ use hansard_storage::{OpenError, Seeds, Store};
 
 use crate::{member::ClusterMember, meta, raft::blocking::blocking, sync::Mutex};
 
-/// The time between two checks whether `meta` knows the key.
+/// The interval between checks that the newest key is registered in `meta`.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// The seeds of the newest signing key and of the one before it.
+/// The seeds of the newest signing key and of the previous key.
 pub(crate) struct Keys {
     store: Store,
     seeds: Mutex<Seeds>,
@@ -37,7 +37,7 @@ impl Keys {
         Ok(Self { store, seeds: Mutex::new(seeds) })
     }
 
-    /// Draws the next key. The one before signs until `meta` knows the next.
+    /// Generates a new key. The previous key keeps signing until the new key is registered in `meta`.
     pub(crate) fn renew(&self, entropy: &dyn Entropy) -> Result<(), OpenError> {
         let mut seeds = self.seeds.lock();
         let next = Seeds { newest: entropy.salt(), before: Some(seeds.newest) };
@@ -46,7 +46,7 @@ impl Keys {
         Ok(())
     }
 
-    /// Returns the signer for the key that `meta` knows.
+    /// Returns the signer for `known`, the key that is registered in `meta`.
     pub(crate) fn signer(&self, cluster: ClusterId, known: &NodeKey) -> Option<Signer> {
         let Seeds { newest, before } = *self.seeds.lock();
         let name = node_name(cluster, self.store.identity().node);
@@ -54,7 +54,7 @@ impl Keys {
         signers.into_iter().find(|signer| signer.verifier().key == *known)
     }
 
-    /// What to tell `meta`, if it does not know the newest key.
+    /// Returns the action that registers the newest key in `meta`, or `None` if that key is already registered.
     fn news(&self, cluster: ClusterId, known: Option<&NodeKey>) -> Option<MetaAction> {
         let Seeds { newest, before } = *self.seeds.lock();
         let node = self.store.identity().node;
@@ -69,7 +69,7 @@ impl Keys {
     }
 }
 
-/// Tells `meta` of the newest key until it knows it. Runs until it is aborted.
+/// Registers the newest key in `meta` whenever `meta` does not have it. Runs until the task is aborted.
 pub(crate) async fn announce(node: &ClusterMember, keys: &Keys) {
     loop {
         node.host.tick(PERIOD).await;

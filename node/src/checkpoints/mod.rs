@@ -1,5 +1,5 @@
-//! Signed checkpoints of the records. Each voter signs the root that it has computed from its own rows, and the leader
-//! gathers the signatures. Only records that have grown, or whose voters have changed, are signed anew.
+//! Signed checkpoints of the audit logs. Each voter signs the Merkle root that it has computed from its own rows, and
+//! the leader collects the signatures. An audit log is signed again only if it has grown or its voters have changed.
 
 pub(crate) mod gather;
 pub(crate) mod keys;
@@ -12,7 +12,7 @@ pub(crate) use sign::answer;
 use hansard_domain::{ShardId, meta::MetaView};
 use hansard_evidence::Origin;
 
-/// The name of a shard's record, as checkpoints have it.
+/// Returns the identifier of a shard's audit log, as it appears in checkpoints.
 fn origin(view: &MetaView, shard: ShardId) -> Option<Origin> {
     Some(Origin { cluster: view.cluster?, shard })
 }

@@ -1,4 +1,4 @@
-//! Answers a leader's request for signatures, with roots computed from this node's own rows.
+//! Handles a leader's request for signatures, using Merkle roots computed from this node's own rows.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::{member::ClusterMember, shard::Replica};
 /// How long to wait for the local replica to apply as far as the leader has.
 const CATCHING_UP: Duration = Duration::from_millis(300);
 
-/// Signs the requested records that this node hosts and has applied far enough.
+/// Signs a checkpoint for each requested shard that this node hosts and has applied up to the requested size.
 pub(crate) async fn answer(
     node: &ClusterMember,
     keys: &Keys,
@@ -47,7 +47,7 @@ fn sign(signer: &Signer, checkpoint: &Checkpoint) -> wire::SignedRecord {
     }
 }
 
-/// The root of the replica's own tree when it had so many entries, once it has.
+/// Waits until the replica's audit log has `size` entries, and returns its Merkle root at that size.
 async fn root_at(replica: &Replica, size: u64, until: Instant) -> Option<Hash> {
     let mut applied = replica.progress().applied();
     loop {

@@ -1,11 +1,11 @@
-//! Detects whether this node's clock is far from those of the other nodes.
+//! Detects whether this node's clock is far from the clocks of the other nodes.
 //!
-//! A leader's timestamp dates every later entry of its shard, so a node whose clock is far from the majority's stamps
-//! nothing. Nodes exchange their times when they greet. Each reading is stored relative to this machine's uptime, which
-//! cannot be set, so a local clock that is changed is still compared with the earlier readings.
+//! A leader's timestamp affects every later entry of its shard, so a node whose clock is far from the majority's issues
+//! no timestamps. Nodes exchange their times in `Greet` calls. Each reading is stored relative to this machine's
+//! uptime, which cannot be set, so the readings stay comparable after the local clock is changed.
 //!
-//! Without a majority, the clock counts as wrong if it is far from the time last agreed on and another node still
-//! reports that time. Otherwise there is no telling which clock is wrong, and all nodes go on.
+//! Without a majority, the local clock counts as wrong if it is far from the last agreed time and another node still
+//! reports that time. Otherwise it is unknown which clock is wrong, and all nodes continue.
 
 mod time_belief;
 
@@ -25,44 +25,46 @@ use hansard_runtime::{Clock, SystemClock};
 
 use crate::sync::Mutex;
 
-/// A clock that differs from the majority's by more than this is wrong. It is far above NTP error and the delay of a
-/// greeting, each under a second or two, yet small compared with the age of a message when it is read.
+/// A clock that differs from the majority's by more than this is wrong. The limit is far above NTP error and the
+/// latency of a `Greet` call (each under a second or two), but small compared with the age of a message when it is
+/// read.
 const FAR: Duration = Duration::from_secs(10);
 
-/// No maintained clock is off by this much, so where there is no majority, two clocks that agree suffice to call it
-/// wrong.
+/// No maintained clock is off by this much. Without a majority, two agreeing clocks are therefore enough to declare a
+/// clock with this skew wrong.
 const PLAINLY_FAR: Duration = Duration::from_secs(120);
 
 /// How long a reading of another node's clock stays valid. Nodes greet each other far more often.
 const COUNTS: Duration = Duration::from_secs(10);
 
-/// For this long after it starts, a node issues no timestamp that a peer contradicts, unless a majority confirms the
-/// time. Missing nodes may return meanwhile, as after a power cut, and a wrong clock is usually wrong from the start.
+/// For this long after startup, a node issues no timestamp that a peer contradicts, unless a majority confirms the
+/// time. Missing nodes may return meanwhile, as after a power failure, and a wrong clock is usually wrong from the
+/// start.
 const HESITATES: Duration = Duration::from_secs(10);
 
-/// This node's clock, the latest readings of the others', and the time that the cluster believes.
+/// This node's clock, the latest readings of the other nodes' clocks, and the trusted cluster time.
 pub struct Clocks {
     clock: Arc<dyn Clock>,
-    /// This machine's uptime when the process began, microseconds.
+    /// This machine's uptime when the process started, in microseconds.
     begun_us: i64,
     others: Mutex<BTreeMap<NodeId, ClockReading>>,
-    /// The time on which most of the clocks heard last agreed, minus this machine's uptime, in microseconds. It stays
-    /// valid while one of them still reports it, because the rest may have fallen silent.
+    /// The time on which most reachable clocks last agreed, minus this machine's uptime, in microseconds. It stays
+    /// valid while one of those clocks still reports it, because the others may have become unreachable.
     last_agreed: Mutex<Option<i64>>,
-    /// The time trusted for irreversible expiry. `None` until it has been evaluated once.
+    /// The trusted cluster time, used for irreversible expiry. `None` until it has been evaluated once.
     trusted: Mutex<Option<TimeBelief>>,
 }
 
 /// A reading of another node's clock.
 #[derive(Clone, Copy)]
 struct ClockReading {
-    /// Its wall clock less this machine's uptime, microseconds.
+    /// The other node's wall-clock time minus this machine's uptime, in microseconds.
     epoch_us: i64,
-    /// This machine's uptime then.
+    /// This machine's uptime when the reading was taken, in microseconds.
     at_us: i64,
 }
 
-/// The clock is far from that of a majority of the nodes.
+/// The error returned when this node's clock is far from the clocks of a majority of the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "this node's clock is {} s {} the clocks of most nodes",
@@ -70,7 +72,7 @@ struct ClockReading {
     if *.ahead_us > 0 { "ahead of" } else { "behind" }
 )]
 pub struct WrongClock {
-    /// By how much it is ahead, microseconds; negative if it is behind.
+    /// How far this node's clock is ahead, in microseconds. Negative if the clock is behind.
     pub ahead_us: i64,
 }
 
@@ -81,21 +83,20 @@ impl Default for Clocks {
 }
 
 impl Clocks {
-    /// Starts without readings of other clocks.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         let begun_us = clock.uptime_us();
         Self { clock, begun_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
     }
 
-    /// This machine's clock.
+    /// Returns this machine's clock.
     pub fn clock(&self) -> &Arc<dyn Clock> {
         &self.clock
     }
 
-    /// The time for an entry.
+    /// Returns the timestamp for a new entry, in microseconds UTC.
     ///
     /// # Errors
-    /// The clock is wrong.
+    /// Fails if this node's clock is wrong.
     pub fn stamp(&self) -> Result<i64, WrongClock> {
         let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
         let others: Vec<i64> = self.ahead(now_us, uptime_us).into_values().collect();
@@ -107,8 +108,8 @@ impl Clocks {
         wrong.or_else(|| contradicted(&others).filter(|_| hesitates)).map_or(Ok(now_us), Err)
     }
 
-    /// Returns the current or the remembered finding that this clock is wrong. `epoch_us` is its reading minus this
-    /// machine's uptime.
+    /// Returns an error if the local clock disagrees with the current majority or with the last agreed time. `epoch_us`
+    /// is the local time minus this machine's uptime.
     fn judged(&self, others: &[i64], epoch_us: i64) -> Option<WrongClock> {
         let mut last_agreed = self.last_agreed.lock();
         let is_contradicted = contradicted(others).is_some();
@@ -126,13 +127,13 @@ impl Clocks {
         wrong
     }
 
-    /// Whether this machine's clock is wrong.
+    /// Returns the skew of this machine's clock if the clock is wrong.
     pub fn wrong(&self) -> Option<WrongClock> {
         self.stamp().err()
     }
 
-    /// Updates the time trusted for irreversible expiry, and returns what the cluster should record now, if anything.
-    /// `nodes` are all that hold shards, including this one; `noted` is the last recorded time, or the starting point.
+    /// Updates the trusted cluster time, and returns the value that the cluster should now store, if any. `nodes` are
+    /// all nodes that host shards, including this node. `stored` is the last stored value, or the initial value.
     pub(crate) fn update_belief(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
         let (said, uptime_us) = (self.reached_by_most(nodes), self.clock.uptime_us());
         let mut trusted = self.trusted.lock();
@@ -141,13 +142,13 @@ impl Clocks {
         now.to_note(uptime_us)
     }
 
-    /// The time that the cluster last recorded, as of the latest evaluation on this node.
+    /// Returns the trusted time that the cluster last stored, as of the latest evaluation on this node.
     pub(crate) fn noted(&self) -> Option<BelievedTime> {
         self.trusted.lock().map(|trusted| trusted.noted())
     }
 
-    /// The latest time that more than half of these nodes have reached, minus this machine's uptime. `None` while too
-    /// few have reported theirs.
+    /// Returns the latest time that a majority of `nodes` have reached, minus this machine's uptime. Returns `None`
+    /// while too few nodes have reported their time.
     fn reached_by_most(&self, nodes: &BTreeSet<NodeId>) -> Option<i64> {
         let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
         let others = self.ahead(now_us, uptime_us).into_iter().filter(|(node, _)| nodes.contains(node));
@@ -157,7 +158,8 @@ impl Clocks {
         said.get(nodes.len() / 2).copied()
     }
 
-    /// The time to use for irreversible expiry, in microseconds UTC. `None` until it is known.
+    /// Returns the trusted cluster time, which is used for irreversible expiry, in microseconds UTC. Returns `None`
+    /// until it is known.
     pub fn trusted_us(&self) -> Option<i64> {
         if bug::is(Bug::ExpiryByOneClock) {
             return Some(self.clock.now_us());
@@ -165,25 +167,26 @@ impl Clocks {
         self.trusted.lock().map(|trusted| trusted.now_us(self.clock.uptime_us()))
     }
 
-    /// A lower bound of the current time, for objection periods of about a day.
+    /// Returns a lower bound of the current time, for objection periods of about a day.
     pub fn surely_us(&self) -> Option<i64> {
         self.trusted.lock().map(|trusted| trusted.surely_us(self.clock.uptime_us()))
     }
 
-    /// What most clocks say, if that is not believed.
+    /// Returns the time that most clocks report, if the cluster does not trust that time yet.
     pub fn disbelieved(&self) -> Option<DoubtedTime> {
         self.trusted.lock().and_then(|trusted| trusted.disbelieved(self.clock.uptime_us()))
     }
 
-    /// Records the time in a peer's reply to a request sent at uptime `asked_us`. A `now_us` of 0 means that the peer
-    /// reported none.
+    /// Records the time in a peer's response to a request sent at uptime `sent_us`. A `now_us` of 0 means that the peer
+    /// reported no time.
     pub(crate) fn answered(&self, node: NodeId, now_us: i64, asked_us: i64) {
         let at_us = self.clock.uptime_us();
         // The peer read its clock during the round trip; assume the midpoint.
         self.told(node, now_us, asked_us + (at_us - asked_us) / 2);
     }
 
-    /// Records the time in a peer's request. Its transit time is unknown, so a reading from a reply takes precedence.
+    /// Records the time in a peer's request. The request's transit time is unknown, so a reading from a response takes
+    /// precedence.
     pub(crate) fn asked(&self, node: NodeId, now_us: i64) {
         let at_us = self.clock.uptime_us();
         if !self.others.lock().get(&node).is_some_and(|told| told.counts(at_us)) {
@@ -193,14 +196,14 @@ impl Clocks {
 
     fn told(&self, node: NodeId, now_us: i64, at_us: i64) {
         let mut others = self.others.lock();
-        // A node that has been silent for long may never come back.
+        // Drop expired readings, since their nodes may never return.
         others.retain(|_, told| told.counts(at_us));
         if now_us != 0 {
             others.insert(node, ClockReading { epoch_us: now_us.saturating_sub(at_us), at_us });
         }
     }
 
-    /// By how much this clock is ahead of each other one that is known, microseconds.
+    /// Returns how far the local clock is ahead of each other node's clock, in microseconds.
     fn ahead(&self, now_us: i64, uptime_us: i64) -> BTreeMap<NodeId, i64> {
         let others = self.others.lock();
         let known = others.iter().filter(|(_, told)| told.counts(uptime_us));
@@ -235,13 +238,13 @@ fn middle(others: &mut Vec<i64>) -> i64 {
     low / 2 + high / 2
 }
 
-/// Whether two clocks say the same time, near enough.
+/// Whether two times differ by at most `MAX_SKEW`.
 fn agree(one_us: i64, other_us: i64) -> bool {
     one_us.abs_diff(other_us) <= FAR.as_micros() as u64
 }
 
-/// Whether this clock is wrong, given by how much it is ahead of the others: more than half of all agree on another
-/// time, or, where that is plainly far, more of them than agree with this one.
+/// Decides whether the local clock is wrong, given how far it is ahead of each other clock. It is wrong if a majority
+/// agrees on another time, or if more clocks agree on an extremely different time than agree with the local clock.
 fn judge(others: &[i64]) -> Option<WrongClock> {
     let mut all = others.to_vec();
     let middle_us = middle(&mut all);
@@ -257,7 +260,7 @@ fn is_plain(ahead_us: i64) -> bool {
     ahead_us.unsigned_abs() > PLAINLY_FAR.as_micros() as u64
 }
 
-/// Whether another clock says something else, and no majority bears this one out.
+/// Returns an error if another clock disagrees with the local clock and no majority confirms the local clock.
 fn contradicted(others: &[i64]) -> Option<WrongClock> {
     let far = |ahead_us: &&i64| !agree(**ahead_us, 0);
     let against = others.iter().filter(far).count();
@@ -282,7 +285,7 @@ mod tests {
 
     // Promise time-goes-forward.
     #[test]
-    fn who_is_far_from_a_majority_that_agrees_is_wrong_and_nobody_else_is() {
+    fn clock_is_wrong_only_if_outvoted() {
         let wrong = |others: &[i64]| {
             judge(&others.iter().map(|s| s * SECOND).collect::<Vec<i64>>()).map(|wrong| wrong.ahead_us / SECOND)
         };
@@ -290,16 +293,16 @@ mod tests {
         assert_eq!(wrong(&[3_600]), None, "two clocks have no majority");
         assert_eq!(wrong(&[3_600, 3_599]), Some(3_599));
         assert_eq!(wrong(&[-60, -60, 0, -60]), Some(-60));
-        assert_eq!(wrong(&[0, 3_600]), None, "it is the other");
+        assert_eq!(wrong(&[0, 3_600]), None, "the other clock is wrong");
         assert_eq!(wrong(&[60, -60]), None, "no two agree");
         assert_eq!(wrong(&[60, 60, 0]), None, "two against two");
         assert_eq!(wrong(&[60, 60, -60]), None, "two of four");
-        assert_eq!(wrong(&[7_200, 7_200, -7_200]), Some(7_200), "that far, two against one are enough");
-        assert_eq!(wrong(&[9, 9, 9, 9]), None, "not that far");
+        assert_eq!(wrong(&[7_200, 7_200, -7_200]), Some(7_200), "for extreme skew, two against one is enough");
+        assert_eq!(wrong(&[9, 9, 9, 9]), None, "the skew is within the limit");
     }
 
     #[test]
-    fn a_clock_that_is_set_is_judged_at_once_and_right_again_when_it_is_set_right() {
+    fn clock_change_and_correction_are_detected_immediately() {
         let (clock, clocks) = clocks();
         for node in [2, 3] {
             clocks.answered(node, NOW + SECOND, clock.uptime_us());
@@ -315,7 +318,7 @@ mod tests {
 
     // Promise time-goes-forward.
     #[test]
-    fn a_clock_that_a_majority_has_found_wrong_stays_so_while_the_last_of_them_contradicts_it() {
+    fn outvoted_clock_stays_wrong_while_one_peer_disagrees() {
         let (clock, clocks) = clocks();
         clock.advance(HESITATES.as_micros() as i64);
         for node in [2, 3] {
@@ -328,11 +331,11 @@ mod tests {
         clocks.answered(2, clock.now_us() - 3_600 * SECOND, clock.uptime_us());
         assert!(clocks.wrong().is_some(), "3 is silent, and no other node confirms it");
         clock.set(clock.now_us() - 3_600 * SECOND);
-        assert_eq!(clocks.wrong(), None, "it was set right");
+        assert_eq!(clocks.wrong(), None, "the clock was corrected");
     }
 
     #[test]
-    fn a_clock_that_leaps_away_from_another_one_is_wrong_without_a_majority() {
+    fn clock_jumping_from_agreed_time_is_wrong_without_majority() {
         let (clock, clocks) = clocks();
         clock.advance(HESITATES.as_micros() as i64);
         clocks.answered(2, clock.now_us(), clock.uptime_us());
@@ -341,13 +344,13 @@ mod tests {
         clock.set(clock.now_us() + 42 * 3_600 * SECOND);
         assert_eq!(clocks.wrong(), Some(WrongClock { ahead_us: 42 * 3_600 * SECOND }), "no two agree any more");
         clocks.answered(2, clock.now_us(), clock.uptime_us());
-        assert_eq!(clocks.wrong(), None, "the other one has leapt with it");
+        assert_eq!(clocks.wrong(), None, "both clocks have jumped");
         clocks.answered(2, clock.now_us() + 3_600 * SECOND, clock.uptime_us());
-        assert_eq!(clocks.wrong(), None, "it is the other one that has leapt");
+        assert_eq!(clocks.wrong(), None, "only the other clock has jumped");
     }
 
     #[test]
-    fn a_node_that_has_just_started_waits_for_a_majority_where_another_contradicts_it() {
+    fn starting_node_needs_majority_if_peer_clock_disagrees() {
         let (clock, clocks) = clocks();
         assert!(clocks.stamp().is_ok(), "it is the only node");
         clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
@@ -361,7 +364,7 @@ mod tests {
 
     // Promise holds-keep.
     #[test]
-    fn what_ends_for_good_goes_by_a_time_that_most_of_all_nodes_have_reached() {
+    fn trusted_time_is_the_time_a_majority_has_reached() {
         let (clock, clocks) = clocks();
         let (all, noted) = (BTreeSet::from([1, 2, 3]), TimeBelief::since_entry(NOW));
         clock.set(NOW + 20 * 3_600 * SECOND);
@@ -372,22 +375,22 @@ mod tests {
         assert_eq!(clocks.trusted_us(), Some(NOW + 5 * SECOND), "two of three have reached that");
         clocks.answered(2, NOW + 20 * 3_600 * SECOND, clock.uptime_us());
         clocks.update_belief(&all, noted);
-        assert_eq!(clocks.trusted_us(), Some(NOW + 20 * 3_600 * SECOND), "two of three say so");
+        assert_eq!(clocks.trusted_us(), Some(NOW + 20 * 3_600 * SECOND), "two of three agree");
     }
 
     #[test]
-    fn the_way_there_and_back_is_taken_into_account() {
+    fn clock_reading_compensates_for_round_trip_time() {
         let (clock, clocks) = clocks();
         let asked = clock.uptime_us();
         clock.advance(3 * SECOND);
         clocks.answered(2, NOW + 2 * SECOND + SECOND / 2, asked);
         assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into());
         clocks.asked(2, NOW);
-        assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into(), "a question may have been on its way for long");
+        assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into(), "a request may have been delayed in transit");
     }
 
     #[test]
-    fn who_says_nothing_any_more_or_never_told_the_time_does_not_count() {
+    fn expired_and_missing_clock_readings_are_ignored() {
         let (clock, clocks) = clocks();
         clocks.asked(2, NOW - 3_600 * SECOND);
         clocks.asked(3, NOW - 3_600 * SECOND);

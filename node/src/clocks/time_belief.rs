@@ -1,32 +1,33 @@
-//! The time used for irreversible decisions: erasing expired contents, and confirming acts that take effect by
-//! themselves.
+//! The trusted cluster time, which is used for irreversible decisions: erasing expired content, and approval requests
+//! that take effect automatically.
 //!
-//! An entry dated by a wrong clock is an annoyance; a text erased by one is gone. So these decisions use a time that
-//! more than half of all nodes have reached. Their clocks may still be wrong together, through a wrong time server or
-//! because there is only one node. A time that has leapt is therefore believed only after nodes have run with it for a
-//! day, or when two operators confirm it. Until then the earlier time advances by the machines' uptime, which cannot be
-//! set.
+//! A wrong timestamp on an entry is a nuisance, but text that is erased because of a wrong clock is lost. These
+//! decisions therefore use a time that a majority of all nodes have reached. Their clocks may still all be wrong,
+//! because of a wrong time server or because there is only one node. After a clock jump, the new time is therefore
+//! trusted only once the nodes have run with it for a day, or when two operators approve it. Until then the earlier
+//! time advances with the machines' uptime, which cannot be set.
 
 use hansard_domain::limits::BELIEVED_AFTER_US;
 use hansard_domain::meta::accounts::audit::BelievedTime;
 use hansard_proto::convert::timestamp;
 
-/// The largest forward jump that is believed at once, since a cluster may have been switched off overnight.
+/// The largest forward jump that is trusted immediately, since a cluster may have been switched off overnight.
 const LEAP_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// Correct clocks drift by less than this in a day. It is also the interval at which the cluster records the time.
+/// Correct clocks drift by less than this in a day. It is also the interval at which the cluster stores the trusted
+/// time.
 const NEAR_US: i64 = 3_600 * 1_000_000;
 
-/// The time that a node believes. Times are stored in microseconds minus the machine's uptime, so they advance without
-/// updates.
+/// One node's view of the trusted cluster time. Times are kept as microseconds minus the machine's uptime, so they
+/// advance without updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TimeBelief {
-    /// What the cluster has noted last, as far as is known here.
+    /// The value that the cluster last stored, as far as this node knows.
     noted: BelievedTime,
     believed: i64,
-    /// What most clocks say, if that is known, ...
+    /// The time that most clocks report, if it is known.
     said: Option<i64>,
-    /// ... and since which uptime they have said nearly this.
+    /// The period during which most clocks have reported this time without a jump.
     since: Since,
 }
 
@@ -34,45 +35,46 @@ pub(crate) struct TimeBelief {
 struct Since {
     said: i64,
     uptime_us: i64,
-    /// The value comes from the cluster's record, possibly from before this node started, so time may have passed that
-    /// the uptime does not include.
+    /// The value was stored by the cluster, possibly before this node started, so time may have passed that the uptime
+    /// does not include.
     noted: bool,
 }
 
-/// Most clocks report a time that the cluster does not believe yet.
+/// A time that most clocks report, but that the cluster does not trust yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("most clocks report {}, which the cluster does not trust yet", timestamp(*.said_us))]
 pub struct DoubtedTime {
-    /// What most clocks say, microseconds UTC.
+    /// The time that most clocks report, in microseconds UTC.
     pub said_us: i64,
-    /// What is believed instead, microseconds UTC.
+    /// The time that the cluster trusts instead, in microseconds UTC.
     pub believed_us: i64,
-    /// After how much more running theirs is believed, microseconds.
+    /// The remaining running time until the reported time is trusted, in microseconds.
     pub left_us: i64,
 }
 
 impl TimeBelief {
-    /// The starting point for a cluster that has recorded no time yet: the time of its newest entry.
+    /// Returns the initial value for a cluster that has stored no trusted time yet: the time of its newest entry.
     pub(crate) fn since_entry(time_us: i64) -> BelievedTime {
         BelievedTime { revision: 0, believed_us: time_us, said_us: time_us, said_for_us: BELIEVED_AFTER_US }
     }
 
-    /// What the cluster has noted last.
+    /// Returns the value that the cluster last stored.
     pub(crate) fn noted(&self) -> BelievedTime {
         self.noted
     }
 
-    /// Starts from the cluster's recorded time alone.
+    /// Creates the state from only the value that the cluster stored.
     fn new(noted: BelievedTime, uptime_us: i64) -> Self {
         let said_for_us = noted.said_for_us.clamp(0, BELIEVED_AFTER_US);
         let since = Since { said: noted.said_us - uptime_us, uptime_us: uptime_us - said_for_us, noted: true };
         Self { noted, believed: noted.believed_us - uptime_us, said: None, since }
     }
 
-    /// Updates the belief. `said` is the time that most clocks have reached, minus the uptime, if enough were heard.
+    /// Returns the updated state. `reported` is the time that most clocks have reached, minus the uptime, or `None` if
+    /// too few nodes are reachable.
     pub(crate) fn judge(before: Option<Self>, noted: BelievedTime, said: Option<i64>, uptime_us: i64) -> Self {
         let new = Self::new(noted, uptime_us);
-        // Each node keeps to its own observations, unless the cluster has recorded a different belief.
+        // Each node keeps its own observations, unless the cluster has stored a different trusted time.
         let mut now = match before {
             Some(before) if before.noted == noted || near(before.believed, new.believed) => Self { noted, ..before },
             _ => new,
@@ -80,7 +82,7 @@ impl TimeBelief {
         now.said = said;
         let Some(said) = said else { return now };
         if noted.revision == 0 {
-            // That entry's time has not been believed yet, and the clock that dated it may have been ahead.
+            // The initial value is only an entry's timestamp, and the clock that produced it may have been ahead.
             now.believed = now.believed.min(said);
         }
         let passed_us = said - now.since.said;
@@ -100,26 +102,27 @@ impl TimeBelief {
         now
     }
 
-    /// The time to use for expiry, in microseconds UTC.
+    /// Returns the time to use for expiry, in microseconds UTC.
     pub(crate) fn now_us(&self, uptime_us: i64) -> i64 {
         let said = self.said.filter(|said| said - self.believed <= LEAP_US);
         uptime_us + said.unwrap_or(self.believed)
     }
 
-    /// A lower bound of the current time, in microseconds UTC. It is for waits of about a day, which a jump that is
-    /// believed at once would cut short.
+    /// Returns a lower bound of the current time, in microseconds UTC. It is for waiting periods of about a day, which
+    /// an immediately trusted jump would shorten.
     pub(crate) fn surely_us(&self, uptime_us: i64) -> i64 {
         uptime_us + self.said.map_or(self.believed, |said| said.min(self.believed))
     }
 
-    /// What the clocks say, if that is not believed.
+    /// Returns the time that most clocks report, if that time is not trusted yet.
     pub(crate) fn disbelieved(&self, uptime_us: i64) -> Option<DoubtedTime> {
         let said = self.said.filter(|said| said - self.believed > LEAP_US)?;
         let left_us = (self.since.uptime_us + BELIEVED_AFTER_US - uptime_us).max(0);
         Some(DoubtedTime { said_us: said + uptime_us, believed_us: self.believed + uptime_us, left_us })
     }
 
-    /// Returns what the cluster should record so that it survives restarts, or `None` if the record is current.
+    /// Returns the value that the cluster should store so that it survives restarts, or `None` if the stored value is
+    /// current.
     pub(crate) fn to_note(self, uptime_us: i64) -> Option<BelievedTime> {
         let (believed_us, said) = (self.believed + uptime_us, self.said?);
         if self.noted.revision > 0 && near(believed_us, self.noted.believed_us) {
@@ -146,12 +149,12 @@ mod tests {
     const YEARS: i64 = 730 * DAY;
     const NOW: i64 = 1_700_000_000 * 1_000_000;
 
-    /// A node that looks at the clocks each minute, and notes what it believes.
+    /// A simulated node that evaluates the clocks every minute and stores the trusted time.
     struct Node {
         trusted: Option<TimeBelief>,
         noted: BelievedTime,
         uptime_us: i64,
-        /// What most clocks say, less the uptime.
+        /// The time that most clocks report, minus the uptime.
         said: i64,
     }
 
@@ -173,7 +176,7 @@ mod tests {
             }
         }
 
-        /// The process ends, and begins anew after so long, on a machine whose uptime begins anew, too.
+        /// Simulates a reboot, which resets the uptime, after a downtime of `after_us` and a clock jump of `jump_us`.
         fn restart(&mut self, after_us: i64, leap_us: i64) {
             let now_us = self.said + self.uptime_us + after_us + leap_us;
             *self = Self { trusted: None, noted: self.noted, uptime_us: 0, said: now_us };
@@ -181,26 +184,26 @@ mod tests {
         }
 
         fn now_us(&self) -> i64 {
-            self.trusted.expect("it was judged").now_us(self.uptime_us)
+            self.trusted.expect("time is evaluated").now_us(self.uptime_us)
         }
 
         fn surely_us(&self) -> i64 {
-            self.trusted.expect("it was judged").surely_us(self.uptime_us)
+            self.trusted.expect("time is evaluated").surely_us(self.uptime_us)
         }
 
         fn disbelieved(&self) -> Option<DoubtedTime> {
-            self.trusted.expect("it was judged").disbelieved(self.uptime_us)
+            self.trusted.expect("time is evaluated").disbelieved(self.uptime_us)
         }
     }
 
     // Promise holds-keep.
     #[test]
-    fn a_time_that_has_leapt_is_believed_after_a_day_and_that_of_before_goes_on() {
+    fn clock_jump_is_trusted_only_after_a_day() {
         let mut node = Node::new();
         node.said += YEARS;
         node.run(DAY - HOUR);
         assert_eq!((node.now_us(), node.surely_us()), (NOW + 3 * DAY - HOUR, NOW + 3 * DAY - HOUR));
-        let found = node.disbelieved().expect("it has leapt");
+        let found = node.disbelieved().expect("the clock has jumped");
         assert_eq!(found.said_us - found.believed_us, YEARS);
         assert_eq!(found.left_us, HOUR + HOUR / 60);
         node.run(HOUR + HOUR / 60);
@@ -209,7 +212,7 @@ mod tests {
 
     // Promise holds-keep.
     #[test]
-    fn no_restart_makes_a_leap_credible_and_none_forgets_how_long_it_was_looked_at() {
+    fn restarts_neither_skip_nor_reset_wait_after_clock_jump() {
         let mut node = Node::new();
         node.restart(HOUR, YEARS);
         for _ in 0..4 {
@@ -223,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_was_off_for_a_night_believes_its_clocks_at_once_and_one_that_was_off_for_long_waits() {
+    fn clocks_are_trusted_after_overnight_but_not_longer_shutdown() {
         let mut node = Node::new();
         for night in 1..=5 {
             node.restart(14 * HOUR, 0);
@@ -235,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_runs_too_fast_is_never_believed() {
+    fn fast_running_clock_is_never_trusted() {
         let mut node = Node::new();
         for _ in 0..60 * 72 {
             node.run(HOUR / 60);
@@ -246,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leap_of_hours_ends_no_wait_that_others_may_use() {
+    fn jump_of_hours_does_not_advance_lower_bound() {
         let mut node = Node::new();
         node.said += 23 * HOUR;
         node.run(HOUR);
@@ -257,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_two_people_say_is_believed_at_once() {
+    fn time_approved_by_two_operators_is_trusted_immediately() {
         let mut node = Node::new();
         node.said += YEARS;
         node.run(HOUR);
@@ -268,12 +271,12 @@ mod tests {
     }
 
     #[test]
-    fn without_a_majority_the_time_goes_on_by_the_uptime() {
+    fn trusted_time_advances_with_uptime_without_majority() {
         let mut node = Node::new();
         let alone = TimeBelief::judge(node.trusted, node.noted, None, node.uptime_us + 30 * DAY);
         assert_eq!(alone.now_us(node.uptime_us + 30 * DAY), NOW + 32 * DAY);
         node.said -= YEARS;
         node.run(HOUR);
-        assert_eq!(node.now_us(), NOW + 2 * DAY + HOUR - YEARS, "clocks that are behind end nothing");
+        assert_eq!(node.now_us(), NOW + 2 * DAY + HOUR - YEARS, "slow clocks expire nothing early");
     }
 }

@@ -1,4 +1,5 @@
-//! Takes a node from an empty disk into a cluster: founds one with the other seeds, or registers with the existing one.
+//! Brings a node with an empty disk into a cluster: bootstraps a new cluster with the other seeds, or joins the
+//! existing cluster.
 
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use super::{
 };
 use crate::{member::ClusterMember, meta::register, raft::NodeInfo};
 
-/// The time between two rounds of greetings.
+/// The interval between rounds of `Greet` calls to the seeds.
 pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
 /// Runs until this node takes part in a cluster's meta group.
@@ -23,7 +24,7 @@ pub(crate) async fn run(node: &ClusterMember) {
     while !node.is_founded() {
         let situation = situation(node).await;
         if node.lifecycle.fatal_error.borrow().is_some() {
-            // The node is about to end, and must not join first.
+            // The node is about to exit, and must not join first.
             return;
         }
         match decide(&situation) {

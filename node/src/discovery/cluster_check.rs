@@ -1,4 +1,4 @@
-//! Stops a node whose data directory belongs to another cluster than its seeds do.
+//! Stops a node whose data directory and seeds belong to different clusters.
 
 use std::time::Duration;
 
@@ -8,23 +8,22 @@ use hansard_domain::ClusterId;
 use super::{decision::Greeting, greeting::greet};
 use crate::{error::RunError, member::ClusterMember};
 
-/// The time between two rounds of greetings, until a seed has answered.
+/// The interval between rounds of `Greet` calls, until a seed has responded.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until this node is ready or another seed confirms its cluster. If the seeds belong to another cluster, the node
 /// must stop.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
-        // Its cluster has a quorum, and this node is part of it. A seed of another cluster is now the one that is
-        // misplaced.
+        // This node is part of a cluster that has a quorum. If a seed belongs to another cluster, the seed is wrong.
         if node.lifecycle.health.ready() {
             return;
         }
         if let Some(ours) = node.binding.cluster() {
             let seeds = join_all(node.config.seeds.iter().map(|seed| greet(node, seed))).await;
             let answers: Vec<Greeting> = seeds.into_iter().flatten().collect();
-            // The first start after a restore is refused while the old cluster runs, or people would write in both. On
-            // later starts it is the old cluster that must go.
+            // Refuse the first start after a restore while the old cluster runs, or users would write to both clusters.
+            // On later starts, ignore the old cluster, which must be shut down instead.
             let before =
                 node.view().filter(|_| node.lifecycle.has_served).map(|view| view.before.clone()).unwrap_or_default();
             match judge(ours, &before, node.local.id, &answers) {
@@ -41,8 +40,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// Judges the seeds' answers; `None` means undecided. One seed of our cluster outweighs a wrong one in the list. Seeds
-/// of the clusters in `before`, from which ours was restored, are ignored.
+/// Checks the seeds' responses, and returns `None` if they are inconclusive. One seed of our cluster outweighs any
+/// wrong seed in the list. Seeds of the clusters in `before`, from which our cluster was restored, are ignored.
 fn judge(ours: ClusterId, before: &[ClusterId], id: u64, seeds: &[Greeting]) -> Option<Result<(), RunError>> {
     let others = || seeds.iter().filter(|seed| seed.node.id != id);
     if others().any(|seed| seed.cluster == Some(ours)) {
@@ -69,12 +68,12 @@ mod tests {
     }
 
     #[test]
-    fn another_cluster_is_told_from_silence_and_from_a_wrong_seed() {
+    fn foreign_seed_is_fatal_unless_another_seed_confirms_cluster() {
         let before = [ClusterId::from_bytes([7; 16])];
         let judge = |seeds: &[Greeting]| judge(ClusterId::from_bytes([1; 16]), &before, 1, seeds);
         assert!(judge(&[seed(1, Some(1)), seed(3, None)]).is_none());
         assert!(judge(&[seed(1, Some(1)), seed(2, Some(1)), seed(3, Some(2))]).unwrap().is_ok());
-        assert!(judge(&[seed(1, Some(1)), seed(3, Some(7))]).is_none(), "an old node of before the restore");
+        assert!(judge(&[seed(1, Some(1)), seed(3, Some(7))]).is_none(), "a node from before the restore");
         let refused = judge(&[seed(1, Some(1)), seed(3, Some(2))]).unwrap().unwrap_err().to_string();
         assert!(refused.contains("another cluster"), "{refused}");
     }

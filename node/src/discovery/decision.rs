@@ -1,4 +1,4 @@
-//! Decides from the seeds' answers whether to found a cluster, to join one, or to wait.
+//! Decides from the seeds' responses whether to bootstrap a cluster, join an existing cluster, or wait.
 
 use std::collections::BTreeMap;
 
@@ -6,48 +6,49 @@ use hansard_domain::ClusterId;
 
 use crate::raft::NodeInfo;
 
-/// What one seed said.
+/// A seed's response to a `Greet` call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Greeting {
-    /// The node that answered.
+    /// The node that responded.
     pub(crate) node: NodeInfo,
-    /// Its cluster, if it was founded.
+    /// The node's cluster, if it has been bootstrapped.
     pub(crate) cluster: Option<ClusterId>,
-    /// The clusters that its cluster was restored from.
+    /// The clusters from which the node's cluster was restored.
     pub(crate) before: Vec<ClusterId>,
-    /// How many founders it expects.
+    /// The number of initial nodes that the node expects.
     pub(crate) expect: u32,
-    /// Whether it would found a cluster for load tests.
+    /// Whether the node would bootstrap a cluster for load tests.
     pub(crate) for_load_tests: bool,
 }
 
-/// What a node that has no state knows.
+/// The inputs to the decision of a node that has no state yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Situation {
     /// This node's id.
     pub(crate) id: u64,
-    /// The cluster that its disk belongs to already.
+    /// The cluster to which this node's data directory already belongs.
     pub(crate) bound: Option<ClusterId>,
-    /// How many founders it expects; 0: it founds nothing.
+    /// The number of initial nodes that this node expects. If 0, it never bootstraps a cluster.
     pub(crate) expect: u32,
-    /// Whether it would found a cluster for load tests.
+    /// Whether this node would bootstrap a cluster for load tests.
     pub(crate) for_load_tests: bool,
-    /// A greeting per seed, or why there is none.
+    /// Each seed's response, or the reason why it did not respond.
     pub(crate) seeds: Vec<Result<Greeting, String>>,
 }
 
-/// What to do.
+/// The next step for a node that has no state yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Decision {
-    /// This node founds the cluster with these, itself included.
+    /// Bootstrap the cluster with these nodes, which include this node.
     Found(Vec<NodeInfo>),
-    /// There is a cluster; its nodes among the seeds are these.
+    /// Join this cluster through these seeds, which are its members.
     Join(ClusterId, Vec<NodeInfo>),
-    /// Nothing yet, because of this.
+    /// Wait, for the given reason.
     Wait(String),
 }
 
-/// Joins if the seeds name exactly one fitting cluster, and considers founding if they name none.
+/// Joins if the seeds belong to exactly one cluster and the data directory matches it. Considers bootstrapping if no
+/// seed belongs to a cluster.
 pub(crate) fn decide(situation: &Situation) -> Decision {
     let answers: Vec<&Greeting> = situation.seeds.iter().flatten().collect();
     let mut clusters: Vec<ClusterId> = answers.iter().filter_map(|answer| answer.cluster).collect();
@@ -142,14 +143,14 @@ mod tests {
     }
 
     #[test]
-    fn the_lowest_id_founds_when_all_are_empty() {
+    fn lowest_id_bootstraps_when_all_seeds_are_empty() {
         let seeds = || vec![empty(2), empty(1), empty(3)];
         assert_eq!(decide_as(1, None, seeds()), Decision::Found(vec![node(1), node(2), node(3)]));
         assert!(matches!(decide_as(2, None, seeds()), Decision::Wait(_)));
     }
 
     #[test]
-    fn nobody_founds_while_one_is_silent_expects_otherwise_or_is_twice_in_the_list() {
+    fn bootstrap_waits_on_unreachable_mismatched_or_duplicate_seed() {
         let Decision::Wait(why) = decide_as(1, None, vec![empty(1), silent(), empty(3)]) else { panic!("it waits") };
         assert_eq!(why, "1 of 3 seeds are unreachable (n9:1: timed out)");
         let other = Ok(Greeting { expect: 5, ..empty(3).unwrap() });
@@ -158,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_for_load_tests_is_founded_only_if_all_founders_say_so() {
+    fn load_test_bootstrap_requires_all_initial_nodes_to_agree() {
         let willing = |id| Ok(Greeting { for_load_tests: true, ..empty(id).unwrap() });
         let decide_with =
             |for_load_tests, seeds| decide(&Situation { id: 1, bound: None, expect: 3, for_load_tests, seeds });
@@ -170,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn one_founded_seed_is_enough_to_join_and_forbids_founding() {
+    fn node_joins_if_one_seed_is_already_bootstrapped() {
         assert_eq!(
             decide_as(1, None, vec![empty(1), silent(), of(3, 7)]),
             Decision::Join(ClusterId::from_bytes([7; 16]), vec![node(3)])
@@ -178,19 +179,19 @@ mod tests {
     }
 
     #[test]
-    fn a_restored_cluster_is_joined_whoever_of_before_is_there() {
+    fn node_joins_restored_cluster_despite_seeds_of_old_cluster() {
         let restored = Ok(Greeting { before: vec![ClusterId::from_bytes([7; 16])], ..of(3, 9).unwrap() });
         let joins = Decision::Join(ClusterId::from_bytes([9; 16]), vec![node(3)]);
         assert_eq!(decide_as(1, None, vec![empty(1), of(2, 7), restored]), joins);
     }
 
     #[test]
-    fn a_founder_that_was_interrupted_goes_on() {
+    fn interrupted_bootstrap_resumes() {
         assert!(matches!(decide_as(1, Some(7), vec![empty(1), empty(2), empty(3)]), Decision::Found(_)));
     }
 
     #[test]
-    fn foreign_and_mixed_clusters_are_left_alone() {
+    fn node_does_not_join_foreign_or_mixed_clusters() {
         assert!(matches!(decide_as(1, Some(8), vec![empty(1), of(2, 7), of(3, 7)]), Decision::Wait(_)));
         assert!(matches!(decide_as(1, None, vec![empty(1), of(2, 7), of(3, 8)]), Decision::Wait(_)));
     }

@@ -12,16 +12,16 @@ use crate::{
     raft::NodeInfo,
 };
 
-/// How long a seed may take to answer.
+/// The timeout for a `Greet` call.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// The version of the messages between nodes that this program speaks, as `Greet` announces it.
+/// The version of the node-to-node protocol that this binary implements, as announced in `Greet`.
 pub(crate) const PROTOCOL: u32 = 1;
 
-/// Asks the node at an address for its identity and time, and records the peers that it knows.
+/// Requests the identity and time of the node at `address`, and records the peers that it knows.
 ///
 /// # Errors
-/// Returns the address followed by the reason why it did not answer.
+/// Returns the address followed by the reason why the call failed.
 pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greeting, String> {
     let silent = |why: String| format!("{address}: {why}");
     let clock = &node.seams.clock;
@@ -75,19 +75,20 @@ fn cause(status: &tonic::Status) -> String {
         Some(status) => status.message().to_owned(),
         None => lowest.to_string(),
     };
-    // The error for an expired certificate ends with the current time. Cut it, or the reason would change each second.
+    // The error for an expired certificate ends with the current time. Strip the time, or the reason would change every
+    // second.
     text.split(": verification time").next().unwrap_or_default().to_owned()
 }
 
-/// The level that a new cluster of these nodes begins at.
+/// Returns the initial feature level for a new cluster of these nodes.
 pub(crate) async fn founding_level(node: &ClusterMember, nodes: &[NodeInfo]) -> u64 {
     let mut level = node.config.newest_level;
     for other in nodes.iter().filter(|other| other.id != node.local.id) {
         if node.registry.level_support(other.id).is_none() {
-            // `greet` records the answer in the registry; a missing answer is handled below.
+            // `greet` records the response in the registry. A missing response is handled below.
             let _ = greet(node, &other.address).await;
         }
-        // A node that does not answer may be of any release.
+        // A node that does not respond may run any release.
         level = level.min(node.registry.level_support(other.id).map_or(FIRST, |serves| serves.newest));
     }
     level

@@ -1,17 +1,17 @@
-//! Checks that all nodes seal with the same cluster keys. Otherwise a copy in escrow would open only some nodes' data,
-//! and a node without a key would store in the clear what the others seal.
+//! Checks that all nodes encrypt with the same cluster keys. Otherwise a copy of the keys in escrow would decrypt only
+//! some nodes' data, and a node without a key would store unencrypted data that the others encrypt.
 
 use std::sync::atomic::Ordering;
 
 use crate::{error::RunError, member::ClusterMember};
 
-/// The key that this node seals with, as `Greet` tells it; empty if it has none.
+/// Returns the id of the key that this node encrypts with, as reported in `Greet`. Empty if the node has no key.
 pub(crate) fn newest_key_id(node: &ClusterMember) -> String {
     node.config.keys.as_ref().map(|ring| ring.newest().id().to_string()).unwrap_or_default()
 }
 
-/// Another node has told the key that it seals with. A node that lacks it does not join. One that is already a member
-/// goes on: the nodes are getting a new key one by one, and its turn comes.
+/// Checks that this node has the `key` that the peer `witness` encrypts with. A new node that lacks the key does not
+/// join. An existing member only warns, because a new key is rolled out one node at a time.
 pub(super) fn check(node: &ClusterMember, witness: &str, key: &str) {
     let has_it = key.is_empty() || node.config.keys.as_ref().is_some_and(|ring| ring.has(key));
     if has_it {
