@@ -1,4 +1,4 @@
-//! A person joins a public room and sees all of its history, or returns to any room by invitation.
+//! A user joins a public room and sees all of its history, or returns to any room by invitation.
 
 use super::{Allowed, Done, Draft, add_entry, hide, invite, list};
 use crate::base::kind::Kind;
@@ -13,10 +13,10 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
         return hide::undo(stage, allowed, room, actor);
     }
     let role = match stage.member(actor) {
-        // A room has an owner: who enters an empty one governs it.
+        // A room needs an owner, so the first user to join an empty room becomes one.
         _ if stage.room(room).is_some_and(|room| room.members == 0) => Role::Owner,
         Some(Member { invited: Some(role), .. }) => *role,
-        // A guest who leaves and comes back is no more than a guest.
+        // A guest who leaves and rejoins is still a guest.
         Some(member) if member.role == Role::Guest => Role::Guest,
         _ => Role::Member,
     };
@@ -26,8 +26,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     done
 }
 
-/// Makes a person a member by the room's newest entry. What was said in a public room, or in the history that a private
-/// one shares, is for them as well, unless the rule book keeps it from them.
+/// Adds a member as of the room's newest entry. The member can read the history of a public room, or the shared history
+/// of a private room, unless the policy forbids it.
 pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, member: MemberAt, role: Role) {
     let parted = [RuleId::ContactsTalk, RuleId::SeenFromNow].iter().any(|rule| rule.number() == allowed.rule);
     let from_now = parted && stage.warm.head.level >= SECOND_PEOPLE;
@@ -37,7 +37,8 @@ pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, me
     seat(stage, at, member, role, if is_public && !from_now { Some(1) } else { shared });
 }
 
-/// Makes a person a member by the room's newest entry, who sees the room `from` a seq or else from that entry on.
+/// Adds a member as of the room's newest entry. The member sees the room from the seq `from`, which defaults to that
+/// entry.
 pub(super) fn seat(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Role, from: Option<u64>) {
     let room = stage.room_mut(at);
     room.members += 1;
@@ -70,7 +71,7 @@ mod tests {
     const JOIN: Action = Action::Join { room: ROOM };
 
     #[test]
-    fn public_rooms_are_entered_with_all_their_history() {
+    fn joining_a_public_room_reveals_its_history() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.say(ANN, "before"), Ok(2));
         assert_eq!(world.page(BOB, 0), Err(Refusal::NotMember));
@@ -79,10 +80,10 @@ mod tests {
         assert_eq!(world.act(BOB, JOIN), Err(Refusal::AlreadyMember));
     }
 
-    /// As whoever proposes has found it in the rule book.
+    /// Applies an action for which the proposer's policy check returned `meeting`.
     fn judged(world: &mut World, actor: PersonId, action: Action, meeting: Meeting) -> Result<Outcome, Refusal> {
         let drawn = 1_000 + 10 * world.events.len() as u64 + meeting as u64;
-        let rule = meeting.rule().expect("a rule that says so").number();
+        let rule = meeting.rule().expect("the policy result has a rule").number();
         let command = Command { level: 3, rule, book: 1, ..command(drawn, actor, action, &Content::default()) };
         match world.apply(vec![command])[0] {
             Outcome::Refused(refusal) => Err(refusal),
@@ -92,7 +93,7 @@ mod tests {
 
     // Promise walls-hold.
     #[test]
-    fn whom_the_rule_book_parts_from_those_who_were_there_reads_nothing_of_before() {
+    fn policy_can_hide_history_from_new_members() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.say(ANN, "before"), Ok(2));
         assert!(judged(&mut world, BOB, JOIN, Meeting::FromNow).is_ok());
@@ -103,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_not_enter_is_told_why() {
+    fn join_denied_by_policy_returns_the_matching_refusal() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(judged(&mut world, BOB, JOIN, Meeting::Ask), Err(Refusal::ContactNeeded));
         assert_eq!(judged(&mut world, BOB, JOIN, Meeting::Never), Err(Refusal::RoomUnknown));
@@ -114,13 +115,13 @@ mod tests {
     }
 
     #[test]
-    fn private_rooms_are_not_even_known() {
+    fn joining_a_private_room_is_refused_as_unknown() {
         let mut world = World::with_room(Visibility::Private);
         assert_eq!(world.act(BOB, JOIN), Err(Refusal::RoomUnknown));
     }
 
     #[test]
-    fn who_was_removed_waits_for_an_owner() {
+    fn removed_member_needs_an_invitation_to_rejoin() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(BOB, JOIN), Ok(2));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(3));
@@ -131,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn who_enters_an_empty_room_owns_it() {
+    fn user_who_joins_an_empty_room_becomes_owner() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(ANN, Action::Leave { room: ROOM }), Ok(2));
         assert_eq!(world.act(BOB, JOIN), Ok(3));
@@ -139,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn guests_stay_guests() {
+    fn rejoining_guest_keeps_the_guest_role() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Guest }), Ok(2));
         assert_eq!(world.act(BOB, Action::Leave { room: ROOM }), Ok(3));

@@ -1,7 +1,7 @@
-//! Changes the state of a file. This makes an entry for all who see the message, and updates the message's row; a state
-//! that is already known makes no entry.
+//! Changes the scan state of a file. This adds an entry for all who see the message, and updates the message's row. An
+//! unchanged state adds no entry.
 //!
-//! Scanners report what they found. A records officer can release a file that no scanner can inspect.
+//! Scanners report their verdicts. A records officer can release a file that no scanner can inspect.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::audit_log::event::EventRow;
@@ -16,7 +16,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
-/// A scanner says it.
+/// Records a scanner's verdict.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -29,13 +29,14 @@ pub(super) fn apply(
     };
     match (row.files.of(said.file), said.state) {
         (known, state) if known == state => Ok(already(target, &row)),
-        // What is open stays open unless something is found in it: an officer may have released it.
+        // A clean file stays accessible unless it is found to be infected, since a records officer may have released
+        // it.
         (FileState::Clean, FileState::Unscannable) => Ok(already(target, &row)),
         _ => become_known(stage, allowed, Kind::FileJudged, (room, target), row, &said),
     }
 }
 
-/// A records officer releases it.
+/// Releases an unscannable file on behalf of a records officer.
 pub(super) fn release(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -55,7 +56,7 @@ pub(super) fn release(
     }
 }
 
-/// The message, and what is said of one of its files.
+/// Returns the target message's row, and the command's verdict on one of its files.
 fn about(
     stage: &Stage<'_>,
     allowed: &Allowed<'_>,
@@ -105,7 +106,7 @@ mod tests {
     use crate::read;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
-    /// A message with two files.
+    /// Returns the content of a message with two files.
     fn with_files(text: &str) -> Content {
         let file = |id| File {
             id: FileId::from_bytes([id; 16]),
@@ -129,19 +130,19 @@ mod tests {
         found.map(|file| file.name)
     }
 
-    // Promise files-are-scanned: A file can be opened by those who see its message, once its verdict is on record, and
-    // only as long as both hold.
+    // Promise files-are-scanned: A user can open a file only while they can see its message and its recorded verdict is
+    // clean.
     #[test]
-    fn a_file_is_opened_once_it_is_clean_and_no_longer_than_that() {
+    fn file_opens_only_while_its_verdict_is_clean() {
         let mut world = World::with_bob(Role::Guest);
         assert_eq!(world.run_at(2, BOB, Action::SendMessage { room: ROOM }, &with_files("look")), Ok(3));
         assert_eq!(opens(&world, ANN, 3, 2), Err(Refusal::FileWaits));
         assert_eq!(judge(&mut world, 3, 2, FileState::Clean), Ok(4));
-        assert_eq!(judge(&mut world, 3, 2, FileState::Clean), Ok(3), "no entry says it again");
+        assert_eq!(judge(&mut world, 3, 2, FileState::Clean), Ok(3), "a repeated verdict adds no entry");
         world.reload();
         assert_eq!(opens(&world, ANN, 3, 2).as_deref(), Ok("2.txt"));
         assert_eq!(opens(&world, ANN, 3, 1), Err(Refusal::FileWaits));
-        assert_eq!(opens(&world, CID, 3, 2), Err(Refusal::FileUnknown), "who does not see the message");
+        assert_eq!(opens(&world, CID, 3, 2), Err(Refusal::FileUnknown), "Cid cannot see the message");
         assert_eq!([opens(&world, ANN, 3, 3), opens(&world, ANN, 1, 1)], [const { Err(Refusal::FileUnknown) }; 2]);
         assert_eq!(judge(&mut world, 3, 2, FileState::Infected), Ok(5));
         assert_eq!(opens(&world, BOB, 3, 2), Err(Refusal::FileInfected));
@@ -152,7 +153,7 @@ mod tests {
 
     // Promise members-only.
     #[test]
-    fn what_is_found_clean_after_a_removal_stays_closed_to_who_was_removed() {
+    fn removed_member_cannot_open_file_scanned_after_removal() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.run_at(2, ANN, Action::SendMessage { room: ROOM }, &with_files("look")), Ok(3));
         assert_eq!(judge(&mut world, 3, 1, FileState::Clean), Ok(4));
@@ -165,7 +166,7 @@ mod tests {
 
     // Promise files-are-scanned.
     #[test]
-    fn an_edit_leaves_the_files_and_a_redaction_takes_them_away() {
+    fn edit_keeps_files_and_redaction_hides_them() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.run_at(2, BOB, Action::SendMessage { room: ROOM }, &with_files("tpyo")), Ok(3));
         assert_eq!(judge(&mut world, 3, 1, FileState::Clean), Ok(4));
@@ -181,7 +182,7 @@ mod tests {
 
     // Promise files-are-scanned.
     #[test]
-    fn an_officer_releases_what_no_scanner_can_look_into_and_nothing_else() {
+    fn records_officer_can_release_only_unscannable_files() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.run_at(2, BOB, Action::SendMessage { room: ROOM }, &with_files("look")), Ok(3));
         let release = |world: &mut World, file| {
@@ -201,9 +202,9 @@ mod tests {
         assert_eq!((first, listed(&world, &next, 9).0), (vec![(1, 4)], vec![(2, 5)]));
         assert_eq!([release(&mut world, 1), release(&mut world, 1)], [Ok(6), Ok(3)]);
         assert_eq!(release(&mut world, 2), Err(Refusal::FileInfected));
-        assert_eq!(judge(&mut world, 3, 1, FileState::Unscannable), Ok(3), "it stays open");
+        assert_eq!(judge(&mut world, 3, 1, FileState::Unscannable), Ok(3), "a released file stays accessible");
         assert!(opens(&world, ANN, 3, 1).is_ok());
-        assert_eq!(judge(&mut world, 3, 1, FileState::Infected), Ok(7), "unless something is found in it");
+        assert_eq!(judge(&mut world, 3, 1, FileState::Infected), Ok(7), "an infection overrides the release");
         assert_eq!(listed(&world, &[], 9), (vec![(1, 7), (2, 5)], vec![]));
     }
 }

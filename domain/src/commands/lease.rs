@@ -1,5 +1,5 @@
-//! What the leader of a shard with a home commits of its office: that it is alone, that it is back, and when `meta` was
-//! last heard. Each may be said again without effect.
+//! Commands with which a shard's leader records the state of its home office: that the office is isolated, that it has
+//! reconnected, and when `meta` was last reached. All of them are idempotent.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::kind::Kind;
@@ -22,7 +22,7 @@ pub(super) fn alone(
         return Ok(without_entry(stage, allowed));
     }
     let (index, noted_us) = record(stage, allowed, Kind::OfficeAlone, revision);
-    // A cut begins no sooner than the one before it has ended.
+    // A partition cannot start before the previous one ended.
     let since_us = since_us.max(state.last_back_us).min(noted_us);
     Ok(store(stage, state, Cut { index, noted_us, since_us, revision, back: None }, noted_us))
 }
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_is_a_range_of_the_record_however_often_its_ends_are_said() {
+    fn repeated_isolation_commands_record_a_single_partition() {
         let mut world = World::with_room(Visibility::Private);
         let say = |world: &mut World, actions: &[Action]| {
             actions.iter().for_each(|action| assert_eq!(by(world, OFFICES, PersonId::SYSTEM, *action), Ok(0)));
@@ -115,14 +115,14 @@ mod tests {
             let Ok(Some(entry)) = leaf(&world.rows, SHARD, index) else { panic!("an entry") };
             assert_eq!((entry.header.kind, entry.header.epoch), (kind, Some(revision)));
         }
-        let second = say(&mut world, &[ALONE]).cut.expect("the next cut");
+        let second = say(&mut world, &[ALONE]).cut.expect("the next partition");
         assert_eq!(Some(second.since_us), first.back.map(|back| back.time_us), "partitions do not overlap");
         let (Ok(page), Ok(rest)) = (cuts(&world.rows, None, 1), cuts(&world.rows, Some(first.index), 1));
         assert_eq!((page.items, page.more, rest.items, rest.more), (vec![first], true, vec![second], false));
     }
 
     #[test]
-    fn no_person_says_how_an_office_stands_and_nobody_before_its_level() {
+    fn office_commands_require_system_actor_and_feature_level() {
         for action in [ALONE, BACK, NOTE] {
             let mut world = World::with_room(Visibility::Private);
             assert_eq!(by(&mut world, OFFICES - 1, PersonId::SYSTEM, action), Err(Refusal::LevelTooLow));

@@ -1,4 +1,4 @@
-//! A member leaves a room. The entry that says so is the last one that they see.
+//! A member leaves a room. The `Left` entry is the last one that they see.
 
 use super::{Allowed, Done, Draft, add_entry, hide, list};
 use crate::base::kind::Kind;
@@ -14,7 +14,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     done
 }
 
-/// Ends a person's membership at the room's newest entry.
+/// Ends a user's membership at the room's newest entry.
 pub(super) fn dismiss(stage: &mut Stage<'_>, at: RoomAt, left: MemberAt, removed: bool) {
     let seq = stage.room_mut(at).head;
     let member = stage.member_mut(left);
@@ -23,7 +23,7 @@ pub(super) fn dismiss(stage: &mut Stage<'_>, at: RoomAt, left: MemberAt, removed
     let room = stage.room_mut(at);
     room.members -= 1;
     room.owners -= u64::from(owner);
-    // What two people have said to each other stays in their lists, to be read.
+    // A DM stays in both users' room lists, so that they can still read it.
     if room.visibility != Visibility::Direct {
         list(stage, left, at, false);
     }
@@ -39,17 +39,17 @@ mod tests {
     const LEAVE: Action = Action::Leave { room: ROOM };
 
     #[test]
-    fn the_leaving_is_the_last_that_is_seen() {
+    fn former_member_sees_nothing_after_leaving() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(BOB, LEAVE), Ok(3));
         assert_eq!(world.say(ANN, "after"), Ok(4));
-        let page = world.page(BOB, 0).expect("what was seen stays seen");
+        let page = world.page(BOB, 0).expect("earlier entries stay readable");
         assert_eq!((page.entries.len(), page.head, page.to, page.ended), (2, 3, 3, true));
         assert_eq!(world.act(BOB, LEAVE), Err(Refusal::RoomUnknown));
     }
 
     #[test]
-    fn the_last_owner_stays_unless_alone() {
+    fn last_owner_cannot_leave_while_other_members_remain() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(ANN, LEAVE), Err(Refusal::LastOwner));
         assert_eq!(world.act(ANN, Action::SetRole { room: ROOM, person: BOB, role: Role::Owner }), Ok(3));

@@ -1,5 +1,5 @@
-//! Raises the shard's feature level. Any command of a higher level does that too; this one serves idle shards, and
-//! makes an entry that records the time of the change.
+//! Raises the shard's feature level. Any command of a higher level does that too. This command exists for idle shards,
+//! and adds an entry that records the time of the change.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::kind::Kind;
@@ -34,7 +34,7 @@ mod tests {
     }
 
     #[test]
-    fn the_level_rises_with_the_barrier_and_stays() {
+    fn raised_level_is_recorded_and_survives_reload() {
         let mut world = World::with_room(Visibility::Private);
         assert_eq!(world.shard.level(), level::FIRST);
         let barrier = at_level(2, 70, PersonId::SYSTEM, Action::RaiseLevel { level: 2 });
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_proposed_before_the_barrier_and_comes_after_it_is_taken() {
+    fn command_of_a_lower_level_is_accepted_after_the_raise() {
         let mut world = World::with_room(Visibility::Private);
         let send = |level, drawn| at_level(level, drawn, ANN, Action::SendMessage { room: ROOM });
         let outcomes = world.apply(vec![send(1, 71), send(2, 72), send(1, 73)]);
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_later_level_brought_is_refused_for_now_not_for_good() {
+    fn level_too_low_refusal_can_be_retried_at_higher_level() {
         let mut world = World::with_room(Visibility::Private);
         let barrier = |level| at_level(level, 74, ANN, Action::RaiseLevel { level: 2 });
         assert_eq!(world.apply(vec![barrier(1)]), [Outcome::Refused(Refusal::LevelTooLow)]);

@@ -1,4 +1,4 @@
-//! Moves a read mark forward. Marks are replicated, but make no entry in the record.
+//! Moves a read mark forward. Marks are replicated, but add no entry to the audit log.
 
 use super::{Allowed, Done};
 use crate::dedup::Fingerprint;
@@ -16,14 +16,14 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     let before =
         stage.get(Table::ReadMark, &key)?.map_or(0, |row| expect_intact(Mark::decode(&row), Table::ReadMark).seq);
     let wanted = seq.min(stage.room(room).expect("authorisation found the room").head);
-    // A mark has no entry, hence no time of its own in the record.
+    // A mark adds no entry, so it does not advance the audit log's time.
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
     if wanted > before {
         let mark = Mark::at(allowed.command.level, wanted, time_us);
         stage.put(Table::ReadMark, &key, Some(mark.encode()));
     }
     let outcome = Outcome::Committed { seq: wanted.max(before), time_us, repeated: false };
-    // It never moves back, so a mark that is set again needs no memory of the first time.
+    // A mark never moves back, so a retry needs no deduplication row.
     let remembered = allowed.command.level < LIGHT_MARKS;
     Ok(if remembered { Done::New(outcome, Fingerprint::Nothing) } else { Done::Already(outcome) })
 }
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn marks_count_and_never_move_back() {
+    fn read_mark_lowers_unread_count_and_never_moves_back() {
         let mut world = World::with_bob(Role::Member);
         for seq in 3..=6 {
             assert_eq!(world.say(ANN, "x"), Ok(seq));
@@ -73,14 +73,14 @@ mod tests {
         assert_eq!(counts(&world, BOB), [(4, 6, 2)]);
         assert_eq!(world.act(BOB, mark(99)), Ok(6));
         assert_eq!(counts(&world, BOB), [(6, 6, 0)]);
-        assert_eq!(world.shard.record_size(), size, "no record entries");
+        assert_eq!(world.shard.record_size(), size, "no audit log entries");
         assert_eq!(world.act(CID, mark(1)), Err(Refusal::RoomUnknown));
     }
 
-    // Promise retries-are-safe: A read mark or a setting that is sent again undoes no later one, and leaves no stored
-    // request behind.
+    // Promise retries-are-safe: A retried read mark or setting does not undo a later one, and stores no deduplication
+    // row.
     #[test]
-    fn marks_of_the_third_level_leave_no_request_behind_and_may_be_said_again() {
+    fn level_3_marks_are_idempotent_without_dedup_rows() {
         let mut world = World::with_bob(Role::Member);
         for seq in 3..=6 {
             assert_eq!(world.say(ANN, "x"), Ok(seq));
@@ -93,12 +93,12 @@ mod tests {
             let seq = if drawn == 500 { 4 } else { 6 };
             assert!(world.apply(vec![again(drawn, seq)]).iter().all(marked));
         }
-        assert_eq!(counts(&world, BOB), [(6, 6, 0)], "a call that comes late moves nothing back");
+        assert_eq!(counts(&world, BOB), [(6, 6, 0)], "a late retry does not move the mark back");
         assert_eq!(requests(&world), before);
     }
 
     #[test]
-    fn what_came_before_the_membership_is_not_unread() {
+    fn messages_before_joining_do_not_count_as_unread() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "x"), Ok(3));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Guest }), Ok(4));

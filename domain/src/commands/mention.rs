@@ -1,5 +1,5 @@
-//! Maintains the index of mentions. Each mentioned person has a row for the room, and the message has a row that lists
-//! them, so that an edit or a redaction can take mentions back.
+//! Maintains the index of mentions. Each mentioned user has a row for the room, and the message has a row that lists
+//! those users, so that an edit or a redaction can withdraw mentions.
 
 use super::{Allowed, Done, time_index};
 use crate::base::ids::PersonId;
@@ -13,7 +13,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// Notes whom a message mentions that was just added.
+/// Indexes the mentions of the message that was just added.
 pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), ReadFailed> {
     if command.mentioned.is_empty() {
         return Ok(());
@@ -22,7 +22,7 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Re
     change(stage, room, message, &[], &command.mentioned, command.actor)
 }
 
-/// A message mentions others from now on; who stays has read of it already, or not.
+/// Replaces a message's mentions after an edit. Users who are still mentioned keep their read state.
 pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
     let before = of(stage, room, message)?;
     match before.is_empty() && allowed.command.mentioned.is_empty() {
@@ -31,13 +31,13 @@ pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, m
     }
 }
 
-/// A message is redacted, and mentions nobody.
+/// Removes all mentions of a redacted message.
 pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
     let before = of(stage, room, message)?;
     if before.is_empty() { Ok(()) } else { change(stage, room, message, &before, &[], PersonId::SYSTEM) }
 }
 
-/// Marks one mention as read. That is never undone, so a request that comes again needs no memory of the first time.
+/// Marks one mention as read. This is never undone, so a retry needs no deduplication row.
 pub(super) fn mark_read(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -49,7 +49,7 @@ pub(super) fn mark_read(
         Row::stored(Table::MentionsRead, stage.get(Table::MentionsRead, &key)?).unwrap_or_default();
     if stage.room(room).is_some_and(|room| seq <= room.head) && !all.contains(&SeqRow { seq }) {
         all.push(SeqRow { seq });
-        // A person has their own mentions, and those of everybody.
+        // Twice the limit, since a user has both personal mentions and mentions of the whole room.
         all.drain(..all.len().saturating_sub(2 * MAX_MENTIONS_KEPT));
         stage.put(Table::MentionsRead, &key, Some(all.encode()));
     }
@@ -98,7 +98,7 @@ pub(super) fn is_inside(stage: &mut Stage<'_>, room: RoomAt, person: PersonId) -
     Ok(stage.member(member).is_some_and(Member::is_current))
 }
 
-/// Changes the list of messages that mention somebody in a room.
+/// Updates the list of messages that mention a user in a room.
 fn list(
     stage: &mut Stage<'_>,
     room: RoomAt,
@@ -129,7 +129,7 @@ mod tests {
 
     const ALL: PersonId = PersonId::SYSTEM;
 
-    /// Does something that mentions people.
+    /// Applies an action by Ann that mentions `people`, and returns its seq.
     fn telling(world: &mut World, drawn: u64, action: Action, people: &[PersonId]) -> u64 {
         let command = command(drawn, ANN, action, &Content::text("hey"));
         match world.apply(vec![Command { level: 2, mentioned: people.to_vec(), ..command }])[0] {
@@ -140,7 +140,7 @@ mod tests {
 
     const SEND: Action = Action::SendMessage { room: ROOM };
 
-    /// The messages that mention a person: those that are counted, and those that are listed, newest first.
+    /// Returns the seqs of a user's mentions: the unread ones, and all of them (newest first).
     fn seen(world: &World, person: PersonId) -> (Vec<u64>, Vec<u64>) {
         let Ok(counts) = unread(&world.rows, person, &[ROOM]);
         let Ok(listed) = mentions(&world.rows, person, None, 1_000);
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_mentioned_finds_it_counted_and_listed_until_it_is_read() {
+    fn mention_is_counted_until_read_and_stays_listed() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(telling(&mut world, 501, SEND, &[BOB, CID, ANN]), 3);
         assert_eq!(telling(&mut world, 502, SEND, &[ALL]), 4);
@@ -160,12 +160,12 @@ mod tests {
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 4 }), Ok(4));
         assert_eq!(seen(&world, BOB), (vec![5], vec![5, 4, 3]));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(6));
-        assert_eq!(seen(&world, CID), (vec![], vec![]), "it was said before");
+        assert_eq!(seen(&world, CID), (vec![], vec![]), "the messages predate Cid's membership");
     }
 
     // Promise counts-are-right.
     #[test]
-    fn edits_change_who_is_mentioned_and_a_redaction_leaves_nobody() {
+    fn edit_replaces_mentions_and_redaction_clears_them() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(3));
         assert_eq!(telling(&mut world, 501, SEND, &[BOB]), 4);
@@ -184,14 +184,14 @@ mod tests {
     }
 
     #[test]
-    fn who_is_not_in_the_room_any_more_is_not_told() {
+    fn removed_member_gets_no_mentions() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(telling(&mut world, 501, SEND, &[BOB]), 3);
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(4));
         assert_eq!(telling(&mut world, 502, SEND, &[BOB, ALL]), 5);
         assert_eq!(seen(&world, BOB), (vec![], vec![]));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }), Ok(6));
-        assert_eq!(seen(&world, BOB), (vec![], vec![3]), "what was missed stays unseen");
+        assert_eq!(seen(&world, BOB), (vec![], vec![3]), "mentions made during the absence stay hidden");
     }
 
     #[test]
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_is_the_same_though_a_group_has_changed_meanwhile() {
+    fn retry_is_deduplicated_although_mentioned_group_changed() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(telling(&mut world, 501, SEND, &[BOB]), 3);
         assert_eq!(telling(&mut world, 501, SEND, &[BOB, CID]), 3);

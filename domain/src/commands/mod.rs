@@ -1,4 +1,4 @@
-//! What each command does once it is allowed, one file per command.
+//! The effect of each command once it is allowed, with one file per command.
 
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::audit_log::record::Header;
@@ -73,29 +73,29 @@ impl Allowed<'_> {
         Outcome::Committed { seq, time_us: self.command.stamp_us, repeated }
     }
 
-    /// The entry of a new name or topic. It points to the entry that it replaces, which can then expire.
+    /// Returns the draft of an entry with a new name or topic. It points to the replaced entry, which can then expire.
     fn replacing(&self, seq: u64) -> Draft {
         Draft { target: (self.command.level >= GOVERNED_CONTENT).then_some(seq), ..Draft::default() }
     }
 
-    /// The time that the command's content names, but not before the command's own.
+    /// Returns the due time in the command's content, but no earlier than the command's timestamp.
     fn due_us(&self) -> i64 {
         let due_us = Content::decode(&self.command.content.open()).ok().and_then(|content| content.due_us());
         due_us.unwrap_or(0).max(self.command.stamp_us).max(1)
     }
 }
 
-/// What a command did.
+/// The result of applying a command.
 pub(crate) enum Done {
-    /// Something new, to be remembered with the means to know the request again.
+    /// The command took effect. The fingerprint is stored with the outcome to recognise retries.
     New(Outcome, Fingerprint),
-    /// Nothing: it was so already.
+    /// The command needs no deduplication row, because it changed nothing or is idempotent.
     Already(Outcome),
-    /// Nothing: what the rules have not seen forbids it.
+    /// The command was refused for a reason that authorisation does not check.
     Refused(Refusal),
 }
 
-/// What an entry of a room says, besides what all entries say.
+/// The kind-specific fields of a new room entry.
 #[derive(Default)]
 pub(crate) struct Draft {
     person: Option<PersonId>,
@@ -104,16 +104,16 @@ pub(crate) struct Draft {
     visibility: Option<Visibility>,
 }
 
-/// What a command in a room is about, loaded.
+/// The loaded room and members that a room command refers to.
 #[derive(Clone, Copy)]
 pub(crate) struct Loaded {
     pub(crate) room: RoomAt,
     pub(crate) actor: MemberAt,
-    /// The person whom it is about, besides the actor.
+    /// The other user whom the command affects, such as the invitee.
     pub(crate) subject: Option<MemberAt>,
 }
 
-/// Does what the command wants. `loaded`: what it is about, if it is done in a room.
+/// Applies an allowed command. `loaded` is `None` for commands outside rooms.
 pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option<Loaded>) -> Result<Done, ReadFailed> {
     let Some(Loaded { room, actor, subject }) = loaded else { return apply_outside(stage, allowed) };
     match (allowed.command.action, subject) {
@@ -216,7 +216,7 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
     }
 }
 
-/// Adds an entry to a room: the next seq, the next leaf, news for its followers.
+/// Adds an entry to a room: assigns the next seq, appends the Merkle leaf, and emits an event for followers.
 fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomAt, draft: Draft) -> Done {
     let Command { request, actor, stamp_us, level, salt, content, .. } = allowed.command;
     let time_us = stage.warm.head.next_time(*stamp_us);
@@ -248,7 +248,7 @@ fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomA
     Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Event)
 }
 
-/// Adds an entry that is in no room. `fill` completes the header.
+/// Adds an entry that is in no room, with its content. `fill` completes the header.
 fn add_whole(
     stage: &mut Stage<'_>,
     command: &Command,
@@ -261,8 +261,8 @@ fn add_whole(
     (header.time_us, commitment)
 }
 
-/// The same, but for the content, of which the commitment alone is kept: what is not shown anywhere can't be erased
-/// either.
+/// Adds an entry that is in no room, and stores only the commitment of its content. Content that is not shown anywhere
+/// could not be erased later.
 fn add_withheld(
     stage: &mut Stage<'_>,
     command: &Command,
@@ -278,7 +278,7 @@ fn add_withheld(
     (header.time_us, commitment)
 }
 
-/// Adds an entry that a command makes besides its own. It has a salt of its own, as its content outlives the command's.
+/// Adds an entry in addition to the command's own. It gets a derived salt, because its content outlives the command's.
 fn add_besides(
     stage: &mut Stage<'_>,
     command: &Command,
@@ -301,7 +301,7 @@ fn header(stage: &Stage<'_>, command: &Command, kind: Kind, fill: impl FnOnce(&m
     header
 }
 
-/// Lists or unlists a room among a person's rooms.
+/// Adds a room to a user's room list, or removes it.
 fn list(stage: &mut Stage<'_>, member: MemberAt, room: RoomAt, listed: bool) {
     stage.put(Table::PersonRoom, &keys::person_room(member.person(), room.id()), listed.then(|| vec![1]));
     if !listed || time_index::is_always_notified(stage, member, room) {

@@ -1,4 +1,4 @@
-//! Sets a member's notification preference for a room. It is replicated, but makes no entry in the record.
+//! Sets a member's notification preference for a room. It is replicated, but adds no entry to the audit log.
 
 use super::{Allowed, Done, time_index};
 use crate::base::refusal::Refusal;
@@ -15,7 +15,7 @@ pub(super) fn apply(
     notify: Option<Notify>,
 ) -> Done {
     let seq = stage.room(room).expect("authorisation found the room").head;
-    // It has no entry, hence no time of its own in the record.
+    // The setting adds no entry, so it does not advance the audit log's time.
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
     let outcome = |repeated| Outcome::Committed { seq, time_us, repeated };
     let request = allowed.command.request;
@@ -49,7 +49,7 @@ mod tests {
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]
-    fn members_say_for_themselves_of_what_they_want_to_be_notified() {
+    fn each_member_sets_their_own_notification_preference() {
         let mut world = World::with_bob(Role::Guest);
         let size = world.shard.record_size();
         let mut set = |actor, notify| {
@@ -65,13 +65,13 @@ mod tests {
         assert_eq!(set(ANN, Some(Notify::Nothing)), (Ok(2), [Some(Notify::Nothing), Some(Notify::Mentions)]));
         assert_eq!(set(BOB, None), (Ok(2), [Some(Notify::Nothing), None]));
         assert_eq!(set(CID, None).0, Err(Refusal::RoomUnknown));
-        // The refusal is the one entry.
+        // Only the refusal added an entry.
         assert_eq!(world.shard.record_size(), size + 1);
     }
 
     // Promise retries-are-safe.
     #[test]
-    fn a_call_that_comes_late_undoes_no_later_one_and_nothing_else_remembers_it() {
+    fn late_retry_does_not_undo_a_newer_preference() {
         let mut world = World::with_bob(Role::Member);
         let requests = |world: &World| world.rows.iter().filter(|(table, ..)| *table == Table::Dedup).count();
         let before = requests(&world);

@@ -34,8 +34,7 @@ pub(super) fn take_away(
     Ok(add_entry(stage, allowed, Kind::Unpinned, room, Draft { target: Some(target), ..Draft::default() }))
 }
 
-/// Takes a message out of the room's pins; whether it was among them. A redaction does that without an entry of its
-/// own.
+/// Removes a message from the room's pins without adding an entry, and returns whether it was pinned.
 pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, ReadFailed> {
     let mut pins = of(stage, room)?;
     let Some(at) = pins.iter().position(|pin| *pin == target) else { return Ok(false) };
@@ -75,14 +74,14 @@ mod tests {
     }
 
     #[test]
-    fn members_pin_and_take_pins_away() {
+    fn members_can_pin_and_unpin_messages() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(ANN, "one"), world.say(ANN, "two")), (Ok(3), Ok(4)));
         assert_eq!((pin(&mut world, BOB, 3), pin(&mut world, ANN, 4)), (Ok(5), Ok(6)));
         assert_eq!(pin(&mut world, ANN, 3), Err(Refusal::IsPinned));
-        assert_eq!(pin(&mut world, ANN, 5), Err(Refusal::TargetUnknown), "a pin is no message");
+        assert_eq!(pin(&mut world, ANN, 5), Err(Refusal::TargetUnknown), "only messages can be pinned");
         world.reload();
-        assert_eq!(seen(&world, BOB), Ok(vec![4, 3]), "the last one first");
+        assert_eq!(seen(&world, BOB), Ok(vec![4, 3]), "newest pin first");
         let unpin = |world: &mut World| world.act(BOB, Action::Unpin { room: ROOM, target: 4 });
         assert_eq!((unpin(&mut world), unpin(&mut world)), (Ok(7), Err(Refusal::NotPinned)));
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 3 }), Ok(8));
@@ -91,7 +90,7 @@ mod tests {
 
     // Promise members-only.
     #[test]
-    fn guests_pin_nothing_and_who_came_later_sees_no_trace_of_older_pins() {
+    fn guests_cannot_pin_and_newcomers_do_not_see_older_pins() {
         let mut world = World::with_bob(Role::Guest);
         assert_eq!(world.say(ANN, "old"), Ok(3));
         assert_eq!(pin(&mut world, BOB, 3), Err(Refusal::NotAllowed));
@@ -105,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn the_pins_of_a_room_are_bounded() {
+    fn pins_per_room_are_limited() {
         let mut world = World::with_bob(Role::Member);
         for at in 0..=MAX_PINS as u64 {
             assert_eq!(world.say(ANN, "x"), Ok(3 + 2 * at));

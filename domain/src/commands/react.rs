@@ -10,7 +10,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// The reactions to a message, and those of the actor among them.
+/// The reactions to a message, including which of them are the actor's.
 struct Reactions {
     kinds: Vec<ReactionKind>,
     own: Vec<u64>,
@@ -29,7 +29,7 @@ impl Reactions {
         })
     }
 
-    /// The place of the kind that the command is about.
+    /// Returns the index in `kinds` of the command's reaction.
     fn find(&self, allowed: &Allowed<'_>) -> Option<usize> {
         self.kinds.iter().position(|kind| kind.content == allowed.command.content)
     }
@@ -69,7 +69,7 @@ pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, ta
     Ok(done)
 }
 
-/// The entry that brought a kind is erased: the kind goes from the message's sums.
+/// Removes a reaction kind from a message's totals, after the entry that introduced it (`first`) is erased.
 pub(crate) fn forget(stage: &mut Stage<'_>, room: RoomAt, target: u64, first: u64) -> Result<(), ReadFailed> {
     let key = keys::event(room.id(), target);
     let Some(row) = stage.get(Table::Reaction, &key)? else { return Ok(()) };
@@ -128,7 +128,7 @@ mod tests {
         world.run_at(2, actor, Action::Unreact { room: ROOM, target: 3 }, &content)
     }
 
-    /// What a person sees of the reactions to message 3.
+    /// Returns the reactions to message 3 that a user sees, as `(reaction, count, is_own)`.
     fn seen(world: &World, person: PersonId) -> Vec<(String, u64, bool)> {
         let page = world.page(person, 0).expect("a page");
         let kinds = page.reactions.into_iter().flat_map(|of| {
@@ -138,10 +138,10 @@ mod tests {
         kinds.map(|kind| (kind.reaction, kind.count, kind.own)).collect()
     }
 
-    // Promise counts-are-right: A message's reactions are counted and bounded, never count as unread, and are told only
-    // to those who may see the message.
+    // Promise counts-are-right: A message's reactions are counted and limited, never count as unread, and are shown
+    // only to users who may see the message.
     #[test]
-    fn reactions_are_entries_and_are_counted_beside_the_message() {
+    fn reactions_add_entries_and_update_message_totals() {
         let mut world = World::with_bob(Role::Guest);
         assert_eq!(world.say(ANN, "shipped"), Ok(3));
         assert_eq!(react(&mut world, BOB, "🎉"), Ok(4));
@@ -155,19 +155,19 @@ mod tests {
         assert_eq!(unreact(&mut world, ANN, "👀"), Ok(8));
         assert_eq!(seen(&world, BOB), [("🎉".into(), 1, false)]);
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
-        assert_eq!((counts[0].head, counts[0].messages), (8, 1), "a reaction is nothing to read");
+        assert_eq!((counts[0].head, counts[0].messages), (8, 1), "reactions do not count as unread");
     }
 
     #[test]
-    fn only_who_sees_a_message_reacts_to_it() {
+    fn reacting_requires_access_to_the_message() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(react(&mut world, BOB, "x"), Err(Refusal::TargetUnknown));
         assert_eq!(world.say(ANN, "before"), Ok(3));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(4));
-        assert_eq!(react(&mut world, CID, "x"), Err(Refusal::TargetUnknown), "it was said before");
+        assert_eq!(react(&mut world, CID, "x"), Err(Refusal::TargetUnknown), "the message predates Cid's membership");
         assert_eq!(react(&mut world, PersonId::from_bytes([9; 16]), "x"), Err(Refusal::RoomUnknown));
         assert_eq!(react(&mut world, BOB, "x"), Ok(5));
-        assert_eq!((world.seqs(BOB), world.seqs(CID)), (vec![2, 3, 4, 5], vec![4]), "nor receives others' reactions");
+        assert_eq!((world.seqs(BOB), world.seqs(CID)), (vec![2, 3, 4, 5], vec![4]), "Cid does not receive others' reactions");
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 3 }), Ok(6));
         assert_eq!(react(&mut world, ANN, "y"), Err(Refusal::TargetRedacted));
         assert_eq!(seen(&world, BOB), [], "a redaction hides them too");
@@ -175,7 +175,7 @@ mod tests {
 
     // Promise counts-are-right.
     #[test]
-    fn reactions_that_come_after_a_removal_are_not_told() {
+    fn removed_member_does_not_see_later_reactions() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "shall we?"), Ok(3));
         assert_eq!(react(&mut world, ANN, "ok"), Ok(4));
@@ -183,19 +183,19 @@ mod tests {
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(6));
         assert_eq!(react(&mut world, ANN, "sell all on friday"), Ok(7));
         assert_eq!(unreact(&mut world, ANN, "ok"), Ok(8));
-        assert_eq!(seen(&world, BOB), [("ok".into(), 1, false)], "as he saw it last");
+        assert_eq!(seen(&world, BOB), [("ok".into(), 1, false)], "Bob sees the state at his removal");
         let request = HistoryRequest { after: 0, before: 0, limit: 10, limit_bytes: 1 << 20, from_now: false };
         let Ok(Ok(page)) = thread(&world.rows, BOB, ROOM, 3, &request) else { panic!("he saw the message") };
         assert_eq!((page.reactions.len(), page.reactions[0].kinds.len()), (1, 1));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }), Ok(9));
         assert_eq!(react(&mut world, ANN, "back"), Ok(10));
         let kinds: Vec<_> = seen(&world, BOB).into_iter().map(|(kind, ..)| kind).collect();
-        assert_eq!(kinds, ["ok", "back"], "nor what came while he was away");
+        assert_eq!(kinds, ["ok", "back"], "reactions added during his absence stay hidden");
     }
 
     // Promise counts-are-right.
     #[test]
-    fn the_kinds_of_a_message_are_bounded() {
+    fn reaction_kinds_per_message_are_limited() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "popular"), Ok(3));
         for kind in 0..MAX_REACTION_KINDS {

@@ -1,5 +1,5 @@
-//! Hides a message and its edits; the texts stay in the record. The message leaves pins, mentions and counts; its
-//! thread stays.
+//! Hides a message and its edits; the texts stay in the audit log. The message is removed from pins, mentions and
+//! counts, but its thread stays.
 
 use super::{Allowed, Done, Draft, add_entry, edit, mention, pin, reply};
 use crate::audit_log::event::ContentState;
@@ -34,7 +34,7 @@ mod tests {
     const REDACT: Action = Action::RedactMessage { room: ROOM, target: 3 };
 
     #[test]
-    fn message_and_edits_are_hidden_but_kept_in_the_record() {
+    fn redaction_hides_message_and_edits_but_keeps_them_stored() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "secret"), Ok(3));
         let edit = Action::EditMessage { room: ROOM, target: 3 };
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn authors_and_owners_redact() {
+    fn only_authors_and_owners_can_redact() {
         for (actor, expected) in [(ANN, Ok(4)), (BOB, Ok(4))] {
             let mut world = World::with_bob(Role::Guest);
             assert_eq!(world.say(BOB, "x"), Ok(3));

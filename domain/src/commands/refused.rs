@@ -10,7 +10,7 @@ use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
-/// Records refusals that were counted outside.
+/// Records a count of refusals that the proposer made.
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     let Action::Refused { room, reason, count, first_us, last_us } = allowed.command.action else {
         unreachable!("dispatched by the action");
@@ -24,13 +24,13 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
-/// Records that this command was refused here, after its permit: who was refused what, and why. What they said is not
-/// kept: what waits for a reviewer has a row of its own.
+/// Records that apply refused a permitted command: the actor, the action and the reason. The content is not stored. A
+/// message that is held for review has a separate row.
 pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal) -> Fingerprint {
     let fill = |header: &mut Header| {
         header.room = command.action.room();
         header.person = command.action.person();
-        // What somebody has wanted to save is theirs alone, too.
+        // Saved messages are private, so the target of a refused `Save` is not recorded.
         header.target = command.action.target().filter(|_| !matches!(command.action, Action::Save { .. }));
         let (first_us, last_us) = (header.time_us, header.time_us);
         let (action, reason) = (command.action.number(), refusal.number());
@@ -41,7 +41,7 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
         return Fingerprint::Salted(command.salt, commitment);
     }
     add_withheld(stage, command, Kind::Refused, fill);
-    // By its salt one could guess what it was. So the request is known again by its id and its action.
+    // Storing the salt would allow the content to be guessed, so a retry is recognised by its id and action only.
     Fingerprint::Nothing
 }
 
@@ -59,36 +59,36 @@ mod tests {
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
     #[test]
-    fn a_refusal_is_an_entry_of_the_record_and_of_no_room() {
+    fn refusal_is_in_the_audit_log_but_not_in_the_room() {
         let mut world = World::with_room(Visibility::Public);
         let send = command(77, BOB, Action::SendMessage { room: ROOM }, &Content::text("let me in"));
         assert_eq!(world.apply(vec![send.clone()]), [Outcome::Refused(Refusal::NotMember)]);
         let Ok(Some(entry)) = leaf(&world.rows, SHARD, 1) else { panic!("an entry") };
         let header = entry.header;
         assert_eq!((header.kind, header.room, header.seq, header.rule), (Kind::Refused, Some(ROOM), None, 0));
-        let refused = header.refused.expect("what was refused");
+        let refused = header.refused.expect("the refusal's details");
         assert_eq!((refused.action, refused.reason, refused.count), (2, Refusal::NotMember.number(), 1));
         assert_eq!(world.seqs(ANN), [1]);
         assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
-        assert_eq!(world.apply(vec![send]), [Outcome::Refused(Refusal::NotMember)], "the first answer stands");
+        assert_eq!(world.apply(vec![send]), [Outcome::Refused(Refusal::NotMember)], "a retry is refused again");
     }
 
-    // Promise all-is-recorded: Of what was refused the record keeps who, what and why, and not the text.
+    // Promise all-is-recorded: The audit log keeps the actor, action and reason of a refusal, but not the text.
     #[test]
-    fn what_was_refused_to_be_said_is_not_kept_and_the_request_has_its_answer() {
+    fn refused_message_text_is_not_stored() {
         let mut world = World::with_room(Visibility::Public);
         let send = command(77, BOB, Action::SendMessage { room: ROOM }, &Content::text("let me in"));
         let send = Command { level: 2, ..send };
         assert_eq!(world.apply(vec![send.clone()]), [Outcome::Refused(Refusal::NotMember)]);
         let Ok(Some(entry)) = leaf(&world.rows, SHARD, 1) else { panic!("an entry") };
-        let refused = entry.header.refused.expect("who was refused what, and why");
+        let refused = entry.header.refused.expect("the refusal's details");
         assert_eq!((entry.header.actor, refused.action, refused.reason), (BOB, 2, Refusal::NotMember.number()));
         assert_eq!(entry.body, Body::Erased(send.salt.commit(&send.content.bytes)));
         let kept = |bytes: &[u8]| world.rows.iter().any(|(_, _, row)| row.windows(bytes.len()).any(|at| at == bytes));
-        assert!(!kept(b"let me in") && !kept(&send.salt.0), "nor could it be guessed");
+        assert!(!kept(b"let me in") && !kept(&send.salt.0), "neither text nor salt is stored");
         world.reload();
         assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
-        assert_eq!(world.apply(vec![send]), [Outcome::Refused(Refusal::NotMember)], "the first answer stands");
+        assert_eq!(world.apply(vec![send]), [Outcome::Refused(Refusal::NotMember)], "a retry is refused again");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Removes a member, who sees nothing of the room after the entry that says so, or withdraws an invitation to return.
+//! Removes a member, who sees nothing after the `Removed` entry, or withdraws a former member's invitation.
 
 use super::{Allowed, Done, Draft, add_entry, invite, leave};
 use crate::base::kind::Kind;
@@ -10,7 +10,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     let draft = Draft { person: Some(subject.person()), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Removed, room, draft);
     match stage.member(subject).is_some_and(Member::is_current) {
-        // Who goes from a branch only for having left its origin may come back with the origin.
+        // A user who is removed from a branch only because they left its origin may return if they rejoin the origin.
         true => leave::dismiss(stage, room, subject, allowed.rule != RuleId::BranchFollowsOrigin.number()),
         false => invite::offer(stage, room, subject, None),
     }
@@ -30,7 +30,7 @@ mod tests {
     const REMOVE: Action = Action::Remove { room: ROOM, person: BOB };
 
     #[test]
-    fn nothing_above_the_removal_is_seen_on_any_path() {
+    fn removed_member_sees_nothing_after_the_removal() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(ANN, REMOVE), Ok(3));
         assert_eq!(world.say(ANN, "after"), Ok(4));
@@ -44,7 +44,7 @@ mod tests {
 
     // Promise members-only.
     #[test]
-    fn what_is_said_of_old_entries_tells_nothing_of_later_ones() {
+    fn old_entries_do_not_reveal_changes_after_the_removal() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
         assert_eq!(world.say(BOB, "mine"), Ok(3));
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn who_comes_back_does_not_see_what_was_missed() {
+    fn returning_member_does_not_see_missed_messages() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(ANN, REMOVE), Ok(3));
         assert_eq!(world.say(ANN, "between"), Ok(4));
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn only_owners_remove_and_only_members_and_not_themselves() {
+    fn only_owners_can_remove_and_only_other_members() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(BOB, Action::Remove { room: ROOM, person: ANN }), Err(Refusal::NotAllowed));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: ANN }), Err(Refusal::InvalidAction));

@@ -33,7 +33,7 @@ pub(super) fn apply(
     Ok(done)
 }
 
-/// A message is redacted: if it was a reply, its thread counts it no more.
+/// Removes a redacted reply from its thread's summary. Does nothing if the message is not a reply.
 pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
     let Some(root) = root_of(row) else { return Ok(()) };
     stage.put(Table::Reply, &keys::reply(room.id(), root, seq), Some(REDACTED.to_vec()));
@@ -44,7 +44,7 @@ pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventR
     })
 }
 
-/// The message that began a reply's thread.
+/// Returns the seq of the message that started a reply's thread, or `None` if the row is not a reply.
 pub(super) fn root_of(row: &EventRow) -> Option<u64> {
     row.target.filter(|_| row.kind == Kind::Reply)
 }
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn replies_stand_in_the_rooms_order_and_are_counted_beside_their_root() {
+    fn replies_take_room_seqs_and_update_the_thread_summary() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "lunch?"), Ok(3));
         assert_eq!(world.say(ANN, "something else"), Ok(4));
@@ -96,12 +96,12 @@ mod tests {
         assert_eq!(reply(&mut world, ANN, 5, "at one"), Ok(6), "a reply to a reply is in its thread");
         world.reload();
         assert_eq!((world.seqs(BOB), world.entry(BOB, 6).target), (vec![2, 3, 4, 5, 6], Some(3)));
-        assert_eq!(world.events.last().map(|event| event.entry.target), Some(Some(3)), "followers hear the same");
+        assert_eq!(world.events.last().map(|event| event.entry.target), Some(Some(3)), "the event also targets the root");
         let seen = threads(&world, BOB);
         assert_eq!(seen.iter().map(|of| (of.seq, of.replies, of.last, of.unread)).collect::<Vec<_>>(), [(3, 2, 6, 1)]);
         assert_eq!(seen[0].people, [ANN, BOB]);
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
-        assert_eq!((counts[0].messages, counts[0].thread_messages), (3, 1), "one order, one mark");
+        assert_eq!((counts[0].messages, counts[0].thread_messages), (3, 1), "replies share the room's read mark");
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 6 }), Ok(6));
         assert_eq!(threads(&world, BOB)[0].unread, 0);
     }
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_thread_is_read_by_page_as_it_reads_now() {
+    fn thread_is_paged_with_edits_applied() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "tpyo"), Ok(3));
         assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("typo")), Ok(4));
@@ -148,17 +148,17 @@ mod tests {
         assert_eq!(threads(&world, ANN)[0].replies, 2 * MAX_LATEST_REPLIES as u64);
     }
 
-    // Promise members-only: Whoever may not see a message sees no trace of it in threads, mentions, pins and counts.
+    // Promise members-only: A user who may not see a message sees no trace of it in threads, mentions, pins and counts.
     #[test]
-    fn who_may_not_see_a_reply_sees_none_of_its_traces() {
+    fn thread_summary_omits_replies_the_user_may_not_see() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(ANN, "plans"), Ok(3));
         assert_eq!(reply(&mut world, ANN, 3, "for all"), Ok(4));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(5));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(6));
         assert_eq!(reply(&mut world, ANN, 3, "without Bob"), Ok(7));
-        assert_eq!(reply(&mut world, CID, 3, "x"), Err(Refusal::TargetUnknown), "it was said before");
-        assert_eq!(reply(&mut world, CID, 7, "x"), Ok(8), "of this one the thread is known");
+        assert_eq!(reply(&mut world, CID, 3, "x"), Err(Refusal::TargetUnknown), "the root predates Cid's membership");
+        assert_eq!(reply(&mut world, CID, 7, "x"), Ok(8), "a visible reply can be replied to");
         let seen = &threads(&world, BOB)[0];
         assert_eq!((seen.replies, seen.last, &seen.people[..]), (1, 4, &[ANN][..]));
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role: Role::Member }), Ok(9));

@@ -1,6 +1,6 @@
-//! Runs once when a cluster is restored, before clients can reach it. The record states where it continues, and each
-//! room skips to a seq beyond any that clients may hold. A client that returns with a skipped seq is told that it was
-//! lost.
+//! Runs once when a cluster is restored, before clients can reach it. An entry marks where the audit log continues, and
+//! each room skips to a seq beyond any that clients may hold. A client that returns with a skipped seq gets a `Lost`
+//! gap.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole};
 use crate::audit_log::restored::Statement;
@@ -29,7 +29,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
-/// The rules have seen that `kept` is the room's head, and `seq` above it.
+/// Continues a room at `seq`. Authorisation has checked that `kept` is the room's head, and that `seq` is higher.
 pub(super) fn resume(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, kept: u64, seq: u64) -> Done {
     stage.room_mut(room).head = seq - 1;
     add_entry(stage, allowed, Kind::RoomRestored, room, Draft { target: Some(kept), ..Draft::default() })
@@ -49,7 +49,7 @@ mod tests {
     use crate::read::{HistoryRequest, history, unread};
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
-    /// Four entries, the last two of them messages, and the room goes on at 1,000.
+    /// Returns a restored room that has four entries, the last two of them messages, and resumes at seq 1,000.
     fn restored() -> World {
         let mut world = World::with_bob(Role::Member);
         assert_eq!((world.say(ANN, "one"), world.say(ANN, "two")), (Ok(3), Ok(4)));
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_can_ask_for_it() {
+    fn users_cannot_run_restore_commands() {
         let mut world = World::with_bob(Role::Member);
         for action in [Action::Restore {}, Action::Resume { room: ROOM, kept: 2, seq: 9 }] {
             let reason = Content { reason: Some("x".into()), ..Content::default() };
@@ -74,20 +74,20 @@ mod tests {
         }
     }
 
-    // Promise backups-restore: A client that comes back with a seq that a restore has lost is told, and no seq is given
-    // out twice.
+    // Promise backups-restore: A client that returns with a seq that was lost in a restore is notified, and no seq is
+    // assigned twice.
     #[test]
-    fn whoever_comes_back_with_a_seq_that_was_lost_is_told() {
+    fn client_resuming_at_a_lost_seq_gets_a_gap() {
         let world = restored();
         let gaps = |after| world.page(BOB, after).unwrap().gaps;
         let lost = |from, to| Gap { from, to, reason: GapReason::Lost };
-        // Seqs 5 to 57 had been given out and are gone.
+        // Seqs 5 to 57 were assigned before the restore, and are lost.
         assert_eq!(gaps(57), [lost(58, 999)]);
         assert_eq!(gaps(4), [lost(5, 999)]);
         let page = world.page(BOB, 57).unwrap();
         assert_eq!((page.from, page.to, page.entries[0].seq), (58, 1_001, 1_000));
         assert_eq!((page.entries[0].kind, page.entries[0].target), (Kind::RoomRestored, Some(4)));
-        // What was refused before is an entry, too.
+        // The index is 5 because the refused `Resume` also added an entry.
         let Ok(Some(entry)) = leaf(&world.rows, SHARD, 5) else { panic!("an entry") };
         assert!(entry.header.follows(4) && !entry.header.follows(3) && !entry.header.follows(998));
         assert_eq!(world.seqs(ANN), [1, 2, 3, 4, 1_000, 1_001]);
@@ -95,7 +95,7 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn pages_cover_what_was_lost_in_both_directions() {
+    fn pages_cover_lost_seqs_in_both_directions() {
         let world = restored();
         for backwards in [false, true] {
             for limit in 1..8 {
@@ -128,10 +128,10 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn a_mark_at_a_seq_that_was_lost_hides_nothing_new() {
+    fn read_mark_at_a_lost_seq_leaves_new_messages_unread() {
         let mut world = restored();
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 57 }), Ok(57));
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
-        assert_eq!(counts[0].messages, 1, "the one after the restore");
+        assert_eq!(counts[0].messages, 1, "the message sent after the restore");
     }
 }
