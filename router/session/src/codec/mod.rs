@@ -18,7 +18,7 @@ use spelling::Spelling;
 /// Why bytes could not be decoded as a frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FrameFault {
-    /// Larger than a frame may be; the rest of the stream cannot be trusted to be read.
+    /// The frame exceeds the size limit. The rest of the stream cannot be read reliably.
     TooLarge,
     /// The bytes are not a valid `ConnectRequest`. Holds the reason and the ids that the frame refers to.
     Malformed(String, FrameIds),
@@ -26,12 +26,10 @@ pub enum FrameFault {
     Broken(String),
 }
 
-/// Which request an answer is for.
+/// Identifies the request that a response belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tag {
-    /// The request.
     pub request: RequestId,
-    /// Its room.
     pub room: RoomId,
     /// How the client wrote the request's id.
     pub spelling: Spelling,
@@ -54,7 +52,7 @@ impl From<ConnectRequest> for ClientFrame {
     }
 }
 
-/// How frames are written.
+/// The wire encoding of a session's frames.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Codec {
     /// Binary protobuf.
@@ -64,7 +62,7 @@ pub enum Codec {
 }
 
 impl Codec {
-    /// Writes a frame.
+    /// Encodes a frame.
     pub fn encode(self, frame: Frame) -> Bytes {
         let call = if let Frame::Reply(reply) = &frame { Some(reply.id) } else { None };
         let message = ConnectResponse { frame: Some(frame) };
@@ -84,7 +82,7 @@ impl Codec {
         }
     }
 
-    /// Writes an ack.
+    /// Encodes an ack.
     pub fn ack(self, tag: Tag, committed: Committed) -> Bytes {
         let (Tag { request, room, spelling }, Committed { seq, time_us, provisional }) = (tag, committed);
         if self == Self::Proto && spelling.is_plain() && !provisional {
@@ -100,10 +98,10 @@ impl Codec {
         }))
     }
 
-    /// Reads a frame.
+    /// Decodes a client frame.
     ///
     /// # Errors
-    /// [`FrameFault::Malformed`] says what is wrong.
+    /// Returns [`FrameFault::Malformed`] if the bytes are not a valid frame.
     pub fn decode(self, bytes: &[u8]) -> Result<ClientFrame, FrameFault> {
         let frame = match self {
             Self::Proto => {
@@ -135,7 +133,7 @@ fn unwritable(call: Option<u64>, error: &json::JsonError) -> String {
         Some(id) => Frame::Reply(Reply { id, outcome: status.map(reply::Outcome::Status) }),
         None => Frame::Refusal(Refusal { status, ..Refusal::default() }),
     };
-    json::encode(&ConnectResponse { frame: Some(frame) }).expect("a refusal of our own has a JSON form")
+    json::encode(&ConnectResponse { frame: Some(frame) }).expect("the router's own refusal can be encoded as JSON")
 }
 
 fn too_large(id: u64, found: usize) -> Frame {
@@ -153,7 +151,7 @@ mod tests {
 
     use super::*;
 
-    /// What takes most bytes in JSON.
+    /// Returns text of control characters, which need the longest escapes in JSON.
     fn text(bytes: usize) -> String {
         "\u{1}".repeat(bytes)
     }
@@ -167,7 +165,7 @@ mod tests {
 
     // Promise bad-input-is-refused.
     #[test]
-    fn the_largest_pages_are_sent_and_what_is_larger_is_refused_by_name() {
+    fn largest_pages_fit_and_oversized_reply_is_refused() {
         let id = || "ab".repeat(16);
         let event = |bytes| Event {
             room: id(),
@@ -193,7 +191,7 @@ mod tests {
         let huge = history((0..few * 2).map(|_| event(MAX_TEXT_BYTES)).collect());
         let Some(Frame::Reply(Reply { id: 7, outcome: Some(reply::Outcome::Status(status)) })) = written(huge).frame
         else {
-            panic!("a call is answered by its id");
+            panic!("expected an error reply with the call's id");
         };
         assert!(status::has_reason(&status, reason::REPLY_TOO_LARGE));
     }

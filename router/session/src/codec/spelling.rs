@@ -1,14 +1,14 @@
-//! How a client wrote a request id, so that the answer can give it back in the same form.
+//! Records how a client formatted a request id, so that the response can echo it in the same form.
 
 use hansard_domain::RequestId;
 
-/// The place of the first digit after each hyphen of a UUID's text form.
+/// The index of the first digit after each hyphen in a UUID's text form.
 const AFTER_HYPHEN: [usize; 4] = [8, 12, 16, 20];
 
 /// How a client's spelling of an id differs from the canonical 32 lower-case hex digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Spelling {
-    /// It is a UUID's text form.
+    /// Whether the id has hyphens, as a UUID's text form does.
     hyphens: bool,
     /// One bit per digit, set if that digit is upper case. The lowest bit is the first digit.
     capitals: u32,
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_spelling_comes_back_beside_the_digits() {
+    fn original_spelling_is_returned_with_canonical_id() {
         let digits = "6f1cc2bd0a3b4c5d8e9fa0b1c2d3e4f5";
         for asked in [
             "6f1cc2bd-0a3b-4c5d-8e9f-a0b1c2d3e4f5",
@@ -71,7 +71,7 @@ mod tests {
         ] {
             assert_eq!(fields(asked), (digits.to_owned(), asked.to_owned()));
         }
-        assert_eq!(fields(digits), (digits.to_owned(), String::new()), "said once");
+        assert_eq!(fields(digits), (digits.to_owned(), String::new()), "a canonical id is not repeated");
         assert_eq!(fields("my-first"), ("my-first".to_owned(), String::new()));
     }
 }

@@ -1,5 +1,5 @@
-//! The memory budget of all rooms' rings together. Beyond it the rooms that were quiet longest lose their oldest
-//! entries; followers that still need those read them from storage.
+//! The memory budget shared by the rings of all rooms. When it is exceeded, the least recently active rooms lose their
+//! oldest entries. Followers that still need those entries read them from storage.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -23,7 +23,7 @@ impl RingBytes {
     }
 }
 
-/// Keeps all rings together within a number of bytes.
+/// Limits the total size of all rings, in bytes.
 #[derive(Debug)]
 pub(super) struct Budget {
     most: usize,
@@ -31,7 +31,7 @@ pub(super) struct Budget {
     order: Mutex<Order>,
 }
 
-/// Rooms by their last push; a ring knows its place.
+/// The eviction order: rooms sorted by their last push. Each ring stores its own key in this map.
 #[derive(Debug, Default)]
 struct Order {
     rooms: BTreeMap<u64, RoomId>,
@@ -39,17 +39,17 @@ struct Order {
 }
 
 impl Budget {
-    /// Creates a budget that limits all rings together to `most` bytes.
+    /// Creates a budget that limits all rings together to `max_bytes`.
     pub(super) fn new(most: usize) -> Self {
         Self { most, kept: Arc::default(), order: Mutex::default() }
     }
 
-    /// A ring whose entries are counted here.
+    /// Creates a ring whose entries count towards this budget.
     pub(super) fn ring(&self) -> Ring {
         Ring::counted_by(self.kept.clone())
     }
 
-    /// What is kept, bytes.
+    /// Returns the bytes currently used by all rings.
     pub(super) fn bytes(&self) -> usize {
         self.kept.0.load(Ordering::Relaxed)
     }
@@ -59,7 +59,7 @@ impl Budget {
         self.bytes().saturating_sub(self.most)
     }
 
-    /// A room's ring took entries.
+    /// Records that a room's ring received entries, which moves it to the end of the eviction order.
     pub(super) fn pushed(&self, id: RoomId, ring: &mut Ring) {
         let mut order = self.order();
         if ring.place.is_some() && order.rooms.last_key_value().map(|(place, _)| *place) == ring.place {
@@ -74,7 +74,7 @@ impl Budget {
         ring.place = Some(place);
     }
 
-    /// The room that was quiet longest, and its place.
+    /// Returns the least recently active room and its position in the eviction order.
     pub(super) fn quietest(&self) -> Option<(u64, RoomId)> {
         self.order().rooms.first_key_value().map(|(place, id)| (*place, *id))
     }

@@ -60,7 +60,8 @@ pub(super) struct Coalescer {
 }
 
 impl Coalescer {
-    /// Takes those of the room's `followers` that were `waiting` for an entry, and returns the followers to wake now.
+    /// Handles new entries, and returns the followers to wake now. `waiting` lists the followers that were waiting for
+    /// an entry, and `followers` is the room's total number of followers.
     ///
     /// A wake-up is delayed only if another entry is expected before its deadline.
     pub(super) fn on_arrival(
@@ -140,13 +141,13 @@ mod tests {
     }
 
     #[test]
-    fn an_idle_router_and_a_quiet_room_add_no_delay() {
+    fn idle_router_or_quiet_room_adds_no_delay() {
         assert_eq!(deliver(10, 1), (MESSAGES, Duration::ZERO));
         assert_eq!(deliver(1_000, 30), (MESSAGES, Duration::ZERO));
     }
 
     #[test]
-    fn a_busy_router_saves_writes_within_its_limits() {
+    fn busy_router_coalesces_writes_within_max_delay() {
         for (interval_ms, expected) in [(20, 100..=110), (7, 50..=60), (1, 13..=22)] {
             let (writes, longest) = deliver(1_000, interval_ms);
             assert!(expected.contains(&writes), "{writes} writes at an interval of {interval_ms} ms");

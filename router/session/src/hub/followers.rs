@@ -11,7 +11,7 @@ use super::quick_map::{QuickMap, quick_map};
 struct Follower {
     person: PersonId,
     inbox: Arc<Inbox>,
-    /// Where it was last put into `waiting`. It waits only while its inbox is still there.
+    /// The follower's last index in `waiting`. The follower is waiting only if its inbox is still at that index.
     place: usize,
 }
 
@@ -21,11 +21,11 @@ impl Follower {
     }
 }
 
-/// A room's followers by session. No change looks at more than two of them, so the room's lock is held briefly.
+/// A room's followers, by session. Each change touches at most two followers, so the room's lock is held briefly.
 #[derive(Debug)]
 pub(super) struct Followers {
     all: QuickMap<u64, Follower>,
-    /// Those that have read since they were last told of news.
+    /// The followers that have read since their last notification.
     waiting: Vec<Arc<Inbox>>,
 }
 
@@ -38,7 +38,7 @@ impl Followers {
         self.all.len()
     }
 
-    /// Adds a follower, which waits for news once it has read.
+    /// Adds a follower. It is notified of new entries only after its first read.
     pub(super) fn add(&mut self, person: PersonId, inbox: Arc<Inbox>) {
         self.remove(inbox.session);
         self.all.insert(inbox.session, Follower { person, inbox, place: usize::MAX });
@@ -52,21 +52,21 @@ impl Followers {
         }
     }
 
-    /// The session has read, and is to be told of the next entry.
+    /// Marks the session as waiting, so that it is notified of the next entry.
     pub(super) fn wait(&mut self, session: u64) {
         let followers = self.all.len();
         let Some(follower) = self.all.get_mut(&session).filter(|follower| !follower.is_in(&self.waiting)) else {
             return;
         };
         if self.waiting.is_empty() {
-            // The others will read too.
+            // Reserve space for all followers, since the others will also read and then wait.
             self.waiting.reserve_exact(followers);
         }
         follower.place = self.waiting.len();
         self.waiting.push(follower.inbox.clone());
     }
 
-    /// Takes those that wait. The caller must tell each of them.
+    /// Removes and returns the waiting followers. The caller must notify each of them.
     pub(super) fn take_waiting(&mut self) -> Vec<Arc<Inbox>> {
         std::mem::take(&mut self.waiting)
     }
@@ -87,7 +87,7 @@ mod tests {
     proptest! {
         // Promise delivered-once.
         #[test]
-        fn exactly_those_are_told_who_have_read_and_still_follow(
+        fn only_current_followers_that_have_read_are_notified(
             steps in prop::collection::vec((0..8_u8, 0..5_usize), 0..80),
         ) {
             let inboxes: Vec<_> = (0..5).map(|session| Arc::new(Inbox::new(session))).collect();
@@ -110,9 +110,9 @@ mod tests {
                         waiting.extend(following.get(&session).copied());
                     }
                     _ => {
-                        let mut told: Vec<_> = followers.take_waiting().iter().map(|inbox| inbox.session).collect();
-                        told.sort_unstable();
-                        prop_assert_eq!(told, Vec::from_iter(std::mem::take(&mut waiting)));
+                        let mut notified: Vec<_> = followers.take_waiting().iter().map(|inbox| inbox.session).collect();
+                        notified.sort_unstable();
+                        prop_assert_eq!(notified, Vec::from_iter(std::mem::take(&mut waiting)));
                     }
                 }
             }

@@ -37,15 +37,15 @@ use coalesce::{Arrival, WriteDemand};
 use room::{Feed, Room};
 use rooms::{Hub, Rooms};
 
-/// How often hubs without a feed try again.
+/// How often a hub without a feed retries its subscription.
 const KEEP_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What a feed brought beside its entries.
+/// The side effects of handling a feed message.
 #[derive(Debug, Default)]
 pub struct FeedOutcome {
-    /// Entries were missing; they are asked for again.
+    /// Whether entries were missing. The hub then subscribes again to fetch them.
     pub hole: bool,
-    /// The people newly known to be members.
+    /// The users newly known to be members.
     pub members: Vec<PersonId>,
 }
 
@@ -55,12 +55,12 @@ pub struct Hubs {
     rooms: Rooms,
     /// Rooms that have no confirmed feed.
     wanted: Mutex<HashSet<RoomId>>,
-    /// The rooms that each person is known to be a member of, at most [`PRESENCE_ROOMS`] each. Followers of those rooms
-    /// receive the person's presence.
+    /// The rooms that each user is known to be a member of, at most [`PRESENCE_ROOMS`] each. Followers of those rooms
+    /// receive the user's presence.
     seen: Mutex<HashMap<PersonId, Vec<RoomId>>>,
-    /// What all rings may keep. Locks are taken in the order rooms, a room, these two.
+    /// The memory budget of all rings. Lock order: `rooms`, then a room, then `rooms_by_member` or this budget.
     budget: Budget,
-    /// Presence is not told in rooms with more followers.
+    /// Presence is disabled in rooms with more followers than this.
     presence_followers: usize,
     wake: Notify,
     demand: Mutex<WriteDemand>,
@@ -71,8 +71,8 @@ pub struct Hubs {
 }
 
 impl Hubs {
-    /// Creates an empty set of hubs whose rings together keep at most `ring_bytes`, and which tell presence in
-    /// rooms of at most `presence_followers`. The number of worker `threads` determines when the router is busy.
+    /// Creates an empty set of hubs whose rings together use at most `ring_bytes`. Presence is published only in rooms
+    /// with at most `presence_followers` followers. The number of worker `threads` determines when the router is busy.
     pub fn new(ring_bytes: usize, presence_followers: usize, threads: usize) -> Self {
         let (rooms, wanted, seen) = (Rooms::new(), Mutex::default(), Mutex::default());
         Self {
@@ -88,7 +88,7 @@ impl Hubs {
         }
     }
 
-    /// Adds a follower; the first one brings the hub up.
+    /// Adds a follower, and creates the room's hub if it has none.
     pub fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>) {
         let mut rooms = self.rooms.write(id);
         let hub = rooms.entry(id).or_insert_with(|| {
@@ -100,7 +100,7 @@ impl Hubs {
         lock(hub).attach(person, inbox);
     }
 
-    /// Removes a follower; with the last one the hub goes.
+    /// Removes a follower, and drops the room's hub if no followers remain.
     pub fn detach(&self, id: RoomId, session: u64, feeds: &dyn Feeds) {
         let mut rooms = self.rooms.write(id);
         let Some(hub) = rooms.get(&id) else { return };
@@ -125,12 +125,12 @@ impl Hubs {
         self.rooms.read(id).get(&id).map_or(Read::NotReady, |hub| lock(hub).read(session, cursor, max))
     }
 
-    /// What all rings keep, bytes.
+    /// Returns the bytes currently used by all rings.
     pub fn kept(&self) -> usize {
         self.budget.bytes()
     }
 
-    /// How many rooms are followed.
+    /// Returns the number of followed rooms.
     pub fn count(&self) -> usize {
         self.rooms.count()
     }
@@ -142,7 +142,8 @@ impl Hubs {
             match rooms.get(&id) {
                 Some(hub) => hub.clone(),
                 None => {
-                    // Under the lock, so that it cannot overtake the subscription of a new follower.
+                    // Unsubscribe while holding the lock, so that this cannot cancel the subscription of a new
+                    // follower.
                     if feed.ended.is_none() {
                         feeds.unsubscribe(conn, id);
                     }
@@ -167,7 +168,7 @@ impl Hubs {
         }
         let woken = self.coalesce(id, &mut room, feed.entries.len(), is_urgent);
         drop(room);
-        // Outside the lock, which each of them needs for reading.
+        // Notify the followers after releasing the room's lock, which each of them needs for reading.
         woken.into_iter().for_each(|inbox| inbox.news(id));
         self.shed();
         if !whole || ended {
@@ -225,7 +226,7 @@ impl Hubs {
         woken.into_iter().for_each(|inbox| inbox.news(id));
     }
 
-    /// A connection is gone, and the feeds with it.
+    /// Handles a lost node connection: every hub that it fed subscribes again.
     pub fn on_disconnect(&self, conn: ConnId) {
         for (id, hub) in self.rooms.all() {
             if lock(&hub).ended(conn, Instant::now()) {
@@ -234,7 +235,7 @@ impl Hubs {
         }
     }
 
-    /// Leaders changed: feeds of nodes that do not lead any more are moved.
+    /// Handles a change of leaders: hubs fed by a former leader subscribe again at the new leader.
     pub fn on_leaders(&self, feeds: &dyn Feeds) {
         for (id, hub) in self.rooms.all() {
             let mut room = lock(&hub);
@@ -255,26 +256,26 @@ impl Hubs {
         true
     }
 
-    /// Records the current and former members of a followed room. Returns the people newly known to be members.
+    /// Records the current and former members of a followed room. Returns the users newly known to be members.
     pub fn see(&self, id: RoomId, people: &People) -> Vec<PersonId> {
         self.learn(id, Vec::new(), |known, changed| known.learn(people, changed))
     }
 
-    /// Records that one person was a member at this seq. Returns whether that is newly known.
+    /// Records that a user was a member at `seq`. Returns whether the user is newly known to be a member.
     pub fn see_one(&self, id: RoomId, person: PersonId, seq: u64) -> bool {
         let learn =
             |known: &mut People, changed: &mut Vec<_>| changed.extend(known.is_in(person, seq).then_some(person));
         !self.learn(id, Vec::new(), learn).is_empty()
     }
 
-    /// Tells soft state to everybody who follows a room.
+    /// Sends a soft event to a room's followers, unless presence is disabled in the room.
     pub fn tell(&self, id: RoomId, soft: &SoftEvent) {
         if let Some(hub) = self.rooms.get(id) {
             lock(&hub).audience().for_each(|inbox| inbox.soft(soft.clone()));
         }
     }
 
-    /// Tells soft state of a person to everybody who follows a room of which the person is a member, once each.
+    /// Sends a soft event about a user to the followers of all that user's rooms, once per session.
     pub fn tell_of(&self, person: PersonId, soft: &SoftEvent) {
         let mut told = HashSet::new();
         for (_, hub) in self.rooms_with(person) {
@@ -287,14 +288,14 @@ impl Hubs {
         }
     }
 
-    /// The known members of a room; none if presence is not told there.
+    /// Returns the known members of a room, or an empty list if presence is disabled there.
     pub fn members(&self, id: RoomId) -> Vec<PersonId> {
         let Some(hub) = self.rooms.get(id) else { return Vec::new() };
         let room = lock(&hub);
         if room.tells_presence() { room.people.members().collect() } else { Vec::new() }
     }
 
-    /// The rooms whose members are to hear of a person's presence, each with a seq at which the person was a member.
+    /// Returns the rooms that receive a user's presence, each with a seq at which the user was a member.
     pub fn concerned(&self, person: PersonId) -> Vec<(RoomId, u64)> {
         let rooms = self.rooms_with(person).into_iter().filter_map(|(id, hub)| {
             let room = lock(&hub);
@@ -303,14 +304,14 @@ impl Hubs {
         rooms.collect()
     }
 
-    /// Subscribes for hubs that have no feed, for ever.
+    /// Keeps subscribing for hubs that have no feed. Never returns.
     pub async fn keep_subscribed(&self, feeds: &dyn Feeds) {
         loop {
             if lock(&self.wanted).is_empty() {
                 self.wake.notified().await;
             }
             self.keep_once(feeds, Instant::now());
-            // Woken early for new rooms only: a failing one must not spin.
+            // Wake early only when a room newly needs a feed, so that a failing subscription does not spin.
             let _ = tokio::time::timeout(KEEP_INTERVAL, self.wake.notified()).await;
         }
     }
@@ -322,7 +323,7 @@ impl Hubs {
             let hub = {
                 let rooms = self.rooms.read(id);
                 let Some(hub) = rooms.get(&id) else {
-                    // Under the lock, so that a hub that comes up again meanwhile stays wanted.
+                    // Remove the room while holding the lock, so that a hub re-created concurrently stays in `wanted`.
                     lock(&self.wanted).remove(&id);
                     continue;
                 };
@@ -346,15 +347,15 @@ impl Hubs {
         rooms.into_iter().filter_map(|id| Some((id, self.rooms.get(id)?))).collect()
     }
 
-    /// Updates a room's known members and keeps `seen` in step, also for the people already in `changed`. Returns those
-    /// of the changed people that are members now.
+    /// Updates a room's known members and keeps `rooms_by_member` consistent, also for the users already in `changed`.
+    /// Returns the changed users that are members now.
     fn learn(
         &self,
         id: RoomId,
         mut changed: Vec<PersonId>,
         learn: impl FnOnce(&mut People, &mut Vec<PersonId>),
     ) -> Vec<PersonId> {
-        // Held throughout, so that the hub does not go meanwhile and leave its people behind.
+        // Hold the lock throughout. Otherwise the hub could be dropped, leaving stale entries in `rooms_by_member`.
         let rooms = self.rooms.read(id);
         let Some(hub) = rooms.get(&id) else { return Vec::new() };
         let mut room = lock(hub);
@@ -406,7 +407,7 @@ impl Hubs {
 fn add(seen: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
     let rooms = seen.entry(person).or_default();
     if rooms.len() < PRESENCE_ROOMS && !rooms.contains(&id) {
-        // Most people are seen in a room or two, and a push alone would make room for four.
+        // Most users are seen in one or two rooms, and a plain `push` would allocate space for four.
         rooms.reserve_exact(1);
         rooms.push(id);
     }

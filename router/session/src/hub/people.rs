@@ -1,13 +1,13 @@
 //! The members of a room, as far as this router has observed them. Only their presence is shown in the room.
 //!
-//! A person who acts in a room, or follows it live at any router, is a member at that seq; one entry ends the
-//! membership. These observations arrive by several ways and in any order, so the highest seq wins.
+//! A user who acts in a room, or follows it live at any router, is a member at that seq. A single entry ends the
+//! membership. These observations arrive by several routes and in any order, so the highest seq wins.
 
 use std::collections::BTreeMap;
 
 use hansard_domain::PersonId;
 
-/// What is known of a person in a room.
+/// A user's last observed membership state in a room.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Standing {
     seq: u64,
@@ -18,51 +18,50 @@ struct Standing {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct People {
     known: BTreeMap<PersonId, Standing>,
-    /// How many members are remembered. With former members it is twice as many.
+    /// The maximum number of members tracked. The limit including former members is twice this number.
     most: usize,
-    /// How many of them are out.
+    /// The number of former members in `known`.
     out: usize,
 }
 
 impl People {
-    /// Creates an empty set that tracks about `most` members.
+    /// Creates an empty set that tracks about `capacity` members.
     pub fn new(most: usize) -> Self {
         Self { known: BTreeMap::new(), most, out: 0 }
     }
 
-    /// The person was a member at this seq. Returns whether that is news.
+    /// Records that the user was a member at `seq`. Returns whether the user's known membership changed.
     pub fn is_in(&mut self, person: PersonId, seq: u64) -> bool {
         self.note(person, Standing { seq, member: true })
     }
 
-    /// The person's membership ended with this seq. Returns whether that is news.
+    /// Records that the user's membership ended at `seq`. Returns whether the user's known membership changed.
     pub(crate) fn is_out(&mut self, person: PersonId, seq: u64) -> bool {
         self.note(person, Standing { seq, member: false })
     }
 
-    /// Records what an entry shows: its actor is a member, and the person in `ends` no longer is. People whose known
+    /// Records what an entry shows: its actor is a member, and the user in `ends` no longer is. Users whose known
     /// membership changes are added to `changed`.
     pub fn saw(&mut self, seq: u64, actor: Option<PersonId>, ends: Option<PersonId>, changed: &mut Vec<PersonId>) {
         changed.extend(ends.filter(|person| self.is_out(*person, seq)));
         changed.extend(actor.filter(|actor| ends != Some(*actor) && self.is_in(*actor, seq)));
     }
 
-    /// Whether the person is known to be a member.
+    /// Whether the user is known to be a member.
     pub fn has(&self, person: PersonId) -> bool {
         self.known.get(&person).is_some_and(|known| known.member)
     }
 
-    /// Whether the person's membership is known to have ended.
+    /// Whether the user's membership is known to have ended.
     pub(crate) fn has_lost(&self, person: PersonId) -> bool {
         self.out > 0 && self.known.get(&person).is_some_and(|known| !known.member)
     }
 
-    /// The members.
     pub fn members(&self) -> impl Iterator<Item = PersonId> + '_ {
         self.known.iter().filter(|(_, known)| known.member).map(|(person, _)| *person)
     }
 
-    /// The newest seq that shows the person to be a member.
+    /// Returns the newest seq at which the user was observed as a member.
     pub(crate) fn member_at(&self, person: PersonId) -> Option<u64> {
         self.known.get(&person).filter(|known| known.member).map(|known| known.seq)
     }
@@ -76,7 +75,7 @@ impl People {
         });
     }
 
-    /// Evicts the people observed least recently, until `most` or slightly more remain.
+    /// Evicts the users observed least recently, until `capacity` or slightly more remain.
     pub(crate) fn keep_newest(&mut self, most: usize) {
         let Some(beyond) = self.known.len().checked_sub(most).filter(|beyond| *beyond > 0) else { return };
         let mut seqs: Vec<u64> = self.known.values().map(|known| known.seq).collect();
@@ -92,7 +91,7 @@ impl People {
         changed.extend(news.map(|(person, _)| *person));
     }
 
-    /// Records an observation. Returns whether the person's known membership changed.
+    /// Records an observation. Returns whether the user's known membership changed.
     fn note(&mut self, person: PersonId, now: Standing) -> bool {
         let mut was_member = false;
         if let Some(known) = self.known.get_mut(&person) {
@@ -112,14 +111,14 @@ impl People {
         now.member != was_member
     }
 
-    /// Whether one more person can be remembered. Members leave room for former ones, because in a room of any size
-    /// those must be known in order to hear no more.
+    /// Makes space for one more user, and returns whether there is any. Half of the space is reserved for former
+    /// members: even in the largest room, they must be tracked so that they stop receiving soft events.
     fn make_room(&mut self, member: bool) -> bool {
         let is_full = member && self.known.len() - self.out >= self.most;
         !is_full && (self.known.len() < 2 * self.most || self.forget_one())
     }
 
-    /// Evicts the former member who left earliest. Returns false if all tracked people are still members.
+    /// Evicts the former member who left earliest. Returns false if all tracked users are still members.
     fn forget_one(&mut self) -> bool {
         if self.out == 0 {
             return false;
@@ -141,11 +140,11 @@ mod tests {
     const EVE: PersonId = PersonId::from_bytes([3; 16]);
 
     #[test]
-    fn the_newest_seq_holds_in_whatever_order_news_come() {
+    fn highest_seq_wins_regardless_of_arrival_order() {
         let mut people = People::new(2);
         assert!(people.is_in(BOB, 3) && !people.is_in(BOB, 7));
         assert!(people.is_out(BOB, 9));
-        assert!(!people.is_in(BOB, 7) && !people.is_in(BOB, 9), "from before the removal, but late");
+        assert!(!people.is_in(BOB, 7) && !people.is_in(BOB, 9), "late observations from before the removal are ignored");
         assert!(!people.has(BOB) && people.has_lost(BOB));
         assert!(people.is_in(BOB, 12), "invited again");
         people.is_out(BOB, 9);
@@ -153,18 +152,18 @@ mod tests {
     }
 
     #[test]
-    fn members_are_bounded_and_leave_room_for_who_is_out() {
+    fn member_limit_reserves_space_for_former_members() {
         let mut people = People::new(1);
         assert!(people.is_in(BOB, 1));
-        assert!(!people.is_in(ANN, 2), "no more are remembered");
+        assert!(!people.is_in(ANN, 2), "the member limit is reached");
         people.is_out(ANN, 3);
         assert!(people.has_lost(ANN));
         people.is_out(EVE, 4);
-        assert!(people.has(BOB) && people.has_lost(EVE) && !people.has_lost(ANN), "who left first gives way");
+        assert!(people.has(BOB) && people.has_lost(EVE) && !people.has_lost(ANN), "the earliest former member is evicted");
     }
 
     #[test]
-    fn what_was_passed_over_may_have_ended_memberships() {
+    fn skipped_entries_invalidate_earlier_memberships() {
         let mut people = People::new(9);
         people.is_in(ANN, 1);
         people.is_in(BOB, 5);
@@ -172,7 +171,7 @@ mod tests {
         let mut changed = Vec::new();
         people.passed_over(5, &mut changed);
         assert!(!people.has(ANN) && people.has(BOB) && changed == [ANN]);
-        assert!(!people.is_in(EVE, 1), "that is over, whatever was passed over");
+        assert!(!people.is_in(EVE, 1), "a known departure survives skipped entries");
         let mut others = People::new(9);
         changed.clear();
         others.learn(&people, &mut changed);

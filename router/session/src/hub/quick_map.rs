@@ -5,11 +5,11 @@ use std::hash::{BuildHasher, RandomState};
 
 use foldhash::fast::FixedState;
 
-/// A map whose hash takes a multiplication or two, where SipHash takes some hundred instructions.
+/// A map with a fast hash function: one or two multiplications, compared with some hundred instructions for SipHash.
 pub(super) type QuickMap<K, V> = HashMap<K, V, FixedState>;
 
-/// An empty map with a secret seed, since clients can influence the ids of rooms. The seed comes from the standard
-/// library's randomness, which the simulation controls, and not from addresses, as foldhash's own would.
+/// Creates an empty map with a secret seed, since clients can influence room ids. The seed comes from the standard
+/// library's randomness, which the simulation controls. foldhash's default seed would depend on memory addresses.
 pub(super) fn quick_map<K, V>() -> QuickMap<K, V> {
     HashMap::with_hasher(FixedState::with_seed(RandomState::new().hash_one(())))
 }

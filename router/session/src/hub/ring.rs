@@ -8,34 +8,33 @@ use hansard_router_base::limits::{RING_BYTES, RING_ENTRIES};
 use super::SharedEvent;
 use super::budget::RingBytes;
 
-/// What a follower gets for its cursor.
+/// The result of reading a ring from a follower's cursor.
 #[derive(Debug)]
 pub enum Read {
-    /// The subscription is not confirmed yet, or does not reach back to the ring's start. The follower must wait.
+    /// The room's subscription is not confirmed yet. The follower must wait.
     NotReady,
-    /// The ring starts after the cursor's next entry: replay from storage.
+    /// The ring no longer has the entry after the cursor. The follower must replay from storage.
     Behind,
-    /// The next entries, ascending and contiguous; empty at the end.
+    /// The next entries, ascending and contiguous. The list is empty if the follower has caught up.
     Entries {
-        /// The entries.
         entries: Vec<Arc<SharedEvent>>,
-        /// There are more.
+        /// Whether the ring has further entries after these.
         more: bool,
     },
 }
 
-/// What became of an entry that was offered.
+/// The result of pushing an entry to a ring.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Pushed {
-    /// It is the newest now.
+    /// The entry was appended.
     Added,
-    /// It was there already.
+    /// The entry was a duplicate, and was ignored.
     Known,
-    /// Entries are missing before it; it was not taken.
+    /// The entry was rejected because earlier entries are missing.
     Hole,
 }
 
-/// Entries after some seq, contiguous, the oldest dropped beyond a bound.
+/// A bounded buffer of contiguous entries. The oldest entries are dropped when it is full.
 #[derive(Debug, Default)]
 pub(crate) struct Ring {
     after: Option<u64>,
@@ -47,7 +46,7 @@ pub(crate) struct Ring {
 }
 
 impl Ring {
-    /// Creates a ring whose entries count towards the shared total `kept`.
+    /// Creates a ring whose entries count towards the shared total `total_bytes`.
     pub(super) fn counted_by(kept: Arc<RingBytes>) -> Self {
         Self { kept, ..Self::default() }
     }
@@ -66,7 +65,7 @@ impl Ring {
         }
     }
 
-    /// Offers the next entry.
+    /// Appends the entry if it directly follows the ring's head.
     pub(crate) fn push(&mut self, mut entry: SharedEvent) -> Pushed {
         let Some(head) = self.head() else { return Pushed::Hole };
         if entry.seq <= head {
@@ -84,7 +83,7 @@ impl Ring {
         Pushed::Added
     }
 
-    /// At most `max` entries after `cursor`.
+    /// Returns at most `max` entries after `cursor`.
     pub(crate) fn read(&self, cursor: u64, max: usize) -> Read {
         let (Some(after), Some(head)) = (self.after, self.head()) else { return Read::NotReady };
         if cursor < after {
@@ -135,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_after_a_cursor() {
+    fn read_returns_entries_after_cursor() {
         let mut ring = Ring::default();
         assert!(matches!(ring.read(0, 9), Read::NotReady));
         ring.stand(10);
@@ -150,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn knows_doubles_and_holes() {
+    fn push_detects_duplicates_and_holes() {
         let mut ring = Ring::default();
         assert_eq!(ring.push(entry(1)), Pushed::Hole);
         ring.stand(0);
@@ -161,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_subscription_continues_or_starts_over() {
+    fn resubscription_keeps_entries_unless_it_leaves_a_gap() {
         let mut ring = Ring::default();
         ring.stand(0);
         ring.push(entry(1));
@@ -174,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn sheds_its_oldest_and_stays_contiguous() {
+    fn shedding_drops_oldest_entries_and_stays_contiguous() {
         let mut ring = Ring::default();
         ring.stand(0);
         (1..=4).for_each(|seq| assert_eq!(ring.push(entry(seq)), Pushed::Added));
@@ -189,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn is_bounded() {
+    fn ring_keeps_at_most_its_entry_limit() {
         let mut ring = Ring::default();
         ring.stand(0);
         for seq in 1..=(RING_ENTRIES as u64 + 10) {

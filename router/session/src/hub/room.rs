@@ -18,18 +18,18 @@ use super::followers::Followers;
 use super::people::People;
 use super::ring::{Pushed, Read, Ring};
 
-/// People that a room remembers, for typing and presence.
+/// The maximum number of users that a room tracks for typing and presence.
 const REMEMBERED: usize = 1_024;
 
-/// Pause after a feed ended before it is asked for again: its leader is usually moving.
+/// The delay before subscribing again after a feed ends, which usually means that the leader is changing.
 const ASK_PAUSE: Duration = Duration::from_millis(50);
 
-/// Where the entries come from.
+/// The state of a room's subscription to its leader's feed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Feed {
     /// There is no feed; the room needs to subscribe.
     Wanted,
-    /// Asked for, not yet confirmed.
+    /// The subscription was requested on this connection at this time, and is not confirmed yet.
     Asked(ConnId, Instant),
     /// The subscription is confirmed on this connection.
     Standing(ConnId),
@@ -40,13 +40,13 @@ pub(super) struct Room {
     id: RoomId,
     pub(super) ring: Ring,
     pub(super) feed: Feed,
-    /// A feed that ended is not asked for again before this.
+    /// The earliest time to subscribe again after a feed ended.
     not_before: Option<Instant>,
     followers: Followers,
     pub(super) coalescer: Coalescer,
     /// The ring has changed since followers were last woken.
     has_news: bool,
-    /// Presence is not told if there are more followers.
+    /// Presence is disabled if the room has more followers than this.
     presence_followers: usize,
     typed: HashMap<PersonId, Instant>,
     /// The known current and former members.
@@ -92,12 +92,12 @@ impl Room {
         self.ring.read(cursor, max)
     }
 
-    /// The followers that the caller must tell of what [`Room::stand`] and [`Room::feed`] have brought.
+    /// Returns the followers that the caller must notify of changes made by [`Room::stand`] and [`Room::feed`].
     pub(super) fn take_woken(&mut self) -> Vec<Arc<Inbox>> {
         if std::mem::take(&mut self.has_news) { self.followers.take_waiting() } else { Vec::new() }
     }
 
-    /// Where to subscribe from, if it is time to.
+    /// Returns the position to subscribe from, or `None` if no subscription is due.
     pub(super) fn wants(&self, now: Instant) -> Option<Start> {
         match self.feed {
             Feed::Standing(_) => None,
@@ -108,7 +108,8 @@ impl Room {
         }
     }
 
-    /// A subscription was confirmed. Returns whether it is the one in use. For `changed` see [`Room::feed`].
+    /// Handles a confirmed subscription. Returns whether `conn` is the room's current feed connection. For `changed`,
+    /// see [`Room::feed`].
     pub(super) fn stand(&mut self, conn: ConnId, after: u64, changed: &mut Vec<PersonId>) -> bool {
         let ours = self.comes_from() == Some(conn);
         if ours {
@@ -122,8 +123,8 @@ impl Room {
         ours
     }
 
-    /// Takes in entries from the feed. People whose known membership changes are added to `changed`. Returns false if
-    /// the entries leave a gap.
+    /// Appends entries from the feed. Users whose known membership changes are added to `changed`. Returns false if the
+    /// entries leave a gap.
     pub(super) fn feed(
         &mut self,
         conn: ConnId,
@@ -155,7 +156,7 @@ impl Room {
         whole
     }
 
-    /// The feed over this connection ended. Returns whether it was the one in use.
+    /// Handles the end of the feed on `conn`. Returns whether that was the room's current feed connection.
     pub(super) fn ended(&mut self, conn: ConnId, now: Instant) -> bool {
         let ours = self.comes_from() == Some(conn);
         if ours {
@@ -165,7 +166,7 @@ impl Room {
         ours
     }
 
-    /// The connection that the feed comes or will come over.
+    /// Returns the connection of the room's requested or confirmed subscription.
     pub(super) fn comes_from(&self) -> Option<ConnId> {
         match self.feed {
             Feed::Wanted => None,
@@ -173,7 +174,8 @@ impl Room {
         }
     }
 
-    /// Who is to hear that a person types; `None` if it is not passed on, as when it comes too often.
+    /// Returns the recipients of a user's typing signal, or `None` if the signal is dropped, for example as too
+    /// frequent.
     pub(super) fn typing(&mut self, person: PersonId, now: Instant) -> Option<Vec<Arc<Inbox>>> {
         let recent = |last: &Instant| now.saturating_duration_since(*last) < TYPING_INTERVAL;
         if self.typed.get(&person).is_some_and(recent) || self.people.has_lost(person) {
@@ -186,19 +188,19 @@ impl Room {
             }
         }
         if self.typed.len() >= REMEMBERED {
-            // Clearing the whole map is harmless: each person's next typing signal is simply forwarded again.
+            // Clearing the whole map is harmless: each user's next typing signal is simply forwarded again.
             self.typed.clear();
         }
         self.typed.insert(person, now);
         Some(self.members().cloned().collect())
     }
 
-    /// Whether members receive each other's presence. It is turned off in rooms with too many of them.
+    /// Whether members receive each other's presence. It is disabled in rooms with too many followers.
     pub(super) fn tells_presence(&self) -> bool {
         self.followers.len() <= self.presence_followers
     }
 
-    /// Who hears of the presence of members.
+    /// Returns the inboxes that receive the presence of the room's members.
     pub(super) fn audience(&self) -> impl Iterator<Item = &Arc<Inbox>> + '_ {
         self.tells_presence().then(|| self.members()).into_iter().flatten()
     }
@@ -236,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_is_told_once_until_it_reads() {
+    fn follower_is_notified_once_until_it_reads() {
         let (mut room, inbox) = standing();
         assert_eq!(inbox.take().news.len(), 1);
         assert!(room.feed(CONN, entries(1..=2), &mut Vec::new()));
@@ -249,10 +251,10 @@ mod tests {
 
     // Promise delivered-once.
     #[test]
-    fn what_came_between_the_page_and_the_attach_is_told() {
+    fn attach_notifies_of_entries_since_last_page() {
         let (mut room, _other) = standing();
         assert!(room.feed(CONN, entries(1..=1), &mut Vec::new()));
-        // The session has read a page up to 1, and looks at the ring before it is attached.
+        // The session has read a page up to seq 1, and reads the ring before it is attached.
         let late = Arc::new(Inbox::new(2));
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, more: false } if entries.is_empty()));
         assert!(room.feed(CONN, entries(2..=2), &mut Vec::new()));
@@ -264,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hole_asks_again_after_the_last_good_entry() {
+    fn hole_causes_resubscription_after_last_contiguous_entry() {
         let (mut room, _inbox) = standing();
         assert!(room.feed(CONN, entries(1..=2), &mut Vec::new()));
         assert!(!room.feed(CONN, entries(4..=4), &mut Vec::new()));
@@ -282,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unanswered_subscription_is_made_again() {
+    fn unconfirmed_subscription_is_retried_after_timeout() {
         let mut room = Room::new(RoomId::from_bytes([7; 16]), 9);
         let now = Instant::now();
         room.feed = Feed::Asked(CONN, now);
@@ -291,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn typing_is_passed_on_once() {
+    fn typing_is_forwarded_once_per_interval() {
         let (mut room, _inbox) = standing();
         let (person, now) = (PersonId::from_bytes([1; 16]), Instant::now());
         assert_eq!(room.typing(person, now).map(sessions), Some(vec![1]));
@@ -301,7 +303,7 @@ mod tests {
 
     // Promise presence-is-current.
     #[test]
-    fn who_is_out_neither_hears_nor_is_heard_however_slowly_they_read() {
+    fn removed_member_neither_sends_nor_receives_typing() {
         let (mut room, _of_bob) = standing();
         let (ann, of_ann) = (PersonId::from_bytes([1; 16]), Arc::new(Inbox::new(2)));
         room.attach(ann, of_ann);

@@ -1,4 +1,4 @@
-//! The hubs by their rooms' ids, in stripes, so that no lock is common to all deliveries.
+//! The map from room id to hub. It uses lock striping, so that deliveries do not all contend for one lock.
 
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
@@ -7,12 +7,12 @@ use hansard_domain::RoomId;
 use super::quick_map::{QuickMap, quick_map};
 use super::room::Room;
 
-/// More than a router has threads.
+/// The number of lock stripes, which is higher than a router's number of threads.
 const STRIPES: usize = 64;
 
 pub(super) type Hub = Arc<Mutex<Room>>;
 
-/// It has cache lines of its own, since readers write to its lock.
+/// One stripe of the map. It is aligned to its own cache lines, because readers also write to its lock.
 #[derive(Debug)]
 #[repr(align(128))]
 struct Stripe(RwLock<QuickMap<RoomId, Hub>>);
@@ -31,12 +31,12 @@ impl Rooms {
         Self((0..STRIPES).map(|_| Stripe(RwLock::new(quick_map()))).collect())
     }
 
-    /// The stripe of a room. While it is held, the room's hub neither comes nor goes.
+    /// Read-locks a room's stripe. While the lock is held, the room's hub cannot be added or removed.
     pub(super) fn read(&self, id: RoomId) -> RwLockReadGuard<'_, QuickMap<RoomId, Hub>> {
         self.stripe(id).read()
     }
 
-    /// The stripe of a room, to add or remove its hub.
+    /// Write-locks a room's stripe, to add or remove the room's hub.
     pub(super) fn write(&self, id: RoomId) -> RwLockWriteGuard<'_, QuickMap<RoomId, Hub>> {
         self.stripe(id).0.write().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,4 +1,4 @@
-//! An entry on its way to many followers: encoded once for each codec.
+//! An entry that is shared by many followers, and encoded only once per codec.
 
 use std::sync::{Arc, OnceLock};
 
@@ -16,15 +16,14 @@ use crate::codec::Codec;
 /// One entry of a room, ready to be sent.
 #[derive(Debug)]
 pub struct SharedEvent {
-    /// Its seq.
     pub seq: u64,
-    /// The person who did it; `None` for the system.
+    /// The user who caused the entry, or `None` for the system.
     pub actor: Option<PersonId>,
-    /// The person whose membership it ends.
+    /// The user whose membership this entry ends.
     pub ends: Option<PersonId>,
-    /// The seq of the earlier message that this entry updates. Only people who may see that message get the entry.
+    /// The seq of the earlier message that this entry updates. Only users who may see that message get the entry.
     pub(crate) tells_of: Option<u64>,
-    /// Whether entries before it lost their content.
+    /// Whether this entry erases the content of earlier entries.
     pub(super) erases: bool,
     proto: Bytes,
     json: OnceLock<Bytes>,
@@ -44,9 +43,10 @@ impl SharedEvent {
         Self::new(convert::event(room, entry), actor, ends)
     }
 
-    /// Encodes an event; `ends` names the person whose membership it ends.
+    /// Encodes an event. `ends` is the user whose membership the event ends.
     pub fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
-        // A concealed entry comes without a target. Nobody sees seq 0, so it is withheld from all.
+        // A concealed entry has no target, so its target seq is 0. No user can see seq 0, so the entry is always
+        // withheld.
         let tells =
             Kind::ALL.iter().any(|kind| (kind.tells_of_target() || kind.is_concealed()) && kind.name() == event.kind);
         let (seq, tells_of) = (event.seq, tells.then_some(event.target_seq));
@@ -64,7 +64,7 @@ impl SharedEvent {
         }
     }
 
-    /// The encoded frame, shared by all who ask.
+    /// Returns the encoded frame. All callers share the same bytes.
     pub fn encoded(&self, codec: Codec) -> Bytes {
         match codec {
             Codec::Proto => self.proto.clone(),
@@ -82,7 +82,7 @@ impl SharedEvent {
         self.proto.len() + self.json.get().map_or(0, Bytes::len) + size_of::<Self>()
     }
 
-    /// Counts its bytes from now on, a JSON copy's as soon as there is one.
+    /// Adds the entry's bytes to `total_bytes` until it is dropped. A JSON copy is added when it is created.
     pub(super) fn count(&mut self, kept: &Arc<RingBytes>) {
         kept.add(self.weight());
         self.counted_by = Some(kept.clone());
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ends_are_known() {
+    fn left_and_removed_entries_end_a_membership() {
         let (actor, other) = (PersonId::from_bytes([1; 16]), PersonId::from_bytes([2; 16]));
         let entry = |kind: Kind| edge::Entry {
             kind: kind.number().into(),

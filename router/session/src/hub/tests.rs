@@ -33,7 +33,7 @@ fn room(number: u8) -> RoomId {
     RoomId::from_bytes([number; 16])
 }
 
-/// Hubs of so many rooms, with a follower each and feeds that stand.
+/// Creates hubs for this number of rooms, each with one follower and a confirmed feed.
 fn hubs(rooms: u8) -> Hubs {
     let hubs = Hubs::new(BUDGET, PRESENCE_FOLLOWERS, 1);
     for number in 1..=rooms {
@@ -68,7 +68,7 @@ fn read(hubs: &Hubs, number: u8, cursor: u64) -> Option<Vec<Arc<SharedEvent>>> {
 
 const NEXT: ConnId = ConnId { node: 2, generation: 1 };
 
-/// The other node leads. It counts how often it is asked.
+/// A mock in which the second node is the leader. It counts subscription requests.
 #[derive(Default)]
 struct Moved(AtomicUsize);
 
@@ -86,37 +86,37 @@ impl Feeds for Moved {
 }
 
 #[test]
-fn a_late_word_of_the_former_leader_does_not_end_the_search_for_the_next() {
+fn late_confirmation_from_former_leader_does_not_stop_resubscription() {
     let (hubs, moved) = (hubs(1), Moved::default());
     hubs.on_leaders(&moved);
     let subscribed = || RoomFeed { subscribed: Some(SubscribedAt { after_seq: 0 }), ..RoomFeed::default() };
     hubs.on_feed(CONN, room(1), subscribed(), &moved);
     hubs.keep_once(&moved, Instant::now());
-    assert_eq!(moved.0.load(Ordering::Relaxed), 1, "the next one is asked");
+    assert_eq!(moved.0.load(Ordering::Relaxed), 1, "the hub subscribes at the new leader");
     hubs.on_feed(CONN, room(1), subscribed(), &moved);
     hubs.keep_once(&moved, Instant::now() + hansard_router_base::limits::SUBSCRIBE_TIMEOUT);
-    assert_eq!(moved.0.load(Ordering::Relaxed), 2, "and again when it does not answer");
+    assert_eq!(moved.0.load(Ordering::Relaxed), 2, "an unconfirmed subscription is retried");
     hubs.on_feed(NEXT, room(1), subscribed(), &moved);
     hubs.keep_once(&moved, Instant::now() + 2 * hansard_router_base::limits::SUBSCRIBE_TIMEOUT);
-    assert_eq!(moved.0.load(Ordering::Relaxed), 2, "it stands");
+    assert_eq!(moved.0.load(Ordering::Relaxed), 2, "a confirmed subscription is not retried");
 }
 
-// Promise resources-are-bounded: What a router keeps of followed rooms is bounded over all of them; a follower that
-// falls behind it reads from storage, and gets each entry once.
+// Promise resources-are-bounded: A router's total memory for followed rooms is bounded. A follower that falls behind
+// its room's ring reads from storage, and gets each entry once.
 #[test]
-fn rings_keep_to_their_budget_and_the_quiet_ones_give_way() {
+fn rings_stay_within_budget_by_evicting_quiet_rooms() {
     let hubs = hubs(10);
     for number in 1..=10 {
         for seq in 1..=20 {
             say(&hubs, number, seq);
             assert!(hubs.kept() <= BUDGET, "{} bytes", hubs.kept());
         }
-        assert_eq!(read(&hubs, number, 0).map(|entries| entries.len()), Some(20), "the active room has all of it");
+        assert_eq!(read(&hubs, number, 0).map(|entries| entries.len()), Some(20), "the active room keeps all its entries");
     }
-    assert!(hubs.kept() > BUDGET / 2, "what there is room for is kept");
-    assert!(read(&hubs, 1, 0).is_none(), "who is behind reads from storage");
-    assert_eq!(read(&hubs, 1, 20).map(|entries| entries.len()), Some(0), "and then waits for updates");
-    // The room that was quiet longest talks again: another one gives way.
+    assert!(hubs.kept() > BUDGET / 2, "entries that fit the budget are kept");
+    assert!(read(&hubs, 1, 0).is_none(), "a follower that is behind must read from storage");
+    assert_eq!(read(&hubs, 1, 20).map(|entries| entries.len()), Some(0), "a follower that has caught up waits for updates");
+    // The least recently active room gets new messages, so another room's entries are evicted.
     for seq in 21..=40 {
         say(&hubs, 1, seq);
     }
@@ -125,14 +125,14 @@ fn rings_keep_to_their_budget_and_the_quiet_ones_give_way() {
 }
 
 #[test]
-fn json_copies_count() {
+fn json_copies_count_towards_ring_budget() {
     let hubs = hubs(2);
     (1..=20).for_each(|seq| say(&hubs, 1, seq));
     let before = hubs.kept();
     let json: usize = read(&hubs, 1, 0).unwrap().iter().map(|entry| entry.encoded(Codec::Json).len()).sum();
     assert!(json > 20_000);
     assert_eq!(hubs.kept(), before + json);
-    // Asked for once more it is the same copy.
+    // Encoding the entries again reuses the same JSON copies.
     read(&hubs, 1, 0).unwrap().iter().for_each(|entry| drop(entry.encoded(Codec::Json)));
     assert_eq!(hubs.kept(), before + json);
     (1..=40).for_each(|seq| say(&hubs, 2, seq));
@@ -140,12 +140,12 @@ fn json_copies_count() {
 }
 
 #[test]
-fn rooms_that_nobody_follows_any_more_keep_nothing() {
+fn unfollowed_rooms_release_their_memory() {
     let hubs = hubs(3);
     (1..=3).for_each(|number| (1..=3).for_each(|seq| say(&hubs, number, seq)));
     let held = read(&hubs, 2, 2).unwrap();
     (1..=3).for_each(|number| hubs.detach(room(number), 1, &OneNode));
-    assert!(hubs.kept() > 0, "a reader still has one");
+    assert!(hubs.kept() > 0, "a reader still holds an entry");
     drop(held);
     assert_eq!(hubs.kept(), 0);
     assert_eq!(hubs.budget.quietest(), None);
@@ -153,7 +153,7 @@ fn rooms_that_nobody_follows_any_more_keep_nothing() {
 
 // Promise delivered-once.
 #[test]
-fn each_of_a_crowd_is_woken_once_and_soft_state_stays_small() {
+fn large_room_wakes_each_follower_once_and_limits_typing() {
     let hubs = hubs(1);
     let person = |session: u64| PersonId::from_bytes(u128::from(session).to_be_bytes());
     let crowd: Vec<_> = (2..20_000).map(|session| Arc::new(Inbox::new(session))).collect();
@@ -172,7 +172,7 @@ fn each_of_a_crowd_is_woken_once_and_soft_state_stays_small() {
         assert!(matches!(hubs.read(room(1), inbox.session, 0, 9), Read::Entries { entries, .. } if entries.len() == 2));
     }
 
-    // The last to come is beyond the members that the hub remembers.
+    // The last follower joined after the hub reached its limit of tracked members.
     let (removed, hearer) = (&crowd[crowd.len() - 1], &staying[0]);
     let (kind, whom) = (Kind::Removed.number().into(), bytes(person(removed.session)));
     let entries = vec![Entry { seq: 3, kind, person: whom, ..Entry::default() }];

@@ -1,4 +1,4 @@
-//! Tests that clients can match answers to their requests, and that a client that answers stays connected.
+//! Tests that clients can match responses to their requests, and that a client that answers probes stays connected.
 
 use hansard_proto::FrameIds;
 use hansard_proto::v1::Send;
@@ -10,7 +10,7 @@ use super::*;
 use crate::codec::Codec;
 
 #[test]
-fn what_is_malformed_is_answered_by_what_it_is_about() {
+fn malformed_frame_refusal_carries_the_frames_ids() {
     let (mut session, now, _) = opened(vec![]);
     let mut answer = |about: FrameIds| {
         let mut out = Vec::new();
@@ -26,11 +26,11 @@ fn what_is_malformed_is_answered_by_what_it_is_about() {
     assert!(matches!(call, Frame::Reply(reply) if reply.id == 77));
 }
 
-// Promise protocol-is-enough: A client can match each answer to its request, however it writes its ids, and also if the
-// request was malformed.
-/// Browsers' `crypto.randomUUID()` writes them so.
+// Promise protocol-is-enough: A client can match each response to its request, however it formats its ids, and even if
+// the request was malformed.
+/// Browsers' `crypto.randomUUID()` produces ids with hyphens.
 #[test]
-fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
+fn response_has_canonical_and_original_request_id() {
     let (mut session, now, _) = opened(vec![]);
     let uuid = "08080808-0808-0808-0808-080808080808";
     let (request_id, room) = (uuid.to_owned(), ROOM.to_string());
@@ -64,7 +64,7 @@ fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
 }
 
 #[test]
-fn a_session_without_pings_is_neither_asked_nor_ended_for_its_silence() {
+fn session_without_pings_is_never_probed_or_timed_out() {
     let (session, start, _) = opened(vec![]);
     let (mut session, mut out) = (session.without_pings(), Vec::new());
     assert_eq!((session.next_tick(), session.next_liveness_check()), (None, None));
@@ -73,9 +73,9 @@ fn a_session_without_pings_is_neither_asked_nor_ended_for_its_silence() {
 }
 
 // Promise protocol-is-enough.
-/// Hidden pages' timers run once a minute, and libraries keep alive by frames of the carrier.
+/// Timers in hidden browser tabs run only once a minute, and client libraries use the transport's keepalive frames.
 #[test]
-fn a_client_that_answers_probes_alone_stays() {
+fn client_that_only_answers_probes_stays_connected() {
     let (mut session, start, _) = opened(vec![]);
     for answer in 0..3 {
         let now = start + Duration::from_secs(answer * 30);
@@ -87,6 +87,6 @@ fn a_client_that_answers_probes_alone_stays() {
         assert!(matches!(out[..], [Effect::Probe]), "{out:?}");
         out.clear();
         session.on_tick(now + PING_INTERVAL * 2 - Duration::from_millis(1), &mut out);
-        assert!(out.is_empty(), "asked once an interval");
+        assert!(out.is_empty(), "the client is probed once per interval");
     }
 }

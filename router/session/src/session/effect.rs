@@ -20,39 +20,40 @@ use crate::codec::Tag;
 use crate::codec::spelling::Spelling;
 use crate::hub::{People, Read, SharedEvent};
 
-/// Something to do for a session.
+/// An action that the connection performs on behalf of its session.
 #[derive(Debug)]
 pub enum Effect {
-    /// Find out who holds this token; answer with `on_admitted`.
+    /// Authenticate this token, and pass the result to `on_admitted`.
     Admit(Secret),
-    /// Commit this proposal, whose request id the client wrote with this spelling; answer with `on_committed`.
+    /// Commit this proposal, and pass the result to `on_committed`. The spelling is the client's format of the request
+    /// id.
     Propose(Proposal, Spelling),
-    /// Make this call; answer with `on_reply`.
+    /// Make this call, and pass the result to `on_reply`.
     Call(Call),
-    /// Read a page of history; answer with `on_page`.
+    /// Read a page of history, and pass the result to `on_page`.
     Page(PageRequest),
-    /// Follow the room's hub.
+    /// Attach the session to the room's hub.
     Attach(RoomId),
-    /// Follow it no more.
+    /// Detach the session from the room's hub.
     Detach(RoomId),
-    /// Tell the hub that the person is a member at this seq, and what the replayed pages showed of other members.
+    /// Report to the hub that the user is a member at this seq, along with the members observed in replayed pages.
     Saw(RoomId, u64, People),
-    /// Tell a room that the person is typing.
+    /// Notify a room that the user is typing.
     Typing(RoomId),
-    /// Tell others of the person's availability.
+    /// Publish the user's availability.
     Presence {
-        /// As `hansard.v1.Availability`.
+        /// A `hansard.v1.Availability` value.
         availability: i32,
-        /// When the person expects to be able to reply, in seconds since 1970; 0 if not given.
+        /// When the user expects to be able to reply, in seconds since 1970; 0 if not given.
         answer_at_s: i64,
     },
-    /// Account for a refusal by this router.
+    /// Record a refusal that this router issued.
     Refused(Status),
-    /// Ask the client for a sign of life, if the carrier can.
+    /// Send a keepalive probe to the client, if the transport supports probes.
     Probe,
     /// Send a frame.
     Send(Box<Frame>),
-    /// Say that this was committed.
+    /// Send the ack for a committed request.
     Ack(Tag, Committed),
     /// Send a room's entry.
     Event(Arc<SharedEvent>),
@@ -73,11 +74,11 @@ impl std::fmt::Debug for Secret {
 /// How a session ends.
 #[derive(Debug, Clone, PartialEq)]
 pub struct End {
-    /// Why; `None` when the client went.
+    /// The reason, or `None` if the client disconnected.
     pub status: Option<Status>,
-    /// How long the client should wait before it comes back.
+    /// How long the client should wait before reconnecting.
     pub after: Option<Duration>,
-    /// The session had been opened, so that the client knows what a `reconnect` frame is.
+    /// Whether the session had been opened. Only then does the client expect a `reconnect` frame.
     pub welcomed: bool,
 }
 
@@ -88,7 +89,7 @@ impl End {
         self.after.is_some() && !rejected
     }
 
-    /// The last frame, if there is something to say.
+    /// Returns the final `reconnect` frame, or `None` if there is no status to report.
     pub fn farewell(&self) -> Option<Frame> {
         let status = self.status.clone()?;
         let after = Some(duration(self.after.unwrap_or_default()));
@@ -96,41 +97,40 @@ impl End {
     }
 }
 
-/// Which page of history is wanted.
+/// A request for a page of a room's history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageRequest {
-    /// The room.
     pub room: RoomId,
-    /// Comes back with the answer.
+    /// Identifies the follow that made the request, so that responses for a replaced follow can be ignored.
     pub(crate) generation: u64,
-    /// Entries after this seq.
+    /// The page starts after this seq.
     pub after: u64,
-    /// An empty page at the head instead.
+    /// Whether to return an empty page at the room's head instead of reading from `after`.
     pub from_now: bool,
-    /// The follow does not stand yet. Most have missed little or nothing, so a small page will do.
+    /// Whether this is the follow's first page. Most follows have missed few entries or none, so a small page is
+    /// enough.
     pub is_first: bool,
 }
 
-/// An admitted person.
+/// The result of successfully authenticating a session.
 #[derive(Debug, Clone)]
 pub struct Admission {
-    /// Who.
     pub principal: Arc<Principal>,
-    /// The person's rate limiter, shared by all their sessions on this router.
+    /// The user's rate limiter, shared by all their sessions on this router.
     pub rate: Arc<Mutex<Pace>>,
     /// The session's id, for logs and support.
     pub session: String,
-    /// Other routers.
+    /// Other routers that the client can fail over to.
     pub alternates: Alternates,
-    /// Whether the cluster was founded for load tests.
+    /// Whether the cluster was bootstrapped for load tests.
     pub for_load_tests: bool,
-    /// Whether any shard has a home.
+    /// Whether any shard has a home office.
     pub has_homes: bool,
 }
 
-/// Where a session reads live entries.
+/// The source of a session's live entries.
 pub trait Rings {
-    /// At most `max` entries of a room after `cursor`.
+    /// Returns at most `max` entries of a room after `cursor`.
     fn read(&self, room: RoomId, cursor: u64, max: usize) -> Read;
 }
 
