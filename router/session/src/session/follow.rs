@@ -1,16 +1,17 @@
-//! Followed rooms: replay from storage by pages, then live from the hub's ring, exactly once, in order, with no window.
+//! A session's followed rooms. A follow replays pages from storage, and then reads live entries from the hub's ring. It
+//! delivers each entry exactly once and in order, and misses none at the switch.
 //!
-//! Each follow has a cursor, the last seq that it has delivered or skipped as a gap. Whatever it delivers next starts
-//! right after the cursor, be it from a page or from the ring, so neither order nor doubles depend on timing.
+//! Each follow has a cursor: the last seq that it has delivered or skipped as a gap. The next delivery always starts
+//! right after the cursor, whether it comes from a page or from the ring, so timing cannot reorder or repeat entries.
 //!
-//! Access is decided by pages: a node builds them for the person. A follow goes live only from a page that reached the
-//! room's head without ending the person's view: the person was a member there. From then on every entry is looked at
-//! in order, and the one that ends the membership is the last that is delivered; an edit of what the person may not see
-//! is a gap. Only then is the session attached to the room's hub, and hears and tells of typing and presence there:
-//! former members get pages too, up to their removal.
+//! Pages decide access, because a node builds them for the specific user. A follow goes live only after a page reaches
+//! the room's head without ending the user's view, which proves that the user was a member there. It then checks every
+//! entry in order, and stops after delivering the entry that ends the membership. An edit of a message that the user
+//! may not see becomes a gap. Only a follow that has gone live attaches to the room's hub and exchanges typing and
+//! presence, since former members also get pages, up to their removal.
 //!
-//! A room has at most one page under way. A follow that is started anew meanwhile waits for it to come back, and asks
-//! then: following the same room over and over reads no more pages than following it once.
+//! Each room has at most one page request in flight. A follow that is restarted meanwhile waits for the response before
+//! it sends its own request, so following a room repeatedly reads no more pages than following it once.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -31,11 +32,11 @@ use super::page::{Item, Page};
 use super::room_map::RoomMap;
 use crate::hub::{People, Read};
 
-/// Live entries that one room may deliver before the next has its turn.
+/// The maximum number of live entries that one room delivers before the next room has its turn.
 const TURN: usize = 64;
-/// How many people's membership a follow carries from page to page until it is live. The newest are kept.
+/// The number of users whose membership a follow tracks from page to page until it is live. The newest are kept.
 const REMEMBERED: usize = 64;
-/// Additional capacity for the people seen on the current page.
+/// Additional capacity for the users seen on the current page.
 const OF_PAGE: usize = PAGE_ENTRIES as usize;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,11 +45,11 @@ enum Step {
     Replay,
     /// A page is needed, but a request from an earlier follow of this room is still in flight.
     Held,
-    /// A page is under way.
+    /// A page request is in flight.
     Paging,
-    /// A page could not be had; ask again at this time.
+    /// The page request failed, and is retried at this time.
     Waiting(Instant),
-    /// The ring has the rest.
+    /// The follow reads from the hub's ring.
     Live,
 }
 
@@ -59,11 +60,11 @@ struct Follow {
     from_now: bool,
     /// The follow has been confirmed to the client.
     standing: bool,
-    /// The session follows the room's hub.
+    /// Whether the session is attached to the room's hub.
     attached: bool,
-    /// What the person may see of the room, as the last page told.
+    /// The parts of the room that the user may see, according to the last page.
     sight: Sight,
-    /// What the pages before have shown of others, until the follow is live.
+    /// The memberships observed in earlier pages. They are kept until the follow is live.
     people: Option<Box<People>>,
     step: Step,
 }
@@ -73,7 +74,7 @@ struct Follow {
 pub struct Follows {
     rooms: RoomMap<Follow>,
     generation: u64,
-    /// Rooms whose page is under way, maybe for a follow that is over.
+    /// Rooms with a page request in flight, possibly for a follow that has ended.
     pages: Vec<RoomId>,
     replays: VecDeque<RoomId>,
     live: VecDeque<RoomId>,
@@ -81,12 +82,12 @@ pub struct Follows {
 }
 
 impl Follows {
-    /// The followed rooms.
     pub fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
         self.rooms.rooms()
     }
 
-    /// Whether the follow is live: the person was a member at the room's head, and no entry has ended that since.
+    /// Whether the follow is live: the user was a member at the room's head, and no entry has ended the membership
+    /// since.
     pub(crate) fn is_live(&self, room: RoomId) -> bool {
         self.rooms.get(room).is_some_and(|follow| follow.step == Step::Live)
     }
@@ -113,13 +114,13 @@ impl Follows {
         true
     }
 
-    /// Ends a follow on the client's wish.
+    /// Ends a follow at the client's request.
     pub fn stop(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         self.forget(room, out);
         send(out, Frame::Unfollowed(Unfollowed { room: room.to_string(), status: None }));
     }
 
-    /// Ends the follow of a room that the person has left but may still read.
+    /// Ends the follow of a room that the user has left but may still read.
     pub fn left(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         if self.rooms.get(room).is_some() {
             let text = "you have left this room but can still read it: follow it again to receive its events";
@@ -127,7 +128,7 @@ impl Follows {
         }
     }
 
-    /// The hub has news.
+    /// Handles the hub's notification that the room has new entries.
     pub fn news(&mut self, room: RoomId) {
         if self.rooms.get(room).is_some_and(|follow| follow.step == Step::Live) {
             self.live.push_back(room);
@@ -175,7 +176,7 @@ impl Follows {
         }
     }
 
-    /// Delivers what is there, at most about `budget` entries, and asks for pages.
+    /// Delivers up to about `budget` live entries, and requests the pages that are needed.
     pub fn pump(&mut self, person: PersonId, mut budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
         while budget > 0 {
             let Some(room) = self.live.pop_front() else { break };
@@ -233,7 +234,7 @@ impl Follows {
         !self.live.is_empty() || !self.replays.is_empty() && self.pages.len() < MAX_PAGES
     }
 
-    /// Takes up the follows whose pause is over.
+    /// Resumes the follows whose retry delay has elapsed.
     pub fn tick(&mut self, now: Instant) {
         while let Some(&(at, room)) = self.waiting.first().filter(|(at, _)| *at <= now) {
             self.waiting.pop_first();
@@ -243,7 +244,7 @@ impl Follows {
         }
     }
 
-    /// When the next pause is over.
+    /// Returns the time of the next page retry.
     pub fn next_tick(&self) -> Option<Instant> {
         self.waiting.first().map(|(at, _)| *at)
     }
@@ -267,7 +268,7 @@ impl Follows {
             out.push(Effect::Attach(room));
         }
         let people = follow.people.take().map_or_else(no_people, |people| *people);
-        // This must follow the attach: before it, the room may have no hub to record these people.
+        // This must come after the attach: before it, the room may have no hub to record these users.
         out.push(Effect::Saw(room, follow.cursor, people));
         self.go(room, Step::Live);
     }
@@ -326,7 +327,7 @@ fn no_people() -> People {
     People::new(REMEMBERED + OF_PAGE)
 }
 
-/// Remembers who wrote on a page, and who left or was removed there.
+/// Records the memberships that a page shows: its senders, and the users who left or were removed.
 fn note_people(people: &mut People, page: &Page) {
     people.keep_newest(REMEMBERED);
     for item in &page.items {

@@ -1,4 +1,4 @@
-//! Follows: their pages, and when they are attached to the hub.
+//! Tests of how follows request pages, and of when they attach to the hub.
 
 use hansard_domain::{Interval, PersonId, RoomId, Sight};
 use hansard_proto::status::{has_reason, reason_of};
@@ -11,7 +11,7 @@ use crate::hub::{Read, SharedEvent};
 
 // Promise clients-are-isolated.
 #[test]
-fn a_room_that_is_followed_over_and_over_has_one_page_under_way() {
+fn repeated_follows_keep_one_page_request_in_flight() {
     let (mut session, now, _) = opened(vec![]);
     let follow = |after_seq| RequestFrame::Follow(Follow { room: ROOM.to_string(), after_seq, from_now: false });
     let unfollow = || RequestFrame::Unfollow(Unfollow { room: ROOM.to_string() });
@@ -29,14 +29,14 @@ fn a_room_that_is_followed_over_and_over_has_one_page_under_way() {
     let page = || Ok(Page { items: vec![], head: 100, ended: false, sight: Sight::whole() });
     let mut out = Vec::new();
     session.on_page(now, first, page(), &mut out);
-    assert!(out.is_empty(), "it was for a follow that is over");
+    assert!(out.is_empty(), "a page for an ended follow is ignored");
     session.pump(10, &NoRings, &mut out);
     let [Effect::Page(second)] = out[..] else { panic!("{out:?}") };
     assert_eq!(second.after, 100);
     out.clear();
     session.on_page(now, second, page(), &mut out);
     assert!(matches!(sent(&out)[..], [Frame::Followed(followed)] if followed.after_seq == 100), "{out:?}");
-    // A page that comes back for a room that nobody follows any more leaves nothing behind.
+    // A late page for a room that is no longer followed does not block the next follow.
     say(&mut session, now, follow(5));
     out.clear();
     session.pump(10, &NoRings, &mut out);
@@ -50,7 +50,7 @@ fn a_room_that_is_followed_over_and_over_has_one_page_under_way() {
 }
 
 #[test]
-fn a_page_that_cannot_be_had_is_asked_for_again() {
+fn failed_page_request_is_retried() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
     let mut out = Vec::new();
     session.pump(10, &NoRings, &mut out);
@@ -110,7 +110,7 @@ fn page_of(seqs: std::ops::RangeInclusive<u64>, head: u64, ended: bool) -> Page 
     Page { items: seqs.map(event).collect(), head, ended, sight: Sight::whole() }
 }
 
-/// Has the next page of the only follow answered.
+/// Responds with `page` to the next page request of the session's only follow.
 fn answer(session: &mut Session, now: Instant, page: Page) -> Vec<Effect> {
     let mut out = Vec::new();
     session.pump(10, &NoRings, &mut out);
@@ -134,7 +134,7 @@ impl Rings for OneEntry {
 }
 
 #[test]
-fn an_edit_of_what_the_person_may_not_see_is_a_gap() {
+fn edit_of_invisible_message_becomes_a_gap() {
     let since_4 = Sight::new(vec![Interval { from: 4, to: None }]);
     for (target_seq, shown) in [(3, false), (4, true)] {
         let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 3 }]);
@@ -153,9 +153,9 @@ fn an_edit_of_what_the_person_may_not_see_is_a_gap() {
     }
 }
 
-/// Their presence would be told to whoever comes after them.
+/// Otherwise their presence would be shown to users who join later.
 #[test]
-fn who_left_or_was_removed_on_a_page_is_no_member_whatever_they_wrote_before() {
+fn departed_senders_in_replay_are_not_reported_as_members() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
     let person = |number: u8| PersonId::from_bytes([number; 16]);
     let event = |seq, kind: &str, sender, about| {
@@ -177,9 +177,9 @@ fn who_left_or_was_removed_on_a_page_is_no_member_whatever_they_wrote_before() {
 }
 
 // Promise members-only.
-/// A node gives them pages up to their removal, and says only on the last one that they are out.
+/// A node gives former members pages up to their removal. Only the last page shows that their membership has ended.
 #[test]
-fn former_members_are_not_attached_and_neither_hear_nor_tell_of_typing() {
+fn former_members_are_not_attached_and_exchange_no_typing() {
     let typing = || RequestFrame::Typing(SetTyping { room: ROOM.to_string() });
     let heard = |session: &mut Session| {
         let mut out = Vec::new();
@@ -197,7 +197,7 @@ fn former_members_are_not_attached_and_neither_hear_nor_tell_of_typing() {
         assert!(!all.iter().any(is_of_hub), "{all:?}");
         let frames = sent(&all);
         assert!(matches!(frames[0], Frame::Followed(followed) if (followed.after_seq, followed.head_seq) == (0, 3)));
-        assert!(matches!(frames[frames.len() - 1], Frame::Unfollowed(_)), "it stood: {frames:?}");
+        assert!(matches!(frames[frames.len() - 1], Frame::Unfollowed(_)), "the follow had been confirmed: {frames:?}");
     }
 }
 
@@ -220,7 +220,7 @@ fn members_are_attached_once_a_page_reaches_the_head() {
 }
 
 #[test]
-fn soft_state_is_for_those_who_follow() {
+fn typing_requires_a_live_follow() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
     let typing = || RequestFrame::Typing(SetTyping { room: ROOM.to_string() });
     assert!(say(&mut session, now, typing()).is_empty(), "not before the follow is live");

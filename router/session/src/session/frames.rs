@@ -53,7 +53,7 @@ impl Open {
                 Err(fault) => refused("", &unfollow.room, fault.into(), out),
             },
             RequestFrame::Typing(typing) => match fields::room(&typing.room) {
-                // Only those who may read a room may type there; a follow that is live shows it.
+                // Only users who may read a room may signal typing there. A live follow proves that access.
                 Ok(room) if self.follows.is_live(room) => out.push(Effect::Typing(room)),
                 Ok(_) => {}
                 Err(fault) => refused("", &typing.room, fault.into(), out),
@@ -81,7 +81,7 @@ impl Open {
         }
     }
 
-    /// The frame for soft state, if this session is to see it.
+    /// Converts a soft event to a frame, or returns `None` if this session should not receive it.
     pub(super) fn soft(&self, soft: SoftEvent) -> Option<Frame> {
         let own = self.principal.person;
         let mark = |room: RoomId, seq| Some(Frame::ReadMark(ReadMark { room: room.to_string(), seq }));
@@ -158,7 +158,7 @@ fn set_presence(presence: &SetPresence, out: &mut Vec<Effect>) {
     }
 }
 
-/// Refuses a frame with a status of this router.
+/// Refuses a frame with a status produced by this router.
 pub(super) fn refuse(frame: &RequestFrame, status: Status, out: &mut Vec<Effect>) {
     let (request_id, room) = match frame {
         RequestFrame::Call(call) => return refuse_call(call.id, status, out),

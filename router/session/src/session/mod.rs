@@ -1,5 +1,5 @@
-//! The state machine of one client's session, independent of its transport. Sans-IO: frames, answers, news and time go
-//! in, [`Effect`]s come out.
+//! The state machine of one client's session, independent of its transport. It is sans-IO: the inputs are frames,
+//! responses, notifications and time, and the outputs are [`Effect`]s.
 //!
 //! ```text
 //! new ──hello──▶ admitting ──on_admitted──▶ open ──end──▶ over
@@ -50,22 +50,23 @@ pub use page::{Item, Page};
 use crate::codec::{ClientFrame, FrameFault, Tag};
 use pending_follows::PendingFollows;
 
-/// A session.
+/// The protocol state of one client connection.
 #[derive(Debug)]
 pub struct Session {
     state: State,
     bucket: Bucket,
     heard: Instant,
-    /// When the client was last asked for a sign of life.
+    /// When the last keepalive probe was sent to the client.
     probed: Instant,
-    /// Whether the client must show that it lives. On a trunk the connection does so for all.
+    /// Whether the session probes its client and has an idle timeout. On a trunk, the shared connection does this
+    /// instead.
     pings: bool,
     malformed: u32,
 }
 
 #[derive(Debug)]
 enum State {
-    /// A hello must come by then.
+    /// Waiting for the `hello` frame, which must arrive by this deadline.
     New(Instant),
     /// The token is being checked.
     Admitting(Vec<v1::Cursor>),
@@ -73,11 +74,11 @@ enum State {
     Over,
 }
 
-/// What an open session knows.
+/// The state of an authenticated session.
 #[derive(Debug)]
 struct Open {
     principal: Arc<Principal>,
-    /// The person's rate limiter, shared by all their sessions on this router.
+    /// The user's rate limiter, shared by all their sessions on this router.
     rate: Arc<Mutex<Pace>>,
     follows: Follows,
     owed: PendingFollows,
@@ -86,19 +87,19 @@ struct Open {
 }
 
 impl Session {
-    /// A new connection's session.
+    /// Creates the session for a new connection.
     pub fn new(now: Instant, rates: &Rates) -> Self {
         let bucket = Bucket::new(rates.session_per_second, rates.session_burst, now);
         Self { state: State::New(now + HELLO_TIMEOUT), bucket, heard: now, probed: now, pings: true, malformed: 0 }
     }
 
-    /// Makes it a session that may stay silent for ever.
+    /// Disables keepalive probes and the idle timeout.
     #[must_use]
     pub fn without_pings(self) -> Self {
         Self { pings: false, ..self }
     }
 
-    /// The followed rooms, to be detached when the connection goes.
+    /// Returns the follows of an open session. They must be detached when the connection closes.
     pub fn follows(&self) -> Option<&Follows> {
         match &self.state {
             State::Open(open) => Some(&open.follows),
@@ -106,7 +107,7 @@ impl Session {
         }
     }
 
-    /// Whether it has ended.
+    /// Whether the session has ended.
     #[cfg(test)]
     pub(crate) fn is_over(&self) -> bool {
         matches!(self.state, State::Over)
@@ -166,12 +167,12 @@ impl Session {
         }
     }
 
-    /// The client will say nothing more.
+    /// Ends the session because the client has closed the connection.
     pub fn on_closed(&mut self, out: &mut Vec<Effect>) {
         self.end(None, None, out);
     }
 
-    /// The token was checked.
+    /// Handles the result of authenticating the token.
     pub fn on_admitted(&mut self, now: Instant, answer: Result<Admission, Status>, out: &mut Vec<Effect>) {
         let State::Admitting(cursors) = &mut self.state else { return };
         let cursors = std::mem::take(cursors);
@@ -209,7 +210,7 @@ impl Session {
         self.state = State::Open(Box::new(open));
     }
 
-    /// A send or a read mark was committed, or not.
+    /// Handles the result of proposing a send or a read mark.
     pub fn on_committed(&mut self, tag: Tag, answer: Result<Committed, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.sends -= 1;
@@ -224,7 +225,7 @@ impl Session {
         });
     }
 
-    /// A call was answered.
+    /// Handles the response to a call.
     pub fn on_reply(&mut self, id: u64, answer: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.calls -= 1;
@@ -242,14 +243,14 @@ impl Session {
         }
     }
 
-    /// A followed room has news.
+    /// Handles a notification that a followed room has new entries.
     pub fn on_news(&mut self, room: hansard_domain::RoomId) {
         if let State::Open(open) = &mut self.state {
             open.follows.news(room);
         }
     }
 
-    /// Soft state came.
+    /// Handles a soft event, such as typing, presence or a read mark.
     pub fn on_soft(&mut self, soft: SoftEvent, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         if let SoftEvent::Own(OwnNews::Left { room, .. }) = soft {
@@ -264,7 +265,7 @@ impl Session {
         self.heard = now;
     }
 
-    /// Time passed.
+    /// Handles the timeouts, probes and retries that are due at `now`.
     pub fn on_tick(&mut self, now: Instant, out: &mut Vec<Effect>) {
         let probe_at = self.probe_at();
         match &mut self.state {
@@ -289,18 +290,19 @@ impl Session {
         }
     }
 
-    /// When a client that stays silent is asked for a sign of life.
+    /// Returns when a silent client is probed next.
     fn probe_at(&self) -> Instant {
         self.heard.max(self.probed) + PING_INTERVAL
     }
 
-    /// When `on_tick` is due because the client is silent. It may come a moment later, and the time never moves back.
+    /// Returns when `on_tick` is due to check a silent client. The call may be slightly late. This time never moves
+    /// back.
     pub fn next_liveness_check(&self) -> Option<Instant> {
         let is_watched = self.pings && matches!(self.state, State::Open(_));
         is_watched.then(|| self.probe_at().min(self.heard + IDLE_TIMEOUT))
     }
 
-    /// When `on_tick` is due for any other reason. An idle session has none.
+    /// Returns when `on_tick` is due for a reason other than a liveness check. It is `None` for an idle session.
     pub fn next_tick(&self) -> Option<Instant> {
         match &self.state {
             State::New(by) => Some(*by),
@@ -309,7 +311,7 @@ impl Session {
         }
     }
 
-    /// Delivers at most about `budget` live entries and asks for pages; call it while the client takes frames.
+    /// Delivers up to about `budget` live entries, and requests pages. Call it while the client can accept frames.
     pub fn pump(&mut self, budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
             open.follows.pump(open.principal.person, budget, rings, out);
@@ -321,7 +323,7 @@ impl Session {
         self.follows().is_some_and(Follows::can_pump)
     }
 
-    /// Ends the session. `after`: how long the client should wait before it comes back.
+    /// Ends the session. `after` is how long the client should wait before reconnecting.
     pub fn end(&mut self, status: Option<Status>, after: Option<Duration>, out: &mut Vec<Effect>) {
         let welcomed = match std::mem::replace(&mut self.state, State::Over) {
             State::Over => return,
@@ -392,7 +394,7 @@ fn paced(bucket: &mut Bucket, open: &Open, cost: u32, now: Instant) -> Result<()
     take(bucket, &open.rate, cost, now)
 }
 
-/// Takes from the session's bucket and the person's, or from neither.
+/// Takes `cost` tokens from both the session's bucket and the user's bucket, or from neither.
 fn take(bucket: &mut Bucket, of_person: &Mutex<Pace>, cost: u32, now: Instant) -> Result<(), Duration> {
     bucket.take(cost, now)?;
     let taken = of_person.lock().unwrap_or_else(PoisonError::into_inner).take(cost, now);

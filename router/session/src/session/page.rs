@@ -1,20 +1,19 @@
-//! A page of a room's history, as a node builds it for one person.
+//! A page of a room's history, as a node builds it for one user.
 
 use hansard_domain::{Interval, RoomId, Sight};
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::v1::Event;
 use hansard_router_base::convert;
 
-/// A page of history.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Page {
     /// Events and gaps, ascending and contiguous.
     pub items: Vec<Item>,
-    /// The newest seq that the person may know of.
+    /// The newest seq that the user may know about.
     pub head: u64,
-    /// The person's view ends with this page.
+    /// Whether the user's view of the room ends with this page.
     pub ended: bool,
-    /// What the person may see of the room, for what comes later.
+    /// The parts of the room that the user may see. It is used to filter later live entries.
     pub(crate) sight: Sight,
 }
 
@@ -22,21 +21,18 @@ pub struct Page {
 #[allow(clippy::large_enum_variant, reason = "gaps are rare: boxing would cost every event")]
 #[derive(Debug, Clone, PartialEq)]
 pub enum Item {
-    /// An entry.
     Event(Event),
-    /// Seqs that the person does not get.
+    /// An inclusive range of seqs that the user may not see.
     Gap {
-        /// The first.
         from: u64,
-        /// The last.
         to: u64,
-        /// As `hansard.v1.GapReason`.
+        /// A `hansard.v1.GapReason` value.
         reason: i32,
     },
 }
 
 impl Page {
-    /// Converts a node's answer.
+    /// Converts a node's response.
     pub fn from_wire(room: RoomId, page: &edge::HistoryPage) -> Self {
         let mut items: Vec<Item> = page.entries.iter().map(|entry| Item::Event(convert::event(room, entry))).collect();
         items.extend(page.gaps.iter().map(|gap| Item::Gap {
@@ -52,7 +48,7 @@ impl Page {
     }
 }
 
-/// Converts the seq ranges that a person may see. If the node sends none, everything is visible.
+/// Converts the seq ranges that a user may see. If the node sends none, everything is visible.
 fn sight(visible: &[edge::SeqRange]) -> Sight {
     if visible.is_empty() {
         return Sight::whole();

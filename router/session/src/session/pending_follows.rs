@@ -1,5 +1,6 @@
-//! Cursors of a hello whose follows have not started yet. Each counts against the rate limit as a follow does. Those
-//! beyond the limit start as the buckets refill, so that a client with many rooms is not refused when it reconnects.
+//! The cursors from a `hello` whose follows have not started yet. Each costs the same against the rate limit as a
+//! follow. Cursors over the limit start as the buckets refill, so a client with many rooms is not refused when it
+//! reconnects.
 
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -14,7 +14,7 @@ use super::tests::{NoRings, ROOM, admission, hello, opened, refused, say, send_f
 use super::*;
 
 #[test]
-fn those_who_are_too_fast_are_told_when_to_come_back() {
+fn rate_limited_frame_is_refused_with_retry_delay() {
     let now = Instant::now();
     let mut session = Session::new(now, &Rates { session_per_second: 10, session_burst: 2, ..Rates::default() });
     say(&mut session, now, hello());
@@ -28,7 +28,7 @@ fn those_who_are_too_fast_are_told_when_to_come_back() {
 }
 
 #[test]
-fn follows_count_as_several_frames_and_a_burst_has_room_for_all_that_one_may_have() {
+fn default_burst_covers_cost_of_maximum_follows() {
     let follow = || RequestFrame::Follow(Follow { room: ROOM.to_string(), ..Follow::default() });
     let (mut session, now, _) = opened(vec![]);
     let rates = Rates::default();
@@ -41,7 +41,7 @@ fn follows_count_as_several_frames_and_a_burst_has_room_for_all_that_one_may_hav
 }
 
 #[test]
-fn cursors_of_a_hello_cost_what_follows_cost_and_start_as_they_can_be_paid() {
+fn hello_cursors_start_as_the_rate_limit_allows() {
     let now = Instant::now();
     let rates = Rates { session_per_second: 100, session_burst: 5 * FOLLOW_COST, ..Rates::default() };
     let mut session = Session::new(now, &rates);
@@ -53,10 +53,10 @@ fn cursors_of_a_hello_cost_what_follows_cost_and_start_as_they_can_be_paid() {
     session.on_admitted(now, Ok(admission(now)), &mut out);
     assert!(matches!(sent(&out)[..], [Frame::Welcome(_)]), "nothing is refused: {out:?}");
     let followed = |session: &Session| session.follows().unwrap().rooms().count();
-    assert_eq!(followed(&session), 5, "what a burst pays for");
+    assert_eq!(followed(&session), 5, "the burst covers five follows");
     assert_eq!(refused(&say(&mut session, now, send_frame(&ROOM.to_string(), "x"))), "RATE_LIMITED");
 
-    // What the client says itself holds, whenever the cursor's turn would have come.
+    // An explicit follow or unfollow overrides the pending cursor for the same room.
     let unfollow = RequestFrame::Unfollow(Unfollow { room: room(20).to_string() });
     let said = say(&mut session, now + Duration::from_millis(20), unfollow);
     assert!(matches!(sent(&said)[..], [Frame::Unfollowed(_)]), "{said:?}");
@@ -66,11 +66,11 @@ fn cursors_of_a_hello_cost_what_follows_cost_and_start_as_they_can_be_paid() {
     let mut at = now + Duration::from_millis(200);
     while followed(&session) < 19 {
         at = at.max(session.next_tick().unwrap());
-        assert!(at < now + Duration::from_secs(3), "those that were owed have started");
+        assert!(at < now + Duration::from_secs(3), "the pending follows start in time");
         session.on_tick(at, &mut Vec::new());
     }
     assert!(at > now + Duration::from_secs(1), "not faster than a client may follow");
-    assert_eq!(session.next_tick(), None, "no more is owed");
+    assert_eq!(session.next_tick(), None, "no follows are pending");
     let mut asked = Vec::new();
     loop {
         let mut out = Vec::new();

@@ -1,11 +1,11 @@
-//! A map by room for a session's follows. Most sessions have a few, for which a hash table is mostly empty space.
+//! A compact map keyed by room, for a session's follows. Most sessions have few, so a hash table would be mostly empty.
 
 use hansard_domain::RoomId;
 
-/// Below so many rooms the map grows by one at a time.
+/// Below this number of rooms, the map grows its capacity by only one element at a time.
 const EXACT: usize = 8;
 
-/// Values in the order of their rooms.
+/// Values sorted by room id.
 #[derive(Debug)]
 pub(super) struct RoomMap<T>(Vec<(RoomId, T)>);
 

@@ -1,5 +1,5 @@
-//! Replay and live, spliced under arbitrary interleavings: each entry exactly once, in order, and nothing after the
-//! membership has ended.
+//! Property tests of the switch between replay and live delivery, under arbitrary interleavings. Each entry must arrive
+//! exactly once and in order, and none may arrive after the membership has ended.
 
 use std::cell::RefCell;
 
@@ -20,30 +20,30 @@ use crate::hub::{Read, Ring, SharedEvent};
 const ROOM: RoomId = RoomId::from_bytes([7; 16]);
 const ME: PersonId = PersonId::from_bytes([1; 16]);
 
-/// What happens in the simulated world.
+/// An event in the simulated world.
 #[derive(Debug, Clone)]
 enum Step {
-    /// Somebody says something.
+    /// A message is posted to the room.
     Say,
-    /// The person is removed.
+    /// The user is removed.
     Remove,
-    /// The person is invited again.
+    /// The user is invited again.
     Invite,
-    /// The feed delivers up to so many entries.
+    /// The feed delivers up to this many entries.
     Feed(u8),
-    /// The feed breaks, and stands again at the head.
+    /// The feed breaks, and restarts at the room's head.
     Restart,
-    /// The feed breaks, and stands again so far before the ring's head.
+    /// The feed breaks, and resumes this many entries before the ring's head.
     Resume(u8),
-    /// The ring gives way to others: it drops its oldest entries, so many bytes of them.
+    /// The ring evicts this many bytes of its oldest entries.
     Shed(u16),
-    /// The oldest page that is under way is answered as of now, with at most so many entries.
+    /// The oldest pending page request is answered from the current log, with at most this many entries.
     Page(u8),
-    /// It fails.
+    /// The oldest pending page request fails.
     Fail,
-    /// The client follows anew, from where it is.
+    /// The client follows the room again, from its current cursor.
     Again,
-    /// The client takes so many frames.
+    /// The client accepts this many frames.
     Pump(u8),
     /// Time passes.
     Tick,
@@ -68,20 +68,20 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 struct World {
-    /// For each seq, from 1: whether the person sees it, and whether it ends the membership.
+    /// For each seq, starting at 1: whether the user may see the entry, and whether it ends the user's membership.
     log: Vec<(bool, bool)>,
     member: bool,
     ring: RefCell<Ring>,
     fed: u64,
     follows: Follows,
-    /// What the client knew at first.
+    /// The client's initial cursor.
     after: u64,
     pages: Vec<PageRequest>,
     now: Instant,
-    /// Seqs as delivered, events and gaps.
+    /// The delivered seqs in order, each with `true` for an event or `false` for a gap.
     got: Vec<(u64, bool)>,
     following: bool,
-    /// The hub tells this session of news.
+    /// Whether the hub notifies this session of new entries.
     attached: bool,
 }
 
@@ -187,7 +187,8 @@ impl World {
         self.tell();
     }
 
-    /// A page as domain makes it: gaps where the person was no member, up to where the view ends.
+    /// Builds a page as the domain crate does: with gaps where the user was not a member, up to the end of the user's
+    /// view.
     fn page(&self, after: u64, most: usize) -> Page {
         let visible_to = match self.member {
             true => self.head(),
@@ -220,7 +221,7 @@ impl World {
                     other => panic!("{other:?}"),
                 },
                 Effect::Attach(_) => {
-                    assert!(self.member, "who is out is not attached");
+                    assert!(self.member, "a former member is not attached");
                     self.attached = true;
                     self.tell();
                     if self.ring.borrow().head().is_none() {
@@ -245,7 +246,7 @@ impl World {
     fn check(&self, after: u64) {
         for (at, (seq, event)) in self.got.iter().enumerate() {
             assert_eq!(*seq, after + 1 + at as u64, "exactly once and in order: {:?}", self.got);
-            assert_eq!(self.log[*seq as usize - 1].0, *event, "what is not the person's is a gap: {seq}");
+            assert_eq!(self.log[*seq as usize - 1].0, *event, "an entry that the user may not see is a gap: {seq}");
         }
     }
 }
@@ -253,7 +254,7 @@ impl World {
 proptest! {
     // Promise delivered-once.
     #[test]
-    fn exactly_once_in_order_without_a_window(after in 0u64..4, head in 4u64..20, steps in steps()) {
+    fn entries_arrive_exactly_once_in_order_across_replay_and_live(after in 0u64..4, head in 4u64..20, steps in steps()) {
         let mut world = World::new(after, head);
         for step in &steps {
             world.step(step);
@@ -263,7 +264,7 @@ proptest! {
         world.check(after);
         let last = world.got.last().map_or(after, |(seq, _)| *seq);
         if world.following {
-            prop_assert!(world.member, "a person who is out follows no more");
+            prop_assert!(world.member, "a former member's follow has ended");
             prop_assert_eq!(last, world.head(), "nothing is missing at the end");
         } else {
             prop_assert!(world.log[last as usize - 1].1, "a follow ends with the entry that ends the membership");

@@ -88,7 +88,7 @@ fn ended(out: &[Effect]) -> (&str, Code, bool) {
 
 #[track_caller]
 pub(super) fn refused(out: &[Effect]) -> String {
-    assert!(matches!(out[0], Effect::Refused(_)), "it is accounted for: {out:?}");
+    assert!(matches!(out[0], Effect::Refused(_)), "the refusal is recorded: {out:?}");
     match sent(out)[..] {
         [Frame::Refusal(refusal)] => reason_of(refusal.status.as_ref().unwrap()).unwrap(),
         [Frame::Reply(v1::Reply { outcome: Some(reply::Outcome::Status(status)), .. })] => reason_of(status).unwrap(),
@@ -106,7 +106,7 @@ pub(super) fn send_frame(room: &str, text: &str) -> RequestFrame {
 }
 
 #[test]
-fn hello_comes_first() {
+fn first_frame_must_be_hello() {
     let now = Instant::now();
     for first in [RequestFrame::Ping(Ping { nonce: 1 }), send_frame("x", "y")] {
         let mut session = Session::new(now, &Rates::default());
@@ -117,7 +117,7 @@ fn hello_comes_first() {
 }
 
 #[test]
-fn hello_must_come_in_time_and_once() {
+fn late_or_repeated_hello_ends_session() {
     let (now, mut out) = (Instant::now(), Vec::new());
     let mut session = Session::new(now, &Rates::default());
     session.on_tick(session.next_tick().unwrap() - Duration::from_millis(1), &mut out);
@@ -133,7 +133,7 @@ fn hello_must_come_in_time_and_once() {
 }
 
 #[test]
-fn a_hello_is_bounded() {
+fn hello_without_token_or_with_oversized_fields_ends_session() {
     let now = Instant::now();
     let cases = [
         (Hello::default(), "TOKEN_MISSING"),
@@ -148,7 +148,7 @@ fn a_hello_is_bounded() {
 }
 
 #[test]
-fn welcome_says_who_and_follows_the_cursors() {
+fn admission_sends_welcome_and_follows_hello_cursors() {
     let cursor = Cursor { room: ROOM.to_string(), after_seq: 5 };
     let (mut session, _, out) = opened(vec![cursor, Cursor { room: "nonsense".into(), after_seq: 1 }]);
     let frames = sent(&out);
@@ -162,7 +162,7 @@ fn welcome_says_who_and_follows_the_cursors() {
 }
 
 #[test]
-fn who_is_not_admitted_is_told_why() {
+fn failed_admission_ends_session_with_reason() {
     let now = Instant::now();
     let mut session = Session::new(now, &Rates::default());
     say(&mut session, now, hello());
@@ -172,7 +172,7 @@ fn who_is_not_admitted_is_told_why() {
 }
 
 #[test]
-fn silence_ends_a_session() {
+fn silent_client_is_disconnected_after_idle_timeout() {
     let (mut session, now, _) = opened(vec![]);
     say(&mut session, now + Duration::from_secs(30), RequestFrame::Ping(Ping { nonce: 4 }));
     let mut out = Vec::new();
@@ -180,14 +180,14 @@ fn silence_ends_a_session() {
     assert!(matches!(out[..], [Effect::Probe]), "{out:?}");
     session.excuse_silence(now + Duration::from_secs(35));
     session.on_tick(now + Duration::from_secs(94), &mut out);
-    assert!(!out.iter().any(|effect| matches!(effect, Effect::End(_))), "the router did not listen");
+    assert!(!out.iter().any(|effect| matches!(effect, Effect::End(_))), "time in which the router was not reading does not count");
     session.on_tick(now + Duration::from_secs(95), &mut out);
     assert_eq!(ended(&out).0, "IDLE");
     assert!(matches!(out.last(), Some(Effect::End(end)) if end.invites_back()));
 }
 
 #[test]
-fn sends_are_checked_bounded_and_answered() {
+fn sends_are_validated_limited_and_acked() {
     let (mut session, now, _) = opened(vec![]);
     assert_eq!(refused(&say(&mut session, now, send_frame("lobby", "x"))), "BAD_ID");
     let room = ROOM.to_string();
@@ -231,7 +231,7 @@ fn calls_are_bounded_and_answered_by_id() {
 }
 
 #[test]
-fn too_many_follows_are_refused_one_by_one() {
+fn follows_over_limit_are_refused_without_ending_session() {
     let (mut session, now, _) = opened(vec![]);
     let follow = |number: usize| {
         let mut id = [0; 16];
@@ -247,7 +247,7 @@ fn too_many_follows_are_refused_one_by_one() {
     }
     let mut out = Vec::new();
     session.pump(1_000, &NoRings, &mut out);
-    assert_eq!(out.len(), MAX_PAGES, "so many pages at once");
+    assert_eq!(out.len(), MAX_PAGES, "concurrent page requests are limited");
     assert!(!session.is_over());
     say(&mut session, now, RequestFrame::Unfollow(Unfollow { room: RoomId::default().to_string() }));
     assert!(say(&mut session, now, follow(10_001)).is_empty());
