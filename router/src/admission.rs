@@ -1,5 +1,5 @@
-//! Admits a unary call, whichever way it comes. In this order: a valid token, a free slot of the router, the caller's
-//! identity, their rate limit, and a free slot of theirs.
+//! Admission control for unary calls on any transport. The checks run in this order: a valid token, a free slot on the
+//! router, the caller's identity, the caller's rate limit, and a free slot for the caller.
 
 use std::sync::{Arc, PoisonError};
 
@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use tonic::Code;
 use tracing::Span;
 
-/// Bounds the unary calls in flight. A call beyond the bound is refused at once.
+/// Limits the number of unary calls in flight. A call over the limit is refused immediately.
 #[derive(Debug)]
 pub(crate) struct CallSlots {
     all: Arc<Semaphore>,
@@ -36,12 +36,12 @@ impl Default for CallSlots {
 }
 
 impl CallSlots {
-    /// Whether no call is under way.
+    /// Whether no call is in flight.
     pub(crate) fn are_free(&self) -> bool {
         self.all.available_permits() == UNARY_CALLS
     }
 
-    /// Takes the slot of an archive.
+    /// Acquires a slot for exporting a collection archive.
     pub(crate) fn take_archive(&self) -> Result<Share, Status> {
         let full = |_| refuse::overloaded("collection exports on this router", ARCHIVES);
         self.archives.clone().try_acquire_owned().map_err(full)
@@ -58,8 +58,9 @@ impl CallSlots {
     }
 }
 
-/// Returns the caller and the call's slots. No slot is taken for a forged token, nor while a token's key is fetched.
-/// Operators may ask for the cluster's status even while the directory is stale, since that is when they need it most.
+/// Authenticates a call, and returns the caller and the call's slots. No slot is held for a forged token, or while a
+/// token's key is being fetched. Operators may request the cluster status even while the directory is stale, since that
+/// is when they need it most.
 pub(crate) async fn admit(
     identity: &Identity,
     slots: &CallSlots,
@@ -87,7 +88,7 @@ pub(crate) async fn admit(
     Ok((who, [place, of_person]))
 }
 
-/// Returns who opens a trunk. They are admitted as for a unary call, and keep none of its slots.
+/// Authenticates the opener of a trunk. The checks are those of a unary call, but the slots are released immediately.
 pub(crate) async fn admit_trunk(
     identity: &Identity,
     slots: &CallSlots,
@@ -110,7 +111,7 @@ pub(crate) async fn admit_trunk(
     Err(refused)
 }
 
-/// Makes a call's span part of the trace that its caller names.
+/// Links a call's span to the trace in the caller's `traceparent` header.
 pub(crate) fn link_trace(span: &Span, headers: &HeaderMap) {
     if let Some(caller) = headers.get("traceparent").and_then(|value| value.to_str().ok()) {
         hansard_runtime::telemetry::link_trace(span, caller);

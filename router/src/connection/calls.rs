@@ -1,4 +1,4 @@
-//! A session's calls that have not started: they wait until there is room for their answers.
+//! A session's calls that have not started yet. They wait until the outbound queue has space for their responses.
 
 use std::collections::VecDeque;
 
@@ -7,7 +7,7 @@ use hansard_router_base::limits::{CALL_RESERVE, OUTBOUND_HARD_BYTES};
 
 use crate::unary;
 
-/// The calls that wait, bounded by what a session may have in flight.
+/// The queued calls. Their number is bounded by the session's limit on calls in flight.
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     waiting: VecDeque<Call>,
@@ -18,7 +18,6 @@ pub(super) struct Calls {
 }
 
 impl Calls {
-    /// Adds a call.
     pub(super) fn push(&mut self, call: Call) {
         let long = unary::answers_at_length(&call.method);
         if long { &mut self.long } else { &mut self.waiting }.push_back(call);
@@ -41,12 +40,11 @@ impl Calls {
         Some((call, CALL_RESERVE))
     }
 
-    /// Whether no call waits.
     pub(super) fn is_empty(&self) -> bool {
         self.waiting.is_empty() && self.long.is_empty()
     }
 
-    /// A call was answered.
+    /// Releases the bytes that were reserved for a call's reply.
     pub(super) fn answered(&mut self, reserve: usize) {
         self.reserved -= reserve;
     }
@@ -56,9 +54,9 @@ impl Calls {
 mod tests {
     use super::*;
 
-    // Promise resources-are-bounded: What waits for a client is bounded by its bytes, whatever it calls for.
+    // Promise resources-are-bounded: The data queued for a client is limited in bytes, whichever methods it calls.
     #[test]
-    fn lists_wait_for_room_and_other_calls_do_not_wait_for_each_other() {
+    fn list_calls_wait_for_buffer_space_without_blocking_others() {
         let call = |method: &str| Call { method: method.into(), ..Call::default() };
         let mut calls = Calls::default();
         for _ in 0..32 {
@@ -68,16 +66,16 @@ mod tests {
         for _ in 0..64 {
             calls.push(call("hansard.v1.RoomService/JoinRoom"));
         }
-        assert!(calls.start(OUTBOUND_HARD_BYTES).is_none(), "there is no room for anything");
+        assert!(calls.start(OUTBOUND_HARD_BYTES).is_none(), "no call starts while the outbound queue is full");
         for _ in 0..64 {
             assert_eq!(calls.start(0).unwrap().1, 0);
         }
         let at_once = std::iter::from_fn(|| calls.start(0)).count();
         assert_eq!(at_once, OUTBOUND_HARD_BYTES / CALL_RESERVE);
         calls.push(call("hansard.v1.RoomService/JoinRoom"));
-        assert_eq!(calls.start(0).unwrap().1, 0, "lists that wait hold up no other call");
+        assert_eq!(calls.start(0).unwrap().1, 0, "waiting list calls block no other call");
         calls.answered(CALL_RESERVE);
-        assert!(calls.start(CALL_RESERVE).is_none(), "the answer has taken the place");
+        assert!(calls.start(CALL_RESERVE).is_none(), "the queued response uses the released space");
         assert!(calls.start(CALL_RESERVE - 1).is_some());
     }
 }

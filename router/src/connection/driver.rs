@@ -1,9 +1,9 @@
 //! Drives one session over its transport.
 //!
-//! The driver never waits for the client alone. Frames for the client wait in a bounded queue. While that is full,
-//! follows stay at their cursors and no pages are read; beyond it no call starts and no more frames are read. A client
-//! is cut if it reads nothing for 30 s, or too little of a large backlog. So a slow client costs one bounded queue, and
-//! delays no other. Reading also pauses for a client that writes more messages than it may.
+//! The driver never blocks on the client. Outbound frames wait in a bounded queue. At the queue's soft limit, follows
+//! stay at their cursors and no pages are read. At its hard limit, no call starts and no more frames are read. A client
+//! is disconnected if it reads nothing for 30 s, or too little of a large backlog. A slow client therefore costs one
+//! bounded queue, and delays no other client. Reading also pauses when a client exceeds its message rate.
 //!
 //! An idle driver holds no buffer, no future and no timer.
 
@@ -31,37 +31,38 @@ use super::{Connection, Disconnected, Outbound, Transport};
 const FRAMES_AT_ONCE: usize = 32;
 /// Maximum live entries taken between checks of the outbound size. They hold at most 1 MiB of text.
 const ENTRIES_AT_ONCE: usize = 64;
-/// Steps of a busy session before others have their turn.
+/// The maximum number of steps that a busy session runs before yielding to other tasks.
 const STEPS_AT_ONCE: usize = 8;
-/// How long a session tries to say why it ends.
+/// How long an ended session tries to send its remaining frames and the reason for closing.
 const LAST_WORDS: Duration = Duration::from_secs(2);
 
-/// A session with all that it has under way. Dropping it releases what the session holds at the router.
+/// A session and all its pending work. Dropping the driver releases the session's resources on the router.
 pub(crate) struct Driver {
     session: Session,
     performer: Performer,
     outbound: Outbound,
     read_deadline: ReadDeadline,
-    /// The transport holds frames that it has not handed on.
+    /// Whether the transport has buffered frames that are not flushed yet.
     unflushed: bool,
-    /// Set while there is a deadline that the sweep is too coarse for.
+    /// The timer for deadlines that need more precision than the periodic sweep offers. `None` if there is no such
+    /// deadline.
     timer: Option<Pin<Box<Sleep>>>,
     /// When the sweep wakes this session next.
     swept_at: Option<Instant>,
     leaving: Option<Box<Leaving>>,
 }
 
-/// The time after a session's end.
+/// The state of a connection whose session has ended, while its last frames are sent.
 struct Leaving {
-    /// What the client is still to be told.
+    /// The reason for closing, until it has been passed to the transport.
     end: Option<End>,
     by: Instant,
 }
 
-/// What follows a step that did not end the session.
+/// How to continue after a step that did not end the session.
 #[derive(PartialEq)]
 enum Next {
-    /// There is more to do, of which no waker will tell.
+    /// Run another step now: work remains, and no waker will signal it.
     Step,
     Wait,
 }
@@ -87,7 +88,8 @@ impl Driver {
         self.performer.inbox.order(order);
     }
 
-    /// Does what can be done now. Ready when the session has ended and the client was told, or can't be.
+    /// Performs all work that is possible now. Returns `Ready` once the session has ended and the client has been
+    /// notified or is unreachable.
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
         let mut effects = Vec::new();
         for _ in 0..STEPS_AT_ONCE {
@@ -104,7 +106,8 @@ impl Driver {
         Poll::Pending
     }
 
-    /// Takes in what has come, performs its effects, and writes. Breaks with `None` if the client is gone.
+    /// Processes pending input, performs the resulting effects, and writes. Breaks with `None` if the client
+    /// disconnected.
     fn step(
         &mut self,
         cx: &mut Context<'_>,
@@ -137,12 +140,12 @@ impl Driver {
         ControlFlow::Continue(if more { Next::Step } else { Next::Wait })
     }
 
-    /// Whether so little waits for the client that follows may go on.
+    /// Whether the outbound queue is below its soft limits, so that follows may deliver more entries.
     fn has_room(&self) -> bool {
         self.outbound.bytes() < OUTBOUND_BYTES && self.outbound.len() < OUTBOUND_FRAMES
     }
 
-    /// Whether the client's frames are read.
+    /// Whether to read from the client: the outbound queue is below its hard limits, and reading is not paused.
     fn listens(&self, now: Instant) -> bool {
         self.outbound.len() < OUTBOUND_HARD_FRAMES
             && self.outbound.bytes() < OUTBOUND_HARD_BYTES
@@ -182,7 +185,7 @@ impl Driver {
             }
             self.session.on_frame(now, frame, effects);
             if is_fault {
-                // The transport may end after a fault, and the client is to be told why.
+                // Stop reading: the transport may end after a fault, and the client must first be sent the reason.
                 break;
             }
         }
@@ -214,7 +217,7 @@ impl Driver {
         }
     }
 
-    /// Has the session woken by `at`. Ready if the timer has fired, which it may do early.
+    /// Arranges a wake-up no later than `at`. Returns `Ready` if the timer has fired, which it may do early.
     fn poll_timer(&mut self, cx: &mut Context<'_>, at: Option<Instant>) -> Poll<()> {
         let Some(at) = at else {
             self.timer = None;
@@ -228,7 +231,7 @@ impl Driver {
         timer.as_mut().poll(cx)
     }
 
-    /// Ready when all that waited has been handed on.
+    /// Writes the queued frames. Returns `Ready` once all of them are flushed.
     fn poll_write(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<Result<(), Disconnected>> {
         while !self.outbound.is_empty() || self.outbound.probe {
             ready!(transport.poll_ready(cx))?;
@@ -250,7 +253,8 @@ impl Driver {
         Poll::Ready(Ok(()))
     }
 
-    /// Performs what the client had said before it went. If that had ended the session, it may still hear why.
+    /// Performs the effects of the frames that the client sent before it disconnected. If one of them ended the
+    /// session, the reason is still returned for sending.
     fn client_gone(&mut self, effects: &mut Vec<Effect>) -> ControlFlow<Option<End>, Next> {
         self.session.on_closed(effects);
         let end = self.performer.perform(effects, &mut self.outbound);
@@ -266,7 +270,8 @@ impl Driver {
         self.leaving = Some(Box::new(Leaving { end, by: Instant::now() + LAST_WORDS }));
     }
 
-    /// Sends what waits, so that earlier acks are not lost, and then the reason for closing. Both on a best-effort basis.
+    /// Sends the queued frames, so that earlier acks are not lost, and then the reason for closing. Both are
+    /// best-effort.
     fn poll_leave(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
         let by = self.leaving.as_ref().map(|leaving| leaving.by);
         let is_late = by.is_some_and(|by| by <= Instant::now()) || self.poll_timer(cx, by).is_ready();
@@ -278,7 +283,7 @@ impl Driver {
         if let Some(end) = self.leaving.as_mut().and_then(|leaving| leaving.end.take()) {
             transport.close(&end);
         }
-        // Without a reason to tell, this sends the transport's own reply to the client's close.
+        // If there is no reason to send, this flushes the transport's own reply to the client's close.
         if transport.poll_flush(cx).is_ready() || is_late { Poll::Ready(()) } else { Poll::Pending }
     }
 }

@@ -1,4 +1,4 @@
-//! A session's proposals whose first try is in flight, indexed by number.
+//! A session's proposals whose first attempt is in flight, indexed by slot number.
 
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::upstream::Ticket;
@@ -6,7 +6,7 @@ use hansard_router_session::codec::Tag;
 use tokio::time::Instant;
 use tracing::Span;
 
-/// A proposal under way.
+/// A proposal in flight.
 #[derive(Debug)]
 pub(super) struct Flight {
     /// The ids by which the client identifies the proposal.
@@ -14,11 +14,11 @@ pub(super) struct Flight {
     pub(super) proposal: Proposal,
     pub(super) started: Instant,
     pub(super) ticket: Ticket,
-    /// From here until the answer; disabled while nothing is traced.
+    /// The tracing span that lasts until the response arrives. It is disabled if tracing is off.
     pub(super) span: Span,
 }
 
-/// The proposals in flight, bounded by what a session may have in flight.
+/// The proposals in flight. Their number is bounded by the session's limit on sends.
 #[derive(Debug, Default)]
 pub(super) struct Flights {
     places: Vec<Option<Flight>>,
@@ -39,19 +39,18 @@ impl Flights {
         self.places[number as usize] = Some(flight);
     }
 
-    /// Takes the proposal, if there is one; the number may be used again.
+    /// Removes and returns the proposal in a slot, if any, and frees the slot number for reuse.
     pub(super) fn take(&mut self, number: u32) -> Option<Flight> {
         let flight = self.places.get_mut(number as usize)?.take();
         self.free.push(number);
         flight
     }
 
-    /// Whether none is under way.
     pub(super) fn is_empty(&self) -> bool {
         self.free.len() >= self.places.len()
     }
 
-    /// All that are under way.
+    /// Removes and returns all proposals.
     pub(super) fn drain(&mut self) -> impl Iterator<Item = Flight> {
         self.free.clear();
         self.places.drain(..).flatten()

@@ -1,4 +1,4 @@
-//! What a transport (gRPC, WebSocket or a trunk) implements, and the queue of frames for the client.
+//! The trait that each transport (gRPC, WebSocket or trunk) implements, and the queue of outbound frames.
 
 use std::collections::VecDeque;
 use std::task::{Context, Poll};
@@ -7,43 +7,43 @@ use bytes::Bytes;
 use hansard_router_session::codec::{ClientFrame, FrameFault};
 use hansard_router_session::session::End;
 
-/// The other side is gone.
+/// The client has disconnected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Disconnected;
 
-/// Carries the frames of one session. It is polled, so that a session that waits keeps no future.
+/// Carries the frames of one session. The interface is poll-based, so that a waiting session stores no future.
 pub(crate) trait Transport {
-    /// The next frame; `None` when the client is gone.
+    /// Polls for the next frame. Returns `None` once the client has disconnected.
     fn poll_frame(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<ClientFrame, FrameFault>>>;
     /// Ready when a frame can be pushed.
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>>;
-    /// Takes a frame; only after `poll_ready`.
+    /// Buffers a frame for sending. Call it only after `poll_ready` has returned `Ready`.
     fn push(&mut self, frame: Bytes) -> Result<(), Disconnected>;
     /// Sends a keepalive probe if the transport has one that clients answer automatically; only after `poll_ready`.
     fn probe(&mut self) -> Result<(), Disconnected>;
-    /// Ready when all that was pushed has been handed on.
+    /// Flushes all pushed frames.
     fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>>;
-    /// Queues the end of the stream and its reason, whether there is room or not. Only `poll_flush` follows.
+    /// Queues the end of the stream and its reason, even if the buffer is full. Only `poll_flush` may be called
+    /// afterwards.
     fn close(&mut self, end: &End);
 }
 
-/// Frames that wait for the client.
+/// The queue of frames to send to the client.
 #[derive(Debug, Default)]
 pub(crate) struct Outbound {
     frames: VecDeque<Bytes>,
     bytes: usize,
-    /// The client is to be asked for a sign of life, once it has taken the frames.
+    /// Whether to send a keepalive probe after the queued frames.
     pub(crate) probe: bool,
 }
 
 impl Outbound {
-    /// Adds a frame.
     pub(crate) fn push(&mut self, frame: Bytes) {
         self.bytes += frame.len();
         self.frames.push_back(frame);
     }
 
-    /// Takes the oldest frame.
+    /// Removes and returns the oldest frame.
     pub(crate) fn pop(&mut self) -> Option<Bytes> {
         let frame = self.frames.pop_front()?;
         self.bytes -= frame.len();
@@ -54,17 +54,15 @@ impl Outbound {
         Some(frame)
     }
 
-    /// How many wait.
     pub(crate) fn len(&self) -> usize {
         self.frames.len()
     }
 
-    /// Whether none waits.
     pub(crate) fn is_empty(&self) -> bool {
         self.frames.is_empty()
     }
 
-    /// Their bytes.
+    /// Returns the total size of the queued frames.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
     }
