@@ -1,5 +1,5 @@
-//! Makes a table of the web client's built files, `dist/`, each with its compressed forms where they lie beside it. Nothing is built
-//! here: `dist` is checked in, and may be empty.
+//! Generates a table of the web client's built files in `dist/`, each with its compressed variants if they exist. This
+//! script does not build the client: `dist` is checked in, and may be empty.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -15,7 +15,7 @@ fn main() {
     let mut table = "&[\n".to_owned();
     for name in files.iter().filter(|name| !is_compressed(name, &files)) {
         let bytes = fs::read(dist.join(name)).expect("a file of dist can be read");
-        // By the folder of the day: what was built before a tree was moved is still right.
+        // The path is resolved at compile time, so the generated table stays valid if the source tree is moved.
         let include = |name: &str| {
             format!("include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {:?}))", format!("/dist/{name}"))
         };
@@ -38,7 +38,7 @@ fn main() {
     fs::write(out.join("files.rs"), table).expect("cargo's folder can be written");
 }
 
-/// Adds all files below a folder by their names from `dist` on, but for hidden ones.
+/// Recursively adds the non-hidden files in `folder`, as paths relative to `dist`.
 fn find(folder: &Path, above: &str, files: &mut BTreeSet<String>) {
     for entry in fs::read_dir(folder).into_iter().flatten() {
         let entry = entry.expect("a folder of dist can be read");
@@ -55,12 +55,12 @@ fn find(folder: &Path, above: &str, files: &mut BTreeSet<String>) {
     }
 }
 
-/// Whether a file is another one's compressed form.
+/// Whether `name` is the compressed variant of another file.
 fn is_compressed(name: &str, files: &BTreeSet<String>) -> bool {
     [".br", ".gz"].iter().any(|ending| name.strip_suffix(ending).is_some_and(|plain| files.contains(plain)))
 }
 
-/// FNV-1a of 128 bits: tells versions of a file apart, and is the same in every build. Nobody needs it to withstand an attack.
+/// 128-bit FNV-1a. It distinguishes versions of a file and is reproducible across builds. It need not resist attacks.
 fn digest(bytes: &[u8]) -> u128 {
     bytes.iter().fold(0x6c62_272e_07bb_0142_62b8_2175_6295_c58d, |hash: u128, byte| {
         (hash ^ u128::from(*byte)).wrapping_mul(0x0100_0000_0000_0000_0000_013b)

@@ -1,35 +1,35 @@
-//! The web client's built files, as they are in `dist/`: part of the program, so that there is one thing to ship.
+//! The web client's built files from `dist/`, embedded in the binary so that only one file has to be shipped.
 
-/// A file.
+/// An embedded file of the web client.
 #[derive(Debug, Clone, Copy)]
 pub struct File {
-    /// Its path from the root, without a leading slash.
+    /// The path relative to `dist/`, without a leading slash.
     pub name: &'static str,
-    /// Another one for every other content.
+    /// A hash of the content.
     pub tag: &'static str,
-    /// Its bytes.
+    /// The uncompressed content.
     pub plain: &'static [u8],
-    /// The same, compressed by brotli, where that was done.
+    /// The Brotli-compressed content, if the build produced it.
     pub brotli: Option<&'static [u8]>,
-    /// The same by gzip.
+    /// The gzip-compressed content, if the build produced it.
     pub gzip: Option<&'static [u8]>,
 }
 
-/// By name, in order.
+/// Sorted by name.
 static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
-/// The file of this name.
+/// Returns the file with this name.
 pub fn file(name: &str) -> Option<&'static File> {
     FILES.binary_search_by(|file| file.name.cmp(name)).ok().map(|found| &FILES[found])
 }
 
 impl File {
-    /// Whether its name changes with its content, so that it may be kept for ever.
+    /// Whether the name contains a content hash, so that the file may be cached indefinitely.
     pub fn is_immutable(&self) -> bool {
         self.name.starts_with("assets/")
     }
 
-    /// Its media type, by its name's ending.
+    /// Returns the media type for the file's extension.
     pub fn media_type(&self) -> &'static str {
         match self.name.rsplit('.').next().unwrap_or_default() {
             "html" => "text/html; charset=utf-8",
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_file_is_found_and_no_other() {
+    fn lookup_finds_only_embedded_files() {
         for known in FILES {
             assert_eq!(file(known.name).map(|found| found.tag), Some(known.tag));
             assert_ne!(known.media_type(), "application/octet-stream", "{} needs a media type", known.name);

@@ -1,10 +1,10 @@
-// Puts the compressed forms of the built files beside them, so that routers need not compress.
+// Writes gzip and Brotli variants next to the built files, so that routers need not compress them.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Plugin } from 'vite';
 
-/** Below this a file takes one packet either way. */
+/** A smaller file fits in one packet even without compression. */
 const SMALLEST = 600;
 
 export function compressed(): Plugin {

@@ -1,12 +1,12 @@
-// Copies what the picker needs out of emojibase-data, which is large: `npm run emoji` after an update of that package.
+// Extracts the emoji picker's data from the large emojibase-data package. Run `npm run emoji` after updating it.
 import { readFileSync, writeFileSync } from 'node:fs';
 
 const LANGUAGES = ['en', 'de'];
-/** Newer ones are boxes on many machines. */
+/** Newer emoji are rendered as boxes on many machines. */
 const NEWEST = 15.1;
-/** Letters that build flags, and skins alone, are nothing to pick. */
+/** Regional indicator letters and skin tone modifiers are not offered in the picker. */
 const LEFT_OUT = new Set([undefined, 2]);
-/** The names that most other messengers give them; they are the same in all languages. */
+/** The shortcodes that most other messengers use. They are the same in all languages. */
 const elsewhere = JSON.parse(readFileSync('node_modules/emojibase-data/en/shortcodes/iamcal.json', 'utf8'));
 
 for (const language of LANGUAGES) {

@@ -1,9 +1,9 @@
-// Puts the licences of the libraries that ended up in the built files beside them.
+// Writes licences.txt, with the licences of the bundled libraries.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
 
-/** Their data went into files of our own. */
+/** Packages whose data was copied into our source files. */
 const COPIED = ['emojibase-data'];
 
 export function licences(): Plugin {

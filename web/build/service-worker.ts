@@ -1,11 +1,11 @@
-// Writes sw.js: the service worker with the names of the built files, and a version that changes with any of them.
+// Generates sw.js: the service worker, with the list of files to cache and a version hash of all built files.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { build, type Plugin } from 'vite';
 
 const SOURCE = 'src/shell/service-worker.js';
 const BACKGROUND = 'src/shell/background.ts';
-/** What it takes to read and write without a network, with all that it imports. The rest is read when somebody wants it. */
+/** The chunks needed to read and write offline. They are precached with their imports; other chunks load on demand. */
 const FIRST = /^assets\/(index|opening|worker|words|files)-/;
 
 export function serviceWorker(): Plugin {
@@ -32,14 +32,14 @@ export function serviceWorker(): Plugin {
         .replace("'VERSION'", JSON.stringify(hash.digest('hex').slice(0, 12)))
         .replace("['FILES']", JSON.stringify(files))
         .replace("['WORDS']", JSON.stringify(words));
-      // Comments and indents would weigh on every first visit.
+      // Strip comments and indentation to keep the first visit small.
       const code = source.replace(/^ *(\/\/.*\n|\/\*\*.*\*\/\n)?/gm, '') + (await bundled(BACKGROUND));
       this.emitFile({ type: 'asset', fileName: 'sw.js', source: code });
     },
   };
 }
 
-/** As one function, since the service worker is no module. */
+/** Bundles `entry` as an IIFE, because the service worker is not an ES module. */
 async function bundled(entry: string): Promise<string> {
   const built = await build({
     configFile: false,

@@ -1,11 +1,13 @@
-// A room's requests to confirm a message, kept current by its events.
+// A room's read confirmation requests, updated from the room's events.
 import type { AcknowledgementRequestJson } from '../gen/hansard/v1/acknowledgement_pb.ts';
 import type { EventJson } from '../shared/news.ts';
 
-/** By the seq of the message. */
+/** Keyed by the message's seq. */
 export type Requests = ReadonlyMap<string, AcknowledgementRequestJson>;
 
-/** An event that a request has counted already changes nothing, so lists and events may come in any order. */
+/**
+ * Applies an event. Events that a request already includes are ignored, so lists and events may arrive in any order.
+ */
 export function withEvent(requests: Requests, event: EventJson, me: string): Requests {
   const { kind, room = '', seq: headSeq = '', targetSeq: seq = '', due = '', time = '', sender } = event;
   const known = requests.get(seq);

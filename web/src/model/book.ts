@@ -1,5 +1,5 @@
-// The rule book as the servers write it, and what it says of two kinds of people. Each value stands on a line of its own there, as JSON has it; what
-// people type may look otherwise, and is read by the servers alone.
+// Parses the policy as the servers format it, and evaluates it for pairs of segments. In that format each value is JSON
+// on its own line. Hand-written policies may look different, and are parsed only by the servers.
 
 export const ZONES = ['inside', 'dmz', 'outside'] as const;
 export type Zone = (typeof ZONES)[number];
@@ -8,7 +8,7 @@ const EVERYBODY = 'everybody';
 export interface Segment {
   name: string;
   groups: string[];
-  /** By user name or id. */
+  /** User names or ids. */
   people: string[];
 }
 
@@ -23,7 +23,7 @@ export interface Rule {
 export interface Book {
   segments: Segment[];
   rules: Rule[];
-  /** The names of rules that hold messages until a reviewer has seen them. */
+  /** The names of the content rules that hold messages for review. */
   holding: string[];
 }
 
@@ -31,14 +31,14 @@ export type Meeting = 'free' | 'ask' | 'never';
 
 export interface Verdict {
   meeting: Meeting;
-  /** Absent where no rule speaks of them. */
+  /** Absent if no rule matches the pair. */
   rule?: Rule;
 }
 
 type Chapter = Record<string, unknown>;
 
 const HEAD = /^\[(\[?)(\w+)(?:\.("(?:[^"\\]|\\.)*"))?\]+$/;
-/** What is read of a chapter. */
+/** The keys that are parsed in a TOML table. */
 const VALUE = /^(name|groups|people|between|and|note|answer) = (.*)$/;
 
 export function readBook(text: string): Book {
@@ -73,7 +73,10 @@ export function readBook(text: string): Book {
 const isOn = (side: readonly string[], who: ReadonlySet<string>): boolean =>
   side.some(name => name === EVERYBODY || who.has(name));
 
-/** What the book says of two people, of whom it knows these segments and zones. As the servers judge it: walls first, then what is open. */
+/**
+ * Evaluates the policy for two users, given their segments and zones. As on the servers, information barriers take
+ * precedence, followed by `open` rules.
+ */
 export function judge({ rules }: Book, one: ReadonlySet<string>, other: ReadonlySet<string>): Verdict {
   const found = rules.filter(
     ({ between, and }) => (isOn(between, one) && isOn(and, other)) || (isOn(between, other) && isOn(and, one)),
@@ -86,7 +89,7 @@ export function judge({ rules }: Book, one: ReadonlySet<string>, other: Readonly
   return by(contacts || one.has('outside') || other.has('outside') ? 'ask' : 'free', contacts);
 }
 
-/** All that the book says of people of two segments, whose people belong to these zones: one verdict, unless that makes a difference. */
+/** Returns the distinct verdicts for two audiences. There are several only if the verdict depends on the zone. */
 export function judgeAll(book: Book, one: Kind, other: Kind): Verdict[] {
   const found = new Map<string, Verdict>();
   for (const zone of one.zones) {
@@ -98,13 +101,13 @@ export function judgeAll(book: Book, one: Kind, other: Kind): Verdict[] {
   return [...found.values()];
 }
 
-/** People of whom the book speaks by one name, and to which zones they belong. */
+/** A segment or zone that the policy refers to by name, with the zones of its users. */
 export interface Kind {
   name: string;
   zones: readonly Zone[];
 }
 
-/** Zones and segments that its rules on who talks to whom tell apart from others. */
+/** Returns the zones and segments that the policy's communication rules distinguish. */
 export function kindsOf({ segments, rules }: Book, zonesOf: (segment: Segment) => readonly Zone[]): Kind[] {
   const named = new Set(rules.flatMap(({ between, and }) => [...between, ...and]));
   return [

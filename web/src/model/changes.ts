@@ -1,14 +1,14 @@
-// What differs between two texts, line by line.
+// A line-based diff of two texts.
 
 export interface Line {
   text: string;
-  /** `old`: it was there before alone. `new`: it is there now alone. */
+  /** `old`: the line was removed. `new`: the line was added. */
   in: 'old' | 'new' | 'both';
-  /** In the text that has it now, or had it before. */
+  /** The line number in the new text, or in the old text for a removed line. */
   number: number;
 }
 
-/** Where more lines than this differ, all that was there is shown before all that is new. */
+/** The maximum size of the LCS table. Above it, the differing part is shown as all removed and then all added. */
 const MOST_CELLS = 4_000_000;
 
 export function changesOf(before: string, after: string): Line[] {
@@ -38,7 +38,7 @@ export function changesOf(before: string, after: string): Line[] {
   return lines;
 }
 
-/** The longest common subsequence, as pairs of places. */
+/** Returns the longest common subsequence, as pairs of indexes. */
 function commonOf(a: string[], b: string[]): [number, number][] {
   const width = b.length + 1;
   if ((a.length + 1) * width > MOST_CELLS) return [];

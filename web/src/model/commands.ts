@@ -1,7 +1,7 @@
-// Reads what people type after a slash.
+// Parses slash commands.
 import { morningAfter } from './morning.ts';
 
-/** A path such as `/etc/hosts` is no command, and neither is anything behind a blank. */
+/** Parses a leading slash command. A path such as `/etc/hosts`, or text that starts with a space, is not a command. */
 export function commandIn(text: string): { name: string; rest: string } | undefined {
   const [start, name = ''] = /^\/(\p{L}+)(?:\s|$)/u.exec(text) ?? [];
   return start ? { name: name.toLowerCase(), rest: text.slice(start.length).trim() } : undefined;
@@ -13,7 +13,7 @@ const UNIT_MINUTES: [names: string, minutes: number][] = [
   ['d|days?|tag|tagen', 24 * 60],
   ['w|weeks?|wochen?', 7 * 24 * 60],
 ];
-/** In the order in which `Date` counts them. */
+/** In the order of `Date.getDay`. */
 const WEEKDAYS = [
   'sunday|sonntag',
   'monday|montag',
@@ -31,7 +31,7 @@ const CLOCK = '(?:at |um |(?=\\d+(?::| ?[ap]m| uhr)))(\\d\\d?)(?:[:.](\\d\\d))?(
 const WHEN = `(?<when>in(?: ?${SPAN}){1,3}|${DAY}(?: ${CLOCK})?|${CLOCK}(?: ${DAY})?)`;
 const WHAT = '(?:to |about |an |daran,? )?(?<what>\\S.*?)';
 const ORDERS = [`${WHEN}[,:]?\\s+${WHAT}`, `${WHAT},?\\s${WHEN}\\.?`];
-/** A date or a repetition beside the time is a part of it that is not understood, and none of the text. */
+/** Unsupported dates and repetitions. Next to the time, they make parsing fail instead of becoming reminder text. */
 const UNREAD_TIME = [
   '(?:every|each|jede[nrs]?|alle)(?: \\S+){0,2}|daily|weekly|monthly|täglich|wöchentlich|monatlich',
   '(?:next|nächste[nrs]?) (?:week|month|year|woche|monat|jahr)|day after|übermorgen',
@@ -41,10 +41,13 @@ const UNREAD_TIME = [
 
 const isOneOf = (names: string, word = ''): boolean => new RegExp(`^(?:${names})$`).test(word);
 
-/** `me in 2h to call Bob`, `me to call Bob tomorrow at 3pm`, `mich am Montag um 9 an die Post`. */
+/**
+ * Parses a reminder such as `me in 2h to call Bob`, `me to call Bob tomorrow at 3pm` or `mich am Montag um 9 an die
+ * Post`.
+ */
 export function reminderIn(text: string, now: number): { what: string; time: number } | undefined {
   const rest = text.replace(/^(?:me|mich)\s+/i, '');
-  // Nobody else can be reminded, and a time alone does not say of what.
+  // Users can only remind themselves, and a reminder needs a text besides the time.
   if (/^[@#]/.test(text) || isOneOf(WHEN, rest.toLowerCase())) return undefined;
   for (const order of ORDERS) {
     const { when, what } = new RegExp(`^${order}$`, 'is').exec(rest)?.groups ?? {};

@@ -1,11 +1,11 @@
-// What was done with the record, as people read it.
+// Prepares audit events for display.
 import type { RecordDeedJson } from '../gen/hansard/v1/audit_pb.ts';
 
-/** Within what time all shards note a look at all of them. */
+/** All shards are assumed to log the same audited access within this time. */
 const TOGETHER_MS = 10_000;
 const DAY_S = 86_400;
 
-/** A look at all rooms is an entry for each shard, and one row here. */
+/** Merges repeated events: an audited access to all rooms is logged once per shard, but shown as one row. */
 export function withoutRepeats(deeds: readonly RecordDeedJson[]): RecordDeedJson[] {
   const said = ({ kind, person, case: number, reason, what, room }: RecordDeedJson): string =>
     JSON.stringify([kind, person, number, reason, what, room]);
@@ -16,7 +16,7 @@ export function withoutRepeats(deeds: readonly RecordDeedJson[]): RecordDeedJson
   });
 }
 
-/** What a deed says, with the names of people, and long times in days. Ids of rooms, scopes and holds stay. */
+/** Replaces user ids with names in an event's description, and seconds with whole days. Other ids are kept. */
 export function withNames(what: string, nameOf: (id: string) => string | undefined): string {
   return what
     .replace(/(?<!(?:room|scope|hold|group|erasure) )\b[\da-f]{32}\b/g, id => nameOf(id) ?? id)

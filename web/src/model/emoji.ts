@@ -1,10 +1,12 @@
-/** An emoji with its name, and further words and names from elsewhere by which people look for it. */
+/** An emoji, its name, and its search keywords and shortcodes. */
 export type Emoji = [emoji: string, name: string, words: string];
 
-/** Far more people look for these than for the others with a thumb or a heart in their names. */
+/** These are searched for far more often than other emoji with similar names, such as other thumbs and hearts. */
 const POPULAR = /^(?:👍|👎|❤|😂|🎉|🙏|✅|👀)\ufe0f?$/u;
 
-/** How well a word fits, best first: it is the name, a word of it, or another word; or one of these begins so. -1: not at all. */
+/**
+ * Ranks how well a query matches an emoji. Lower is better: exact matches precede prefix matches. -1 means no match.
+ */
 function rank([emoji, name, words]: Emoji, wanted: string): number {
   const own = name.split(/[\s:-]+/);
   const others = words.split(' ');

@@ -1,11 +1,11 @@
-/** Letters that are none with an accent, and are looked for by their plain ones all the same. */
+/** ASCII replacements for letters that Unicode normalisation does not decompose. */
 const PLAIN: Record<string, string> = { ß: 'ss', ı: 'i', ł: 'l', ø: 'o', đ: 'd', æ: 'ae', œ: 'oe', þ: 'th' };
 
 const PLAIN_ONLY = /^[ -~]*$/;
 
-/** Without case and accents: whoever looks for Jose finds José. */
+/** Removes case and accents, so that a search for Jose finds José. */
 export function fold(text: string): string {
-  // Hundreds of names are looked through while somebody types.
+  // Fast path: hundreds of names are searched on each keystroke.
   if (PLAIN_ONLY.test(text)) return text.toLowerCase();
   return text
     .toLowerCase()
@@ -14,14 +14,14 @@ export function fold(text: string): string {
     .replace(/[ßıłøđæœþ]/g, letter => PLAIN[letter] ?? letter);
 }
 
-/** As people write umlauts where they have none. */
+/** Spells umlauts as `ae`, `oe` and `ue`, as users do on keyboards without them. */
 const spelt = (text: string): string =>
   text
     .toLowerCase()
     .normalize('NFC')
     .replace(/[äöü]/g, letter => `${fold(letter)}e`);
 
-/** Whether every wanted word begins some word of the name. */
+/** Whether every word of the query is a prefix of a word of the name. */
 export function matches(name: string, wanted: string): boolean {
   const words = fold(wanted).split(/\s+/u).filter(Boolean);
   if (!words.length) return true;

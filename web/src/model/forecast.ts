@@ -1,17 +1,17 @@
-// What storage takes and costs over some years, reckoned as `hansard cluster forecast` does.
+// Forecasts storage size and cost over several years, with the same formulas as `hansard cluster forecast`.
 import type { MeasureFilesResponseJson, ShardMeasuresJson } from '../gen/hansard/v1/cluster_pb.ts';
 
 const YEAR_S = 365 * 86_400;
-/** Bytes of a search index for each entry. */
+/** The size of a search index per entry. */
 const INDEX_BYTES = 108;
 const GB = 1e9;
 
 export interface Plan {
   years: number;
-  /** Of a GB in a month. */
+  /** The price per GB and month. */
   price: number;
   indexes: number;
-  /** Full ones that are kept. */
+  /** The number of full backups that are kept. */
   backups: number;
 }
 
@@ -23,17 +23,17 @@ export interface Part {
   cost: number;
 }
 
-/** For how long growth was measured. */
+/** Returns the length of the period over which growth was measured. */
 export const measuredSeconds = (shards: readonly ShardMeasuresJson[]): number =>
   Math.max(0, ...shards.map(({ recentSeconds }) => Number(recentSeconds ?? 0)));
 
-/** What there is now, and what a year adds. */
+/** The current amount and the growth per year. */
 type Amount = readonly [number, number];
 const times = ([now, year]: Amount, factor: number): Amount => [now * factor, year * factor];
 const sum = (all: readonly Amount[]): Amount => all.reduce(([a, b], [now, year]) => [a + now, b + year], [0, 0]);
 const inYear = (recent = '0', seconds = 0): number => (Number(recent) / Math.max(1, seconds)) * YEAR_S;
 
-/** All that is stored, by purpose, and the sum. `files`: what is in their store, if that is known. */
+/** Returns the storage use by purpose, and the total. `files` is the file store's usage, if known. */
 export function forecast(
   shards: readonly ShardMeasuresJson[],
   files: MeasureFilesResponseJson | undefined,
@@ -48,7 +48,7 @@ export function forecast(
     ['record', sum(each.map(({ once, replicas }) => times(once, replicas)))],
     ['search', times(sum(each.map(({ count }) => count)), INDEX_BYTES * indexes)],
     ['files', stored],
-    // Backups have no files: their store is copied once beside them.
+    // Backups do not contain files. The file store is copied once, separately.
     ['backups', sum([...each.map(({ once }) => times(once, backups)), times(stored, Math.min(1, backups))])],
   ];
   parts.push(['all', sum(parts.map(([, amount]) => amount))]);
@@ -56,7 +56,7 @@ export function forecast(
     .filter(([name]) => files || name !== 'files')
     .map(([name, [bytes, yearBytes]]) => {
       const bytesAfter = bytes + yearBytes * years;
-      // Each month is paid by what there is then.
+      // Each month is billed for the size at that time, so the cost uses the average size.
       return { name, bytes, yearBytes, bytesAfter, cost: ((bytes + bytesAfter) / 2 / GB) * price * 12 * years };
     });
 }

@@ -1,15 +1,18 @@
-// What the formatting buttons do to a text. Whatever is selected, the marks land where text.ts understands them.
+// The text edits behind the formatting buttons. For any selection, marks are placed where text.ts recognises them.
 import { GOES_ON } from './inline.ts';
 import { characterAt, characterBefore, isOfWord } from './letters.ts';
 
-/** A text and what is selected of it, as a text field has them. */
+/** The value and selection of a text field. */
 export interface Selected {
   value: string;
   selectionStart: number;
   selectionEnd: number;
 }
 
-/** `text` replaces the range. `select` counts from its start; without it the cursor stands behind it. */
+/**
+ * `text` replaces the range. `select` is relative to the start of `text`; without it, the cursor is placed after
+ * `text`.
+ */
 export interface Replacement {
   from: number;
   to: number;
@@ -17,19 +20,19 @@ export interface Replacement {
   select?: [start: number, end: number];
 }
 
-/** A dash before a number would read as a minus, so lists have stars. */
+/** The button creates bullets with asterisks, because a dash before a number would be read as a minus sign. */
 const PREFIXES = { bullets: /^[-*+] /, numbers: /^\d+\. /, quote: /^> ?/ };
 const ITEM = /^(?:[-*+]|(\d+)\.) /;
-/** A line's words, between what makes it an item, a quote or a heading, and its last blanks. */
+/** Splits a line into its list, quote or heading prefix, its content, and its trailing whitespace. */
 const WORDS = /^(\s*(?:(?:[-*+>]|#{1,3}|\d+\.) +)*)(.*\S)?(\s*)$/;
 
 const isLetter = (character: string): boolean => character !== '_' && isOfWord(character);
 const lineStart = (text: string, at: number): number => text.slice(0, at).lastIndexOf('\n') + 1;
 
-/** Puts a mark around the selected words, or takes it away. Marks count only around whole words, and line by line. */
+/** Adds or removes a mark around the selection. Marks apply to whole words, and to each line separately. */
 export function toggleMark({ value, selectionStart: from, selectionEnd: to }: Selected, mark: string): Replacement {
   const isCursor = from === to;
-  // Who has switched it on and written something switches it off to go on without it.
+  // The user turned the mark on and typed some text. Toggling again moves the cursor past the closing mark.
   const before = value.slice(lineStart(value, from), from);
   if (isCursor && value.startsWith(mark, to) && before.includes(mark) && !before.endsWith(mark)) {
     const blanks = before.slice(before.trimEnd().length);
@@ -59,7 +62,7 @@ export function toggleMark({ value, selectionStart: from, selectionEnd: to }: Se
   return isCursor ? { from, to, text } : { from, to, text, select: [0, text.length] };
 }
 
-/** Makes a list or a quote of the selected lines, or plain lines again. */
+/** Turns the selected lines into a list or a quote, or back into plain lines. */
 export function toggleLines(
   { value, selectionStart, selectionEnd }: Selected,
   kind: keyof typeof PREFIXES,
@@ -71,7 +74,7 @@ export function toggleLines(
   let number = 0;
   const change = (line: string, at: number): string => {
     if (isOn) return line.replace(PREFIXES[kind], '');
-    // As a first line `> 5 pieces` would say more than five.
+    // As the first line, `> 5 pieces` would be parsed as "more than five", so start with an empty quote line.
     if (kind === 'quote') return at === 0 && /^[\d€$£¥.,+−-]/.test(line) ? `>\n> ${line}` : `> ${line}`;
     if (!line && lines.length > 1) return line;
     return `${kind === 'numbers' ? `${++number}.` : '*'} ${line.replace(ITEM, '')}`;
@@ -80,7 +83,7 @@ export function toggleLines(
   return lines.length > 1 ? { from, to, text, select: [0, text.length] } : { from, to, text };
 }
 
-/** A new line within a list begins the next item; after an empty item it ends the list. */
+/** Handles a line break in a list: starts the next item, or ends the list if the current item is empty. */
 export function nextItem({ value, selectionStart, selectionEnd: to }: Selected): Replacement | undefined {
   const start = lineStart(value, selectionStart);
   const line = value.slice(start, selectionStart);
@@ -90,7 +93,7 @@ export function nextItem({ value, selectionStart, selectionEnd: to }: Selected):
   return { from: selectionStart, to, text: `\n${number ? `${Number(number) + 1}. ` : prefix}` };
 }
 
-/** Puts lines of their own in the place of the selection: `inside`, which is selected then, between a head and a tail. */
+/** Replaces the selection with `head`, `inside` and `tail` on lines of their own, and selects `inside`. */
 export function asBlock(field: Selected, head: string, inside = '', tail = ''): Replacement {
   const { value, selectionStart: from, selectionEnd: to } = field;
   const start = (from > lineStart(value, from) ? '\n' : '') + head;
@@ -98,7 +101,7 @@ export function asBlock(field: Selected, head: string, inside = '', tail = ''): 
   return { from, to, text, select: [start.length, start.length + inside.length] };
 }
 
-/** Brackets in the words, and blanks and parentheses in the address, would end a link too early. */
+/** Formats a Markdown link. Brackets in the label, and spaces and parentheses in the URL, would end the link early. */
 export function linkTo(address: string, words: string): string {
   const href = address.replace(/[ ()]/g, sign => `%${sign.charCodeAt(0).toString(16)}`);
   const name = words.replace(/[[\]]/g, '').replace(/\s+/g, ' ').trim();

@@ -1,5 +1,5 @@
-// Marks within a line: emphasis, code and links. Whatever takes a character away has to be meant beyond doubt, as most people don't know these
-// marks and type them for something else: `2*3*4`, `__init__.py`, `\\server\_new`, it`s.
+// Parses inline markup: emphasis, code and links. A mark is consumed only if it is unambiguous, because most users type
+// these characters for other purposes: `2*3*4`, `__init__.py`, `\\server\_new`, or a backtick as an apostrophe.
 import { characterAt, characterBefore, isOfWord, isUnspaced } from './letters.ts';
 
 export type Inline =
@@ -14,14 +14,14 @@ const MARKS = [
   ['_', 'em'],
   ['~~', 'del'],
 ] as const;
-/** Marks within marks are read so deep. */
+/** The maximum nesting depth of marks. */
 const DEEPEST = 6;
-/** What may begin something. */
+/** Matches the possible start of an inline element. */
 const SPECIAL = /[`*_~[!]|https?:\/\/|www\.|@/giu;
-/** Something that begins with these goes on before: a path, an address, a sum. */
+/** Characters that join the parts of a path, an address or a formula. A mark does not start after them. */
 export const GOES_ON = /[\\/.=@#&%$]/;
 
-/** Where a link may lead; anything else stays text. */
+/** Returns `href` if its protocol is allowed in links. Other URLs stay plain text. */
 export function safeLink(href: string): string | undefined {
   try {
     const { protocol } = new URL(href);
@@ -34,7 +34,7 @@ export function safeLink(href: string): string | undefined {
 export function inlinesOf(text: string, depth = 0): Inline[] {
   const found: Inline[] = [];
   let plain = 0;
-  /** Marks that nothing closes any more. */
+  /** Marks that have no closing mark in the rest of the text. */
   const open = new Set<string>();
   const add = (from: number, to: number, inline: Inline): void => {
     if (from > plain) found.push({ kind: 'text', text: text.slice(plain, from) });
@@ -42,7 +42,7 @@ export function inlinesOf(text: string, depth = 0): Inline[] {
     plain = to;
   };
   for (let from = 0; ; ) {
-    // Marks within marks are looked for by the same expression.
+    // Recursive calls share this regular expression, so its position must be set again.
     SPECIAL.lastIndex = from;
     const next = SPECIAL.exec(text);
     if (!next) break;
@@ -60,7 +60,7 @@ export function inlinesOf(text: string, depth = 0): Inline[] {
               ? address(text, at)
               : depth < DEEPEST && emphasis(text, at, open, depth);
     if (!taken) {
-      // A row of marks is one thing, such as a line to write on.
+      // Skip a run of marks as a unit, for example a line of underscores.
       if ('`*_~'.includes(mark)) while (text[from] === mark) from++;
       continue;
     }
@@ -77,7 +77,7 @@ interface Taken {
   inline: Inline;
 }
 
-/** Whether something may begin here, and does not go on from what stands before. */
+/** Whether a mark may open here, which requires that it does not continue the preceding word. */
 function begins(text: string, at: number): boolean {
   const before = characterBefore(text, at);
   return !isOfWord(before) && !GOES_ON.test(before);
@@ -109,7 +109,7 @@ function emphasis(text: string, at: number, open: Set<string>, depth: number): T
   if (!isBoth && (text[start] === mark[0] || text[start] === undefined)) return undefined;
   if (/\s/.test(text[start] as string)) return undefined;
   for (let to = text.indexOf(mark, start + 1); to > 0; to = text.indexOf(mark, to + 1)) {
-    // Of three, the last two close.
+    // In a run of three asterisks, the last two are the closing mark.
     if (isBoth && text.startsWith('***', to)) to++;
     else if (text[to + mark.length] === mark[0] || text[to - 1] === mark[0]) continue;
     if (/[\s\\]/.test(text[to - 1] as string) || !ends(text, to + mark.length)) continue;
@@ -121,9 +121,9 @@ function emphasis(text: string, at: number, open: Set<string>, depth: number): T
   return undefined;
 }
 
-/** `[words](address)`; a picture from elsewhere would tell its host who reads: its words are enough. */
+/** Matches `[label](url)`. An image is shown only as a link, because loading it would reveal the reader to its host. */
 const NAMED = /!?\[((?:[^[\]\n]|\[[^[\]\n]{0,99}\]){1,400})\]\(((?:[^\s()]|\([^\s()]{0,99}\)){1,2000})\)/y;
-/** A program that does not know the page's address links to a room, a message or a thread by its path alone. */
+/** A bot that does not know the site's origin links to a room, a message or a thread with a relative path. */
 const ROOM_PATH = /^\/rooms\/[0-9a-f]{32}(?:\/\d+(?:\?thread)?)?$/;
 
 function namedLink(text: string, at: number, open: Set<string>, depth: number): Taken | undefined {
@@ -132,19 +132,19 @@ function namedLink(text: string, at: number, open: Set<string>, depth: number): 
   NAMED.lastIndex = at;
   const [whole = '', words = '', href = ''] = NAMED.exec(text) ?? [];
   if (!safeLink(href) && !ROOM_PATH.test(href)) return undefined;
-  // A link within a link leads nowhere.
+  // Links cannot be nested, so keep only the text of an inner link.
   const inside = inlinesOf(words, depth + 1).map(inline => (inline.kind === 'link' ? inline.inside : inline));
   return { to: at + whole.length, inline: { kind: 'link', href, inside: inside.flat() } };
 }
 
-/** What can't be part of an address, in any script. */
+/** Characters that end a URL, in any script. */
 const END = /[\s<>"“”„‘‚«»‹›，。、；：！？（）【】「」『』《》〈〉…]/u;
 
 function address(text: string, at: number): Taken | undefined {
   if (isOfWord(characterBefore(text, at)) || characterBefore(text, at) === '/') return undefined;
   let to = at;
   for (; to < text.length && !END.test(text[to] as string); to++) {
-    // Where no blanks are written, the sentence goes on right behind the address.
+    // In scripts without spaces, the sentence continues directly after the URL.
     if (to > at && /[A-Za-z0-9]/.test(text[to - 1] as string) && isUnspaced(characterAt(text, to))) break;
   }
   let shown = text.slice(at, to);
@@ -168,7 +168,9 @@ function isBalanced(text: string): boolean {
 const LOCAL = /[\p{L}\p{M}\p{N}._'+-]/u;
 const DOMAIN = /@((?:[\p{L}\p{M}\p{N}-]+\.)+\p{L}[\p{L}\p{M}\p{N}-]*\p{L})/uy;
 
-/** An e-mail address around its `@`; half of one would lead to somebody else. */
+/**
+ * Parses the e-mail address around an `@`. Partial matches are rejected, since they would address the wrong recipient.
+ */
 function mail(text: string, at: number, after: number): Taken | undefined {
   let from = at;
   for (let last = characterBefore(text, from); from > after && LOCAL.test(last) && !isUnspaced(last); ) {
@@ -178,7 +180,7 @@ function mail(text: string, at: number, after: number): Taken | undefined {
   while (from < at && /['.+-]/.test(text[from] as string)) from++;
   DOMAIN.lastIndex = at;
   const domain = DOMAIN.exec(text)?.[1] ?? '';
-  // The sentence may go on without a blank.
+  // The sentence may continue without a space.
   const letters = [...domain];
   const glued = letters.findIndex(isUnspaced);
   const host = glued < 0 ? domain : letters.slice(0, glued).join('');

@@ -1,31 +1,31 @@
-// Mentions are written as @ and a name, and travel as the person's id beside the text. Whom somebody has chosen from a list stays chosen: the
-// place of the name in the text is kept with the id, as two people may have one name.
+// A mention is written as @ and a name, and the user's id is sent alongside the text. For a name picked from the
+// suggestions, its position is tracked together with the id, because two users may have the same name.
 import { fold, matches } from './find.ts';
 import { characterAt, characterBefore, isOfWord, isUnspaced } from './letters.ts';
 
-/** A person, a group, or everybody. */
+/** A mention target: a user, a group, or everyone. */
 export interface Named {
   id: string;
   name: string;
-  /** The reader is meant. */
+  /** Whether the target includes the current user. */
   isOwn?: boolean;
 }
 
-/** A name in a text that was chosen from a list. */
+/** A mention that was picked from the suggestions, and its range in the text. */
 export interface Chosen {
   id: string;
   from: number;
   to: number;
 }
 
-/** Whoever is meant by everybody in the room. */
+/** The id for mentioning everyone in the room. */
 export const EVERYBODY = 'here';
-/** With the names that people know from other messengers. */
+/** Includes the aliases that other messengers use. */
 export const NAMES_OF_EVERYBODY = [EVERYBODY, 'channel', 'everyone'];
 
-/** The places of `@name` in a text: the longest name that fits, ending where a word ends. */
+/** Finds each `@name` in a text, using the longest name that matches and ends at a word boundary. */
 export function findMentions(text: string, people: readonly Named[]): { from: number; to: number; named: Named }[] {
-  // Of people with one name the reader comes first: they see that they are meant.
+  // Among users with the same name, prefer the current user, so that they see the mention highlighted.
   const byLength = people
     .filter(({ name }) => name.trim())
     .sort((a, b) => b.name.length - a.name.length || Number(b.isOwn ?? false) - Number(a.isOwn ?? false));
@@ -34,7 +34,7 @@ export function findMentions(text: string, people: readonly Named[]): { from: nu
     if (isOfWord(characterBefore(text, at))) continue;
     const named = byLength.find(({ name }) => {
       const to = at + 1 + name.length;
-      // In small letters a text may be longer, so only the piece itself is compared.
+      // Lower-casing can change a text's length, so slice before converting.
       return text.slice(at + 1, to).toLowerCase() === name.toLowerCase() && !isOfWord(characterAt(text, to));
     });
     if (named) found.push({ from: at, to: at + 1 + named.name.length, named });
@@ -42,11 +42,11 @@ export function findMentions(text: string, people: readonly Named[]): { from: nu
   return found;
 }
 
-/** Blanks out code, and quotes: these repeat what somebody else said, and must not call everybody whom that mentioned once more. */
+/** Replaces code and quoted messages with spaces, so that quoting a message does not repeat its mentions. */
 export const ownWordsOf = (text: string): string =>
   text.replace(/^> \[.*\):(?:\n>.*)*|```[\s\S]*?```|(?<!\p{L})`[^`\n]+`/gmu, part => ' '.repeat(part.length));
 
-/** Whom a text means: who was chosen, and of the names that were typed by hand everybody who bears one. */
+/** Returns the mentioned ids: the picked mentions, and every user whose name was typed by hand. */
 export function meantBy(text: string, people: readonly Named[], chosen: readonly Chosen[]): Set<string> {
   const typed = findMentions(ownWordsOf(text), people).filter(({ from }) => !chosen.some(one => one.from === from));
   const names = new Set(typed.map(({ named }) => named.name.toLowerCase()));
@@ -54,7 +54,7 @@ export function meantBy(text: string, people: readonly Named[], chosen: readonly
   return new Set([...chosen.map(({ id }) => id), ...bearers]);
 }
 
-/** Where the chosen names stand after the text has changed; one that was changed itself is none any more. */
+/** Adjusts the ranges of picked mentions after an edit. A mention that was itself edited is dropped. */
 export function moveChosen(chosen: readonly Chosen[], before: string, after: string): Chosen[] {
   if (!chosen.length || before === after) return [...chosen];
   const shorter = Math.min(before.length, after.length);
@@ -72,12 +72,12 @@ export function moveChosen(chosen: readonly Chosen[], before: string, after: str
 const ONE_WORD = /([@:])([\p{L}\p{M}\p{N}._+-]*)$/u;
 const LONGER_NAME = /(@)((?:[\p{L}\p{M}\p{N}._-]+[ '’]){1,3}[\p{L}\p{M}\p{N}._-]*)$/u;
 
-/** Behind a blank the sentence may have gone on, so from there on a name has to begin with just what was typed. */
+/** Whether `name` completes `typed`. After a space the sentence may have continued, so only a prefix match counts. */
 export function completes(name: string, typed: string): boolean {
   return typed.includes(' ') ? fold(name).startsWith(fold(typed)) : matches(name, typed);
 }
 
-/** What somebody is about to complete before the cursor: `@na`, `@ann van d` or `:smi`. */
+/** Returns the partial mention or emoji name before the cursor: `@na`, `@ann van d` or `:smi`. */
 export function wordBefore(text: string, cursor: number): { mark: '@' | ':'; word: string; from: number } | undefined {
   const typed = text.slice(0, cursor);
   const [, mark, word = ''] = ONE_WORD.exec(typed) ?? LONGER_NAME.exec(typed) ?? [];

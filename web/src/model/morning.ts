@@ -1,15 +1,15 @@
-// When the working day begins, here or in somebody else's time zone.
+// The start of the working day, in the local time zone or in another user's.
 
 const MORNING_HOUR = 9;
 const DAY_MS = 86_400_000;
 
-/** That hour on the reader's own clock, some days from now. */
+/** Returns the start of the working day in local time, `days` days from now. */
 export function morningAfter(days: number, now: number): number {
   const today = new Date(now);
   return new Date(today.getFullYear(), today.getMonth(), today.getDate() + days, MORNING_HOUR).getTime();
 }
 
-/** The next time that the clocks of a zone show that hour from Monday to Friday; nothing for a zone that the browser does not know. */
+/** Returns the next start of a working day (Monday to Friday) in a time zone, or undefined if the zone is unknown. */
 export function nextMorningIn(timeZone: string, now: number): number | undefined {
   let format: Intl.DateTimeFormat;
   try {
@@ -22,7 +22,7 @@ export function nextMorningIn(timeZone: string, now: number): number | undefined
     return (sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
   };
   for (let clock = new Date(now + offsetAt(now)).setUTCHours(MORNING_HOUR, 0, 0, 0); ; clock += DAY_MS) {
-    // Summer time may begin or end until then.
+    // Daylight saving time may start or end before that time.
     const time = clock - offsetAt(clock - offsetAt(now));
     if (time > now && ![0, 6].includes(new Date(clock).getUTCDay())) return time;
   }

@@ -1,22 +1,22 @@
-// What is copied from a page, a mail or a document comes twice: as text, and as HTML. The text is what is pasted; the HTML only says which of
-// its words are links, or bold. It is looked through as a string: the page lets nothing parse HTML.
+// Formatted clipboard content arrives both as text and as HTML. The text is pasted; the HTML only identifies links and
+// bold words. The HTML is scanned as a string, because the page's security policy forbids parsing HTML.
 import { safeLink } from './inline.ts';
 import { plainText } from './text.ts';
 
 const MARKED = /<(a|b|strong|span)\b([^>]*)>/gi;
 const HREF = /\bhref="([^"]*)"/i;
 const WEIGHT = /font-weight:\s*(\w+)/i;
-/** Editors make the keywords of a program bold, and it would not run with marks in it. */
+/** Detects source code. Editors make keywords bold, and adding marks would break the code. */
 const CODE = /<pre\b|monospace/i;
 const ENTITIES: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' };
-/** Whole documents bring megabytes of styles along. */
+/** The HTML of an entire document can contain megabytes of styles. */
 export const LONGEST_HTML = 200_000;
 const MOST_MARKS = 50;
 
 const decoded = (html: string): string => html.replace(/&(#?\w+);/g, (all, name: string) => ENTITIES[name] ?? all);
 export const wordsOf = (html: string): string => decoded(html.replace(/<[^>]*>/g, '')).replace(/\s+/g, ' ');
 
-/** The text with the marks for its links and its bold words. A mark by which it would read otherwise is left out. */
+/** Adds marks for links and bold words to the text. A mark is skipped if it would change the rendered plain text. */
 export function withMarks(text: string, html: string): string {
   if (html.length > LONGEST_HTML || CODE.test(html)) return text;
   const reads = plainText(text);
@@ -27,7 +27,7 @@ export function withMarks(text: string, html: string): string {
     const end = html.indexOf(`</${name}>`, index);
     const words = wordsOf(html.slice(index + tag.length, Math.max(end, 0))).trim();
     if (!words || ++tried > MOST_MARKS) continue;
-    // The same words may stand before without a mark.
+    // The same words may occur earlier without formatting.
     const earlier = wordsOf(html.slice(after, index)).split(words).length;
     const parts = rest.split(words);
     if (parts.length <= earlier) continue;
@@ -41,10 +41,10 @@ export function withMarks(text: string, html: string): string {
 function markOf(name: string, attributes: string): ((words: string) => string) | undefined {
   if (name === 'a') {
     const href = safeLink(decoded(HREF.exec(attributes)?.[1] ?? ''));
-    // An address is a link by itself.
+    // A bare URL is already a link.
     return href ? words => (safeLink(words) ? words : `[${words}](${href})`) : undefined;
   }
-  // Some word processors put all into a <b> that is not bold, and what is into a <span>.
+  // Some word processors wrap everything in a <b> that is not bold, and put bold text in a <span>.
   const weight = WEIGHT.exec(attributes)?.[1] ?? (name === 'span' ? 'normal' : 'bold');
   return /^(bold|[6-9]00)/.test(weight) ? words => `**${words}**` : undefined;
 }

@@ -1,37 +1,41 @@
-// Whether the record is still what it was, by arithmetic alone: signed notes as C2SP has them, and proofs of consistency of RFC 9162. What this
-// browser has seen of each record is what the next checkpoint has to go on from, as `History` of the crate `evidence` has it.
+// Verifies that the audit log has not been rewritten, using C2SP signed notes and RFC 9162 consistency proofs. Each new
+// checkpoint must extend the last checkpoint that this browser saw, like `History` in the `evidence` crate.
 
-/** What is remembered of one record. */
+/** The stored state of one shard's audit log. */
 export interface Seen {
-  /** The newest checkpoint, as it was signed. */
+  /** The latest checkpoint, as a signed note. */
   note: string;
-  /** When it was first seen here, milliseconds. */
+  /** When this browser first saw the log, in milliseconds. */
   since: number;
 }
 
 export interface History {
-  /** By `hansard/CLUSTER/SHARD`. */
+  /** Keyed by `hansard/CLUSTER/SHARD`. */
   seen: Record<string, Seen>;
-  /** What nodes have signed with. */
+  /** The known signing keys of nodes. */
   keys: string[];
 }
 
-/** What the servers say of one record. */
+/** The servers' checkpoint and consistency proof for one audit log. */
 export interface Told {
   note: string;
   voters: readonly string[];
   consistency: readonly string[];
 }
 
-/** `older`: the end is missing, or who told it was behind. `changed`: the entries of before are not what they were. `other`: another cluster
- * than the one that is remembered. `silent`: nothing is told of a record that is remembered. */
+/**
+ * - `older`: the log is truncated, or the responding node was behind.
+ * - `changed`: earlier entries were modified.
+ * - `other`: the checkpoint is from a different cluster than the stored checkpoints.
+ * - `silent`: the servers returned no checkpoint for a known log.
+ */
 export type Fault = 'broken' | 'unsigned' | 'older' | 'changed' | 'other' | 'silent';
 
 export interface Checked {
-  /** Such as `hansard/CLUSTER/SHARD`. */
+  /** In the form `hansard/CLUSTER/SHARD`. */
   log: string;
   entries: number;
-  /** How many nodes have signed, with keys that are known. */
+  /** The number of valid signatures by known keys. */
   signed: number;
   voters: number;
   since: number;
@@ -52,7 +56,7 @@ export const bytesOf = (base64: string): Bytes => Uint8Array.from(atob(base64), 
 const textOf = (bytes: Bytes): string => String.fromCharCode(...bytes);
 const isSame = (a: Bytes, b: Bytes): boolean => textOf(a) === textOf(b);
 
-/** What was signed, and the lines below it. */
+/** Splits a note into its signed text and its signature lines. */
 function partsOf(note: string): [text: string, lines: string[]] {
   const end = note.lastIndexOf('\n\n') + 1;
   return [
@@ -64,7 +68,7 @@ function partsOf(note: string): [text: string, lines: string[]] {
   ];
 }
 
-/** What was signed, whoever signed it. */
+/** Parses a checkpoint without verifying its signatures. */
 export function read(note: string): Checkpoint | undefined {
   const [log = '', size = '', root = ''] = partsOf(note)[0].split('\n');
   const entries = Number(size);
@@ -76,7 +80,7 @@ export function read(note: string): Checkpoint | undefined {
   }
 }
 
-/** How many entries of each record are known: what the servers have to prove that they go on from. */
+/** Returns the last seen size of each log, from which the servers must prove consistency. */
 export function known(history: History): { shard: string; size: string }[] {
   return Object.entries(history.seen).map(([log, { note }]) => ({
     shard: log.split('/')[2] ?? '',
@@ -84,7 +88,10 @@ export function known(history: History): { shard: string; size: string }[] {
   }));
 }
 
-/** Checks a checkpoint, and remembers it if all is well. The first one is believed; new keys are known once those of before signed beside them. */
+/**
+ * Verifies a checkpoint, and stores it in `history` if it is valid. The first checkpoint is trusted. New keys become
+ * known once they have signed a checkpoint together with known keys.
+ */
 export async function check(history: History, told: Told, now: number): Promise<Checked> {
   const found = read(told.note);
   const { log, size } = found ?? { log: '', size: 0 };
@@ -92,7 +99,7 @@ export async function check(history: History, told: Told, now: number): Promise<
   const old = before && read(before.note);
   const signers = await signersOf(told);
   const signed = signers.filter(key => !old || history.keys.includes(key)).length;
-  // Who tells the voters may leave some out: there are at least as many as have signed before.
+  // The server could omit voters, so assume at least as many as signed the previous checkpoint.
   const voters = Math.max(told.voters.length, before ? partsOf(before.note)[1].length : 0);
   const checked = { log, entries: size, signed, voters, since: before?.since ?? now };
   const fault = await faultOf();
@@ -113,9 +120,11 @@ export async function check(history: History, told: Told, now: number): Promise<
   }
 }
 
-/** What is remembered and was not told of: whoever has written a record anew may hope that nobody asks for it. */
+/**
+ * Reports known logs for which no checkpoint was returned. An attacker could omit a log to hide that it was rewritten.
+ */
 export function silent({ seen }: History, told: readonly Checked[]): Checked[] {
-  // Of another cluster nothing else could be told.
+  // A different cluster cannot return this cluster's logs.
   if (told.length && told.every(({ fault }) => fault === 'other')) return [];
   return Object.entries(seen)
     .filter(([log]) => !told.some(checked => checked.log === log))
@@ -125,12 +134,12 @@ export function silent({ seen }: History, told: readonly Checked[]): Checked[] {
     });
 }
 
-/** The voters whose signature is right. */
+/** Returns the voters whose signatures are valid. */
 async function signersOf({ note, voters }: Told): Promise<string[]> {
   const [text, lines] = partsOf(note);
   const signed = new TextEncoder().encode(text);
   const isRight = async (voter: string): Promise<boolean> => {
-    // The key may have a plus, too.
+    // The Base64 key may itself contain a plus sign.
     const [, name = '', id = '', key = ''] = /^([^+]+)\+([0-9a-f]{8})\+(.+)$/.exec(voter) ?? [];
     const [type, ...raw] = bytesOf(key);
     if (type !== ED25519) return false;
@@ -148,11 +157,11 @@ async function signersOf({ note, voters }: Told): Promise<string[]> {
   return voters.filter((_, at) => right[at]);
 }
 
-/** RFC 9162, 2.1.4.2: whether the first entries of the tree are those of the old one. */
+/** Verifies a consistency proof (RFC 9162, 2.1.4.2): the old tree must be a prefix of the new tree. */
 async function goesOn(old: Checkpoint, now: Checkpoint, proof: Bytes[]): Promise<boolean> {
   if (old.size === now.size) return !proof.length && isSame(old.root, now.root);
   if (!old.size) return true;
-  // A complete old tree is a node of the new one.
+  // If the old tree's size is a power of two, its root is a node of the new tree.
   const path = Number.isInteger(Math.log2(old.size)) ? [old.root, ...proof] : proof;
   let [at, last] = [old.size - 1, now.size - 1];
   const up = (): void => {

@@ -1,6 +1,6 @@
 import { clusterNow } from '../shared/clock.ts';
 
-/** Whether a moment lies between two times of day, such as `19:00` and `08:00`; never, where one of them is not said. */
+/** Whether `now` is between two times of day, such as `19:00` and `08:00`. False if either time is empty. */
 export function isQuiet(from: string, to: string, now = new Date(clusterNow())): boolean {
   if (!from || !to || from === to) return false;
   const time = `${String(now.getHours()).padStart(2, '0')}:${String(now.getMinutes()).padStart(2, '0')}`;

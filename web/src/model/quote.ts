@@ -1,4 +1,4 @@
-// Messages within messages: a quote, which is a copy, and a link, whose message each reader reads by their own rights.
+// References to other messages. A quote is a copy; a linked message is loaded with each reader's own permissions.
 import type { FileJson } from '../gen/hansard/v1/event_pb.ts';
 import { saidWith } from './files.ts';
 import { linkTo } from './formatting.ts';
@@ -12,7 +12,9 @@ export interface Quoted {
   files?: readonly FileJson[] | undefined;
 }
 
-/** The text of a message that forwards another. What would not fit is cut from the quote, never from its link or the comment. */
+/**
+ * Builds the text that forwards a message. If it is too long, the quote is truncated, never the link or the comment.
+ */
 export function quoteOf({ author, address, text, files = [] }: Quoted, comment = '', mostBytes = MOST_BYTES): string {
   const head = `> ${linkTo(address, author)}:\n`;
   const tail = comment && `\n\n${comment}`;
@@ -25,7 +27,7 @@ export function quoteOf({ author, address, text, files = [] }: Quoted, comment =
   return `${head}${body.slice(0, read).replace(/\n$/, '')}…${tail}`;
 }
 
-/** The addresses that a text links to. Those in quotes are left out, as a quote shows its message already. */
+/** Returns the URLs that a text links to. Links in quotes are skipped, because a quote already shows its message. */
 export function linksIn(text: string): string[] {
   const ofInline = (inline: Inline): string[] =>
     inline.kind === 'link' ? [inline.href] : 'inside' in inline ? inline.inside.flatMap(ofInline) : [];

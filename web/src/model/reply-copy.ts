@@ -1,15 +1,18 @@
-// A reply that is also sent to its room stands there as an ordinary message, which begins with a link to the thread.
+// A thread reply that is also sent to the room appears there as an ordinary message, starting with a link to the
+// thread.
 
-/** The same in all languages: the page shows the thread's first words in its place, so it must not be able to say anything else. */
+/**
+ * Not translated: the page replaces this link with the start of the thread, so it must not be able to hide other text.
+ */
 const HEAD = /^\[↳ Thread\]\(\/rooms\/(\w+)\/(\d+)\?thread\)\n\n/;
 
-/** Files stay with the reply, and are only named. */
+/** Builds the text of the copy. Files stay attached to the reply; the copy only lists their names. */
 export function copyOfReply(place: string, text: string, files: readonly { name: string }[] = []): string {
   const lines = [text, ...files.map(({ name }) => `📎 ${name}`)].filter(Boolean);
   return `[↳ Thread](/rooms/${place}?thread)\n\n${lines.join('\n')}`;
 }
 
-/** The reply of which a text in this room is the copy, if it is one. */
+/** Parses a copy of a thread reply. Returns undefined if the text is not a copy, or links to another room. */
 export function copiedReply(room = '', text = ''): { threadSeq: string; text: string } | undefined {
   const [head, linked, threadSeq = ''] = HEAD.exec(text) ?? [];
   return head && linked === room ? { threadSeq, text: text.slice(head.length) } : undefined;

@@ -1,29 +1,29 @@
-// What somebody looks for, as the page's address has it, and as the server is asked for it.
+// Converts a search query between the page's URL and the server request.
 import type { SearchMessagesRequestJson } from '../gen/hansard/v1/search_pb.ts';
 
 export interface Query {
-  /** Words, and whatever else people type, such as `from:ann`. */
+  /** The search terms, including typed filters such as `from:ann`. */
   text: string;
-  /** Ids of the people who said it. */
+  /** Sender ids. */
   from: string[];
-  /** Ids of rooms. */
+  /** Room ids. */
   in: string[];
-  /** The first and the last day, `2026-03-17`; empty: any. */
+  /** The first and the last day, such as `2026-03-17`. Empty means unbounded. */
   since: string;
   until: string;
-  /** Only what mentions the reader. */
+  /** Only messages that mention the current user. */
   toMe: boolean;
   /** Only messages with files. */
   withFile: boolean;
-  /** What fits best comes first, and not the newest. */
+  /** Sort by relevance instead of by time. */
   best: boolean;
 }
 
-/** Shorter words are the beginning of too many others. */
+/** Words of at least three letters. Shorter prefixes would match too many words. */
 const WIDENED_WORD = /^\p{L}[\p{L}\p{M}]{2,}$/u;
-/** The server takes so many beginnings of words in one search. */
+/** The server's limit on prefix terms in one search. */
 const MOST_PREFIXES = 8;
-/** What stands between spaces, unless those are in quotes. */
+/** A term ends at a space outside quotation marks. */
 const TERM = /(?:["“”„‟«»][^"“”„‟«»]*["“”„‟«»]?|[^\s"“”„‟«»])+/gu;
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
@@ -55,7 +55,7 @@ export function addressOf({ text, from, in: rooms, since, until, toMe, withFile,
   return address.size ? `/search?${address}` : '/search';
 }
 
-/** Whether there is anything to look for. */
+/** Whether the query has neither text nor filters. */
 export function isBlank(query: Query): boolean {
   return addressOf({ ...query, text: query.text.trim(), best: false }) === '/search';
 }
@@ -63,7 +63,7 @@ export function isBlank(query: Query): boolean {
 export function requestOf(query: Query): SearchMessagesRequestJson {
   const { text, from, in: rooms, since, until, toMe, withFile, best } = query;
   return {
-    // The filter stands first, where no quote that is left open takes it for words.
+    // Put the filter first, so that an unclosed quotation mark cannot turn it into search text.
     text: (withFile ? `has:file ${text}` : text).trim(),
     senders: from,
     rooms,
@@ -75,25 +75,28 @@ export function requestOf(query: Query): SearchMessagesRequestJson {
   };
 }
 
-/** Has plain words also find those that begin with them, as people expect "mockup" to find "mockups". */
+/** Turns plain words into prefix terms, because users expect "mockup" to find "mockups". */
 export function widened(text: string): string {
   if ((text.match(TERM)?.length ?? 0) > MOST_PREFIXES) return text;
   return text.replace(TERM, term => (WIDENED_WORD.test(term) ? `${term}*` : term));
 }
 
-/** The server takes one offset for all dates that are typed: that of the first, as a day in July has summer time in winter as well. */
+/**
+ * Returns the UTC offset in effect on the first typed date, or today. The server accepts one offset for all dates, and
+ * daylight saving time depends on the date searched for.
+ */
 function offsetFor(text: string): number {
   const [, day] = /(?:^|\s)(?:on|after|before):(\d{4}(?:-\d\d?){0,2})(?!\S)/i.exec(text) ?? [];
   return -(day ? new Date(beginOf(day)) : new Date()).getTimezoneOffset();
 }
 
-/** When a day begins where the reader is, or one so many days later. */
+/** Returns the start of a day in local time, optionally some days later. */
 function beginOf(day: string, later = 0): string {
   const [year = 0, month = 1, date = 1] = day.split('-').map(Number);
   return new Date(year, month - 1, date + later).toISOString();
 }
 
-/** A day as the address has it. */
+/** Formats a day as `YYYY-MM-DD`, as in the URL. */
 export function dayText(time: Date): string {
   const two = (number: number): string => String(number).padStart(2, '0');
   return `${time.getFullYear()}-${two(time.getMonth() + 1)}-${two(time.getDate())}`;
@@ -101,7 +104,7 @@ export function dayText(time: Date): string {
 
 export type Filter = 'from' | 'in' | 'has';
 
-/** The filter that somebody is about to write at the end of a text, such as `from:an`. */
+/** Returns the partially typed filter at the end of a text, such as `from:an`. */
 export function wordOf(text: string): { filter: Filter; begin: string; rest: string } | undefined {
   const found = /(?:^|\s)(from|in|has):([^\s"]*)$/u.exec(text);
   if (!found) return undefined;

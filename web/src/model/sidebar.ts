@@ -1,34 +1,34 @@
-// Where each room stands in the sidebar, and what it counts there.
+// Assigns rooms to sidebar sections and computes their unread counts.
 import { isNewTo, isTalk, type Room } from '../shared/news.ts';
 
-/** So many direct and group talks are listed beside the unread ones, so that rooms stay in sight below them. */
+/** The number of recent DMs that are listed in addition to unread DMs. The limit keeps the rooms below them visible. */
 export const RECENT_TALKS = 8;
 export const FAVOURITES = 'favourites';
 
-/** A section that the reader has made. */
+/** A section that the user created. */
 export interface Section {
   id: string;
   name: string;
-  /** As `shortId` gives them. */
+  /** Room ids, shortened by `shortId`. */
   rooms: readonly string[];
 }
 
 export interface Layout {
   favourites: readonly string[];
   sections: readonly Section[];
-  /** Sections of which only what is unread is shown. */
+  /** Collapsed sections, which show only their unread rooms. */
   folded: readonly string[];
-  /** What is unread leaves its section for one at the top. */
+  /** Whether unread rooms move to a separate section at the top. */
   unreadFirst: boolean;
 }
 
-/** An account keeps 8 kB of settings, which the whole ids of 200 rooms would fill. */
+/** Shortens a room id. An account can store 8 kB of settings, which 200 full ids would fill. */
 export const shortId = (room: string): string => room.slice(-10);
 
-/** How many unread messages mention the reader, or reply in a thread of theirs. */
+/** Returns the number of unread mentions of the user, plus unread replies in the user's threads. */
 export const inboxCount = ({ mentions, replies = [] }: Room): number => mentions + replies.length;
 
-/** Replies in other people's threads do not count, but for talks, where all is said to the reader. */
+/** Replies in other users' threads do not count, except in DMs, where every message is addressed to the user. */
 export function unreadCount(room: Room): number {
   const { unread, inThreads = 0, replies = [], archived } = room;
   if (archived) return 0;
@@ -39,10 +39,10 @@ export function unreadCount(room: Room): number {
 
 export const isForReader = (room: Room): boolean => (isTalk(room) ? unreadCount(room) : inboxCount(room)) > 0;
 
-/** Whether the sidebar marks it: for what was said there, on the reader's wish, or as a whole. */
+/** Whether the sidebar highlights the room: it has unread messages, is marked as unread, or is new to the user. */
 export const hasNews = (room: Room): boolean => unreadCount(room) > 0 || Boolean(room.marked) || isNewTo(room);
 
-/** Who has muted a room does not want its chatter at the top. */
+/** Whether the room belongs in the unread section. A muted room needs a mention, a reply or an unread mark. */
 export const standsFirst = (room: Room): boolean =>
   room.notify === 'ROOM_NOTIFY_NOTHING' ? Boolean(room.marked || inboxCount(room)) : hasNews(room);
 
@@ -53,7 +53,7 @@ export function sectionOf(room: Room, { favourites, sections }: Layout): string 
   return sections.find(({ rooms }) => rooms.includes(shortId(room.id)))?.id ?? usualSection(room);
 }
 
-/** Moves rooms to the favourites or a section of the reader's. Any other target puts them where they usually stand. */
+/** Moves rooms to the favourites or to a custom section. Any other target returns them to their default section. */
 export function moved(layout: Layout, ids: readonly string[], to: string): Pick<Layout, 'favourites' | 'sections'> {
   const change = (list: readonly string[], moving: readonly string[], isTarget: boolean): string[] => [
     ...list.filter(id => !moving.includes(id)),
@@ -71,21 +71,24 @@ export function moved(layout: Layout, ids: readonly string[], to: string): Pick<
 export interface View {
   /** The open room, which is always listed. */
   here?: string | undefined;
-  /** Whether that was unread when it was opened: it keeps its place until the reader leaves it. */
+  /** Whether the open room was unread when it was opened. It keeps its position until the user leaves it. */
   wasUnread?: boolean;
   allTalks?: boolean;
 }
 
 export interface ListedSection {
   id: string;
-  /** Only the reader's own have one. */
+  /** Set only for custom sections. */
   name?: string;
   rooms: Room[];
-  /** How many more it has than are listed. */
+  /** The number of rooms in the section that are not listed. */
   hidden: number;
 }
 
-/** The sections from top to bottom. Rooms keep their order, except that among the unread what is said to the reader comes first. */
+/**
+ * Returns the sections from top to bottom. Rooms keep their order, except that DMs and mentions come first in the
+ * unread section.
+ */
 export function arrange(all: readonly Room[], layout: Layout, { here, wasUnread, allTalks }: View): ListedSection[] {
   const placeOf = (room: Room): string =>
     layout.unreadFirst && (room.id === here ? wasUnread : standsFirst(room)) ? 'unread-rooms' : sectionOf(room, layout);
@@ -103,6 +106,6 @@ export function arrange(all: readonly Room[], layout: Layout, { here, wasUnread,
   });
 }
 
-/** Of talks in which this browser has heard nothing yet, the longer ones are taken for the more recent. */
+/** Returns the most recently active DMs. If this browser has seen no activity, a longer DM counts as more recent. */
 const recent = (talks: Room[]): Room[] =>
   talks.toSorted((a, b) => b.active - a.active || b.head - a.head).slice(0, RECENT_TALKS);

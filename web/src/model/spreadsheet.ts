@@ -1,19 +1,19 @@
-// Cells that were copied from a spreadsheet become a Markdown table. The clipboard has them as text with tabs, and as HTML.
+// Converts cells pasted from a spreadsheet to a Markdown table. The clipboard has tab-separated text and HTML.
 import { LONGEST_HTML, withMarks, wordsOf } from './pasted.ts';
 
 const QUOTED_CELL = /"((?:[^"]|"")*)"(?=[\t\n]|$)/y;
 const PLAIN_CELL = /[^\t\n]*/y;
 const NUMBER = /^[-+−(]?\p{Sc}?\s?\d[\d.,'\s]*[%\p{Sc})]?$/u;
 
-/** Nothing where the text is not a table of at least two rows and two columns. */
+/** Returns undefined unless the text is a table with at least two rows and two columns. */
 export function tableOf(copied: string, html: string): string | undefined {
   const text = copied.replace(/\r\n?/g, '\n').replace(/\n$/, '');
-  // Without a table in the HTML, tabs may be those of a program or a log.
+  // Without a table in the HTML, the tabs may belong to source code or a log.
   if (!text.includes('\t') || !(/<table\b/i.test(html) || /(^|\t)"[^"\t]*\n/m.test(text))) return undefined;
   const marked = html.length > LONGEST_HTML ? [] : cellsOfHtml(html);
   let rows = cellsOfText(text);
   if (!isGrid(rows) || rows.length !== marked.length) {
-    // LibreOffice may leave a cell of several lines without quotes. Then only the HTML says where a row ends.
+    // LibreOffice may leave a multi-line cell unquoted. In that case only the HTML shows where a row ends.
     const others = marked.map(row => row.map(linesOf));
     if (others.flat().join('').replace(/\s/g, '') === text.replace(/\s/g, '')) rows = others;
   }
@@ -49,7 +49,7 @@ function cellsOfText(text: string): string[][] {
     QUOTED_CELL.lastIndex = PLAIN_CELL.lastIndex = at;
     const [quoted = '', inside = ''] = QUOTED_CELL.exec(text) ?? [];
     const [plain = ''] = PLAIN_CELL.exec(text) ?? [];
-    // Spreadsheets quote a cell for its line breaks and tabs. Other quotes are the writer's.
+    // Spreadsheets quote a cell if it contains line breaks or tabs. Other quotation marks are part of the content.
     const isQuoted = /[\t\n]/.test(inside);
     rows.at(-1)?.push(isQuoted ? inside.replaceAll('""', '"') : plain);
     at += (isQuoted ? quoted : plain).length;

@@ -1,5 +1,5 @@
-// The formatting of messages: a subset of Markdown as one writes in passing. What is not beyond doubt stays as it was typed, with each of its
-// blanks and tabs; there is no HTML.
+// Parses message formatting: an informal subset of Markdown, without HTML. Ambiguous text stays exactly as typed,
+// including its spaces and tabs.
 import { type Inline, inlinesOf } from './inline.ts';
 
 export type Block =
@@ -12,7 +12,7 @@ export type Block =
   | { kind: 'line' };
 
 export interface Item {
-  /** Of a task: whether it is done. */
+  /** Whether a task is done. Undefined if the item is not a task. */
   done?: boolean | undefined;
   blocks: Block[];
 }
@@ -22,14 +22,14 @@ export interface Cell {
   inside: Inline[];
 }
 
-/** What was found from a line on, and the line that follows it. */
+/** A parsed block and the index of the line after it. */
 type Taken = [block: Block, next: number] | undefined;
 
-/** Of a message's text in UTF-8, as the routers take them. */
+/** The maximum size of a message's text that routers accept, in UTF-8 bytes. */
 export const MOST_BYTES = 16_384;
 export const bytesOf = (text: string): number => new TextEncoder().encode(text).length;
 
-/** Quotes within quotes and lists within lists are read so deep. */
+/** The maximum nesting depth of quotes and lists. */
 const DEEPEST = 6;
 
 export function blocksOf(text: string): Block[] {
@@ -40,7 +40,7 @@ function read(lines: string[], depth: number): Block[] {
   const blocks: Block[] = [];
   let plain: string[] = [];
   const end = (): void => {
-    // Around a list or a table an empty line is no more than its distance.
+    // Empty lines around a list or a table are only spacing.
     const text = plain.join('\n').replace(/^(?:[^\S\n]*\n)+|\s+$/g, '');
     if (text) blocks.push({ kind: 'paragraph', inside: inlinesOf(text) });
     plain = [];
@@ -64,14 +64,14 @@ function read(lines: string[], depth: number): Block[] {
   return blocks;
 }
 
-/** Between two lines of three backticks. Many write them right before and behind what they mean. */
+/** Parses a fenced code block. Many users put the backticks on the same line as the code, so that is accepted too. */
 function code(lines: string[], at: number): Taken {
   const [, first] = /^ {0,3}```(.*)$/.exec(lines[at] as string) ?? [];
   if (first === undefined || first.includes('```')) return undefined;
   const to = lines.findIndex((line, place) => place > at && line.trimEnd().endsWith('```'));
   const last = to < 0 ? '' : (lines[to] as string).trimEnd().slice(0, -3);
   const inside = lines.slice(at + 1, to < 0 ? undefined : to);
-  // One word behind the backticks names the language; anything else is part of the code.
+  // A single word after the backticks is the language; anything else is part of the code.
   const isLanguage = !last.trim() && /^[\w+#.-]*\s*$/.test(first);
   const text = [...(isLanguage ? [] : [first]), ...inside, ...(last.trim() ? [last] : [])].join('\n');
   return [
@@ -80,21 +80,21 @@ function code(lines: string[], at: number): Taken {
   ];
 }
 
-/** Whether a block of code was begun and not ended: a further line would be part of it. */
+/** Whether the text ends in an unclosed code block. */
 export const endsInCode = (text: string): boolean =>
   text.includes('```') && blocksOf(`${text}\n.`).at(-1)?.kind === 'code';
 
-/** Whether what follows this text stands between backticks. */
+/** Whether the position after this text is between backticks. */
 export const isInCode = (before: string): boolean => before.split(/`+/).length % 2 === 0;
 
-/** `# of boxes` and `# 5` speak of numbers. Comments of scripts follow one another, and headings don't. */
+/** Parses a heading. In `# of boxes` and `# 5`, the sign means "number". Consecutive `#` lines are script comments. */
 function heading(lines: string[], at: number): Taken {
   const [, words] = /^#{1,3} ([\p{Lu}\p{Lo}][^\t]*)$/u.exec(lines[at] as string) ?? [];
   if (!words || lines[at - 1]?.startsWith('#') || lines[at + 1]?.startsWith('#')) return undefined;
   return [{ kind: 'heading', inside: inlinesOf(words) }, at + 1];
 }
 
-/** `> 5 pieces` says more than five. */
+/** Matches the start of a quote, but not a comparison such as `> 5 pieces`. */
 const QUOTED = /^ {0,3}>(?:[^\S\n]+(?![\d€$£¥.,+−-])|$|(?=>))/;
 
 function quote(lines: string[], at: number, depth: number): Taken {
@@ -108,7 +108,9 @@ function quote(lines: string[], at: number, depth: number): Taken {
 const ITEM = /^( *)([-*+]|\d{1,9}\.)( +)(.*)$/;
 const TASK = /^\[([ xX])\] +/;
 
-/** One line with a dash is no list, and `- 3 °C` is no item of one. A date such as `24. December` is none either. */
+/**
+ * Parses a list. A single line with a dash, a value such as `- 3 °C` and a date such as `24. December` are not lists.
+ */
 function list(lines: string[], at: number, depth: number): Taken {
   const [, indent = '', mark = ''] = ITEM.exec(lines[at] as string) ?? [];
   if (!mark) return undefined;
@@ -145,7 +147,7 @@ const cellsOf = (line: string): string[] =>
     .split(/(?<!\\)\|/)
     .map(cell => cell.trim().replaceAll('\\|', '|').replaceAll('<br>', '\n'));
 
-/** A head, a line of dashes below it, and what follows with a `|` in it; or three dashes alone. */
+/** Parses a table (a header, a line of dashes, and rows that contain `|`), or a horizontal rule of three dashes. */
 function table(lines: string[], at: number): Taken {
   if (/^ {0,3}-{3,}\s*$/.test(lines[at] as string)) return [{ kind: 'line' }, at + 1];
   const [head = '', rule = ''] = lines.slice(at, at + 2);
@@ -158,7 +160,7 @@ function table(lines: string[], at: number): Taken {
   while (lines[to]?.includes('|')) to++;
   const row = (line: string): Cell[] => {
     const cells = cellsOf(line);
-    // What stands behind the last column is not lost.
+    // Keep cells beyond the last column.
     const width = Math.max(aligns.length, cells.length);
     return Array.from({ length: width }, (_, place) => ({
       align: aligns[place],
@@ -168,30 +170,30 @@ function table(lines: string[], at: number): Taken {
   return [{ kind: 'table', head: row(head), rows: lines.slice(at + 2, to).map(row) }, to];
 }
 
-/** Cells as spreadsheets copy them: tabs between them, and no line without one. */
+/** Parses tab-separated cells, as copied from a spreadsheet. Every line must contain a tab. */
 function columns(lines: string[], at: number): Taken {
   let to = at;
   while (lines[to]?.includes('\t') && !/^\t*$/.test(lines[to] as string)) to++;
   if (to < at + 2) return undefined;
   const cells = lines.slice(at, to).map(line => line.split('\t'));
   const width = Math.max(...cells.map(row => row.length));
-  // Indented lines have their tabs in front alone, and are no table.
+  // Lines with only leading tabs are indented text, not a table.
   if (cells.every(row => row.findIndex(Boolean) === row.length - 1)) return undefined;
   const rows = cells.map(row => Array.from({ length: width }, (_, place) => ({ inside: inlinesOf(row[place] ?? '') })));
   return [{ kind: 'table', rows }, to];
 }
 
-// \p{RGI_Emoji} would say it in one word, and takes 300 ms to compile.
+// \p{RGI_Emoji} would be shorter, but takes 300 ms to compile.
 const EMOJI_ONLY =
   /^(?:(?:\p{Extended_Pictographic}|\p{Regional_Indicator}{2})(?:\p{Emoji_Modifier}|\u200d|\ufe0f)*\s*)+$/u;
 const LONGEST_EMOJI = 40;
 
-/** A few emoji alone are drawn large. */
+/** Whether the text consists of a few emoji only. Such messages are rendered large. */
 export function isEmojiOnly(text: string): boolean {
   return text.length <= LONGEST_EMOJI && EMOJI_ONLY.test(text);
 }
 
-/** One line without its marks, for notifications and previews. */
+/** Returns the text as one line without markup, for notifications and previews. */
 export function plainText(text: string): string {
   const words = (inlines: Inline[]): string =>
     inlines.map(inline => ('inside' in inline ? words(inline.inside) : inline.text)).join('');
@@ -211,7 +213,7 @@ export function plainText(text: string): string {
   return walk(blocksOf(text)).replace(/\s+/g, ' ').trim();
 }
 
-/** What the server says as part of a sentence, standing alone. */
+/** Turns a sentence fragment from the server into a sentence, with a capital letter and a full stop. */
 export function sentence(text: string): string {
   const whole = text.charAt(0).toUpperCase() + text.slice(1);
   return /[\p{L}\p{N})]$/u.test(whole) ? `${whole}.` : whole;
