@@ -1,4 +1,5 @@
-//! Appends to one follower of one shard: sent up to the window ahead, answered in order.
+//! Pipelines one shard's appends to one follower. Several appends may be in flight, up to the window size, and their
+//! responses are returned in order.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use super::tuning::CLOSE;
 use super::types::{LogId, Types};
 use crate::ticks::{TICK, Ticks};
 
-/// The longest that a commit notice to a follower is delayed. The notices of all shards are sent together.
+/// The maximum delay of a commit notice to a follower. The notices of all shards are sent together.
 ///
 /// Nothing waits for the notice: followers do not expose what they apply, and a new leader learns the commit index at
 /// its election. Applying several entries at once also costs a follower little more than applying one.
@@ -24,21 +25,22 @@ const RIDE: Duration = TICK;
 /// After this many bytes of entries, the next append carries the commit notice. This keeps a follower's applies short.
 const NOTICE_BYTES: usize = 64 << 10;
 
-/// The shorter delay for meta, because each node reads leaders, placement and revoked tokens from its own replica.
+/// The shorter notice delay for `meta`, because each node reads leaders, placement and revoked tokens from its own
+/// replica.
 const META_RIDE: Duration = Duration::from_millis(40);
 
 /// If entries are pending and nothing commits for this long, the quorum is assumed to need a follower that is catching
 /// up. It exceeds the round trip to a distant quorum, and is far below any caller's timeout.
 const STALL: Duration = Duration::from_millis(300);
 
-/// An append that waits for room on the link, and what becomes of it.
+/// A future that queues an append on the link, and returns the request with the result.
 type Sending<'s> = BoxFuture<'s, (AppendEntriesRequest<Types>, Result<InFlight, RPCError<Types>>)>;
 
-/// A pipeline of appends.
+/// The appends in flight to one follower.
 pub(super) struct Pipeline<'s, S> {
     client: &'s Client,
     requests: S,
-    /// No more requests will come.
+    /// Whether the request stream has ended.
     drained: bool,
     failed: bool,
     notices: CommitNotices<AppendEntriesRequest<Types>>,
@@ -137,7 +139,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
     }
 }
 
-/// Whether an append brings entries that were committed long ago.
+/// Whether an append carries catch-up entries, meaning entries that were committed long ago.
 fn is_history(request: &AppendEntriesRequest<Types>) -> bool {
     let (Some(last), Some(committed)) = (request.entries.last(), &request.leader_commit) else { return false };
     last.position().index + CLOSE < committed.index
@@ -151,12 +153,12 @@ fn index(at: &Option<LogId>) -> u64 {
 /// then wait for the old ones, and the rate limit that should protect live traffic would delay it instead.
 #[derive(Default)]
 struct Commits {
-    /// How far the log was committed when entries were first seen to wait, and when that was.
+    /// The commit index when entries were first seen waiting, and the time of that observation.
     stands: Option<(u64, Instant)>,
 }
 
 impl Commits {
-    /// Whether entries up to `last` wait, and have for long, while nothing is committed after `committed`.
+    /// Whether entries up to `last` are waiting and the commit index has stayed at `committed` for `STALL_TIMEOUT`.
     fn stall(&mut self, committed: u64, last: u64, now: Instant) -> bool {
         if last <= committed {
             self.stands = None;
@@ -172,7 +174,7 @@ impl Commits {
     }
 }
 
-/// Waits until what is being sent is queued, or has failed; for ever if there is none.
+/// Waits until the append being sent is queued or has failed. Never completes if there is no such append.
 async fn done<T>(sending: &mut Option<BoxFuture<'_, T>>) -> T {
     match sending {
         Some(sending) => sending.await,
@@ -180,7 +182,7 @@ async fn done<T>(sending: &mut Option<BoxFuture<'_, T>>) -> T {
     }
 }
 
-/// Waits until the oldest has its answer; for ever if there is none.
+/// Waits until the oldest append has its response. Never completes if none is in flight.
 async fn answered(in_flight: &mut VecDeque<InFlight>) {
     match in_flight.front_mut() {
         Some(oldest) => oldest.pending.ready().await,
@@ -198,17 +200,17 @@ async fn answered(in_flight: &mut VecDeque<InFlight>) {
 /// brings another notice, and a heartbeat always carries the current index.
 struct CommitNotices<R> {
     ticks: Ticks,
-    /// Bytes of entries that were sent since the last notice.
+    /// The bytes of entries sent since the last notice.
     bytes: usize,
-    /// How long news waits at most.
+    /// The maximum delay of a notice.
     ride: Duration,
-    /// Whether entries have gone out.
+    /// Whether any entries have been sent yet.
     streams: bool,
     /// The commit position last sent to the follower.
     told: Option<LogId>,
     /// When the newer commit position must be sent.
     due: Option<Instant>,
-    /// The append without entries that is held back.
+    /// The empty append that is being held back.
     waits: Option<R>,
 }
 
@@ -286,7 +288,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entries_are_history_once_more_than_a_few_are_committed_after_them() {
+    fn entries_far_behind_the_commit_index_are_catch_up() {
         let append = |last: Option<u64>, committed: Option<u64>| AppendEntriesRequest::<Types> {
             vote: Vote::new_committed(1, 7),
             prev_log_id: None,
@@ -294,31 +296,31 @@ mod tests {
             entries: last.map(|index| Entry::new(log_id(1, index), EntryPayload::Blank)).into_iter().collect(),
         };
         assert!(is_history(&append(Some(100), Some(101 + CLOSE))));
-        assert!(!is_history(&append(Some(100), Some(100 + CLOSE))), "who lacks no more keeps up");
-        assert!(!is_history(&append(Some(100), None)), "nothing is committed: a new leader's own");
-        assert!(!is_history(&append(None, Some(1_000))), "a heartbeat is no history");
+        assert!(!is_history(&append(Some(100), Some(100 + CLOSE))), "a follower within the limit is keeping up");
+        assert!(!is_history(&append(Some(100), None)), "a new leader has committed nothing yet");
+        assert!(!is_history(&append(None, Some(1_000))), "a heartbeat is not catch-up traffic");
     }
 
-    // Promise moves-are-online: Old entries are sent without a limit when new ones wait for them, as there is no quorum
-    // without the replica that catches up.
+    // Promise moves-are-online: Catch-up entries are not rate-limited while new entries wait for them, which happens
+    // when the quorum needs the replica that is catching up.
     #[test]
     fn commits_stall_when_entries_wait_and_none_is_committed_for_long() {
         let (mut commits, now) = (Commits::default(), Instant::now());
         let after = |waits: u32| now + STALL * waits / 10;
         assert!(!commits.stall(1_000, 1_000, after(0)));
-        assert!(!commits.stall(1_000, 1_000, after(50)), "nothing waits, however long nothing is said");
+        assert!(!commits.stall(1_000, 1_000, after(50)), "an idle shard is not stalled");
         assert!(!commits.stall(1_000, 1_003, after(51)));
-        assert!(!commits.stall(1_000, 1_003, after(60)), "entries have just left");
+        assert!(!commits.stall(1_000, 1_003, after(60)), "the entries were only just sent");
         assert!(commits.stall(1_000, 1_003, after(61)));
-        assert!(commits.stall(1_000, 1_003, after(99)), "until the follower is needed no more");
-        assert!(!commits.stall(1_003, 1_005, after(100)), "others commit again");
-        assert!(!commits.stall(1_006, 1_008, after(120)), "and resume");
+        assert!(commits.stall(1_000, 1_003, after(99)), "the stall lasts while the follower is needed");
+        assert!(!commits.stall(1_003, 1_005, after(100)), "the other voters commit again");
+        assert!(!commits.stall(1_006, 1_008, after(120)), "commits keep advancing");
         assert!(commits.stall(1_006, 1_008, after(130)));
         assert!(!commits.stall(1_008, 1_008, after(131)));
-        assert!(!commits.stall(1_008, 1_009, after(150)), "what waits now has not waited before");
+        assert!(!commits.stall(1_008, 1_009, after(150)), "new entries restart the timer");
     }
 
-    /// How many entries, and how far they are committed.
+    /// A fake append: the number of entries, and the commit index.
     impl Append for (usize, u64) {
         fn has_entries(&self) -> bool {
             self.0 > 0
@@ -339,24 +341,24 @@ mod tests {
     }
 
     #[test]
-    fn news_of_commits_leaves_in_time() {
+    fn held_commit_notice_is_sent_by_its_deadline() {
         let (mut notices, now) = at_a_tick();
-        assert_eq!(notices.take((0, 1), now), leaves((0, 1), 1), "before the first entries it asks where the log ends");
+        assert_eq!(notices.take((0, 1), now), leaves((0, 1), 1), "probes before the first entries are not delayed");
         assert_eq!(notices.take((2, 1), now), leaves((2, 1), 1));
         assert_eq!((notices.take((0, 2), now), notices.leaves_at()), (None, Some(now + RIDE)));
         assert_eq!(notices.take((0, 3), now + RIDE / 2), None);
         assert_eq!(notices.leaves_at(), Some(now + RIDE), "a newer update is sent no later");
-        assert_eq!(notices.leave(), leaves((0, 3), 3), "and is the newest");
+        assert_eq!(notices.leave(), leaves((0, 3), 3), "the newest commit index is sent");
         assert_eq!((notices.leave(), notices.leaves_at()), (None, None));
     }
 
     #[test]
-    fn entries_take_news_along_that_has_waited() {
+    fn appends_with_entries_carry_overdue_commit_notices() {
         let (mut notices, now) = at_a_tick();
         assert_eq!(notices.take((1, 5), now), leaves((1, 5), 5));
         assert_eq!(notices.take((1, 6), now), leaves((1, 6), 5), "a follower applies several at once");
         assert_eq!(notices.take((0, 7), now + RIDE / 4), None);
-        assert_eq!(notices.leaves_at(), Some(now + RIDE), "since there was something to tell");
+        assert_eq!(notices.leaves_at(), Some(now + RIDE), "the delay runs from the first unsent commit");
         let half = now + RIDE / 2;
         notices.bytes = NOTICE_BYTES;
         assert_eq!(notices.take((1, 8), half), leaves((1, 8), 8));

@@ -8,13 +8,13 @@ use tokio::sync::watch;
 use super::machine::RecordHead;
 use super::timings::Timings;
 
-/// How far a replica has applied. Written by apply alone.
+/// How far a replica has applied. Only the apply task writes it.
 #[derive(Debug)]
 pub struct Progress {
     applied: watch::Sender<(u64, u64)>,
-    /// Kept as a frontier, because the root costs a dozen hashes and is rarely needed.
+    /// The audit log's Merkle tree, kept as a frontier because the root costs a dozen hashes and is rarely needed.
     record: Mutex<Frontier>,
-    /// The baseline for `entry_bytes`: the record's size and the row bytes written when this node began to apply.
+    /// The baseline for `entry_bytes`: the audit log's size and the row bytes written when this node began to apply.
     began: Mutex<(u64, u64)>,
     timings: Arc<Timings>,
 }
@@ -26,23 +26,23 @@ impl Default for Progress {
 }
 
 impl Progress {
-    /// Nothing is applied yet.
+    /// Creates the progress of a replica that has applied nothing yet.
     pub fn new(timings: Arc<Timings>) -> Self {
         let (record, began) = Default::default();
         Self { applied: watch::Sender::new((0, 0)), record, began, timings }
     }
 
-    /// How long things take here.
+    /// Returns this node's commit and apply latencies.
     pub fn timings(&self) -> &Arc<Timings> {
         &self.timings
     }
 
-    /// Sets the baseline for `entry_bytes`: the record's size, and the row bytes written so far.
+    /// Sets the baseline for `entry_bytes`: the audit log's size, and the row bytes written so far.
     pub(super) fn begin(&self, entries: u64, written: u64) {
         *self.began.lock().expect("lock not poisoned") = (entries, written);
     }
 
-    /// The average row bytes per record entry since the baseline, or `None` if no entry was applied since.
+    /// Returns the average row bytes per audit log entry since the baseline, or `None` if no entry was applied since.
     pub fn entry_bytes(&self, written: u64) -> Option<f64> {
         let (entries, before) = *self.began.lock().expect("lock not poisoned");
         let size = self.record.lock().expect("lock not poisoned").size();
@@ -55,17 +55,17 @@ impl Progress {
         self.applied.send_replace((term, index));
     }
 
-    /// Term and index of the last applied entry; (0, 0) before the first.
+    /// Subscribes to the term and index of the last applied entry, initially (0, 0).
     pub fn applied(&self) -> watch::Receiver<(u64, u64)> {
         self.applied.subscribe()
     }
 
-    /// The size of the record at the last applied entry.
+    /// Returns the audit log's size as of the last applied entry.
     pub fn record_size(&self) -> u64 {
         self.record.lock().expect("lock not poisoned").size()
     }
 
-    /// The head of the record at the last applied entry.
+    /// Returns the audit log's size and root as of the last applied entry.
     pub fn record(&self) -> RecordHead {
         let record = self.record.lock().expect("lock not poisoned").clone();
         RecordHead { size: record.size(), root: record.root() }

@@ -1,4 +1,4 @@
-//! What is proposed to a Raft group, and what comes back.
+//! Proposals to a Raft group, and their outcomes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,26 +10,26 @@ use hansard_domain::{Batch, Outcome};
 /// A decoded batch, as the state machine applies it.
 #[derive(Clone, Debug)]
 pub enum Decoded {
-    /// For a shard of rooms.
+    /// A batch for a room shard.
     Room(Arc<Batch>),
-    /// For the meta group.
+    /// A batch for `meta`.
     Meta(Arc<MetaBatch>),
 }
 
-/// One entry's worth of commands. `payload` is what the log keeps (see [`super::entry`]); the rest lives in memory on
-/// the node that proposed it and spares it a decoding.
+/// The commands of one Raft entry. Only `payload` is stored in the log (see [`super::entry`]). The other fields exist
+/// in memory on the proposing node, where they save decoding the payload again.
 #[derive(Clone)]
 pub struct Proposal {
     /// The log payload: its kind, then the encoded batch.
     pub payload: Bytes,
     /// The decoded batch, if this node proposed it.
     pub decoded: Option<Decoded>,
-    /// The tracing spans of its traced commands. Each gets a child span for the apply.
+    /// The tracing spans of the batch's traced commands. Each gets a child span for the apply.
     pub spans: Vec<tracing::Span>,
 }
 
 impl Proposal {
-    /// A proposal as it comes from the log or the wire.
+    /// Creates a proposal from a payload that was read from the log or the wire.
     pub fn stored(payload: Bytes) -> Proposal {
         Proposal { payload, decoded: None, spans: Vec::new() }
     }
@@ -56,10 +56,10 @@ impl PartialEq for Proposal {
 /// The outcomes of one entry's commands, in their order.
 #[derive(Clone, Debug)]
 pub enum Outcomes {
-    /// The entry had no commands: blank, or a membership.
+    /// The entry had no commands, because it was blank or a membership change.
     None,
-    /// Of a batch for rooms.
+    /// The outcomes of a room shard's batch.
     Room(Vec<Outcome>),
-    /// Of a batch for meta.
+    /// The outcomes of a `meta` batch.
     Meta(Vec<MetaOutcome>),
 }

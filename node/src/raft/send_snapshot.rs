@@ -1,5 +1,5 @@
-//! Sends a shard's state to another node in chunks, over a connection of its own. Chunks whose rows the receiver
-//! already has, perhaps from an earlier leader, are only named.
+//! Sends a shard's snapshot to another node in chunks, over a dedicated connection. If the receiver already has a
+//! chunk's rows, perhaps from an earlier leader, only the chunk's fingerprint is sent.
 
 use std::time::Duration;
 
@@ -29,12 +29,12 @@ use super::{
 /// The timeout for a snapshot offer. It allows for opening a connection over a link that other shards' entries
 /// saturate.
 const OFFER: Duration = Duration::from_secs(15);
-/// Chunks read ahead of the network, at most 1 MiB each.
+/// The number of chunks read ahead of the network, at most 1 MiB each.
 const AHEAD: usize = 2;
 /// How many chunks the receiver compares with its rows per round trip: 4 MiB, which it reads in a few milliseconds.
 const COMPARED: usize = 32;
 
-/// A snapshot on its way to a peer, over one connection.
+/// A snapshot transfer to a peer, over one connection.
 pub(super) struct Sending<'a> {
     shard: ShardId,
     peer: &'a Peer,
@@ -43,14 +43,14 @@ pub(super) struct Sending<'a> {
 }
 
 impl<'a> Sending<'a> {
-    /// Connects when it is used.
+    /// Prepares the transfer. The connection is opened on first use.
     pub(super) fn new(shard: ShardId, peer: &'a Peer, meta: &'a SnapshotMeta) -> Result<Self, StreamingError<Types>> {
         let channel = peer.channel().map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))?;
         let client = PeerServiceClient::new(channel).max_encoding_message_size(MAX_MESSAGE_BYTES);
         Ok(Sending { shard, peer, meta, client })
     }
 
-    /// Asks how much of it the peer has, and which of these chunks.
+    /// Asks the peer how much of the snapshot it has received, and which of the fingerprinted chunks match its rows.
     pub(super) async fn offer(&mut self, prints: &[ChunkPrint]) -> Result<Offered, StreamingError<Types>> {
         let offer = wire::OfferSnapshotRequest {
             shard: Bytes::copy_from_slice(self.shard.as_bytes()),
@@ -63,7 +63,7 @@ impl<'a> Sending<'a> {
         Ok(Offered { taken: to_taken(taken), comparable, same })
     }
 
-    /// Sends what the peer lacks, and waits until it is installed.
+    /// Sends the chunks that the peer lacks, and waits until the snapshot is installed.
     pub(super) async fn send(
         &mut self,
         transfers: &Transfers,
@@ -125,7 +125,7 @@ pub(super) fn tail(taken: SnapshotProgress) -> wire::SnapshotTail {
     wire::SnapshotTail { chunks: taken.chunks.into(), crc: taken.crc }
 }
 
-/// What a peer has of a snapshot.
+/// The peer's response to a snapshot offer.
 pub(super) struct Offered {
     taken: SnapshotProgress,
     /// The receiver has rows to compare with up to this key.
@@ -182,12 +182,13 @@ impl Feed<'_, '_> {
                 self.outgoing.gets_on();
             }
         }
-        // An error here is the other side's: its answer says why.
+        // If this send fails, the receiver has closed the stream, and its response gives the reason.
         let _ = chunks.send(message(Chunk::Tail(tail(self.reader.taken())))).await;
         Ok(())
     }
 
-    /// The next chunks, and the prints of those that the receiver has; none after the last.
+    /// Reads the next chunks, each with its fingerprint if the receiver already has its rows. Returns an empty list
+    /// after the last chunk.
     async fn next(&mut self) -> Result<Vec<(Bytes, Option<ChunkPrint>)>, StreamingError<Types>> {
         let (mut chunks, mut prints, mut places) = (Vec::new(), Vec::new(), Vec::new());
         let most = if self.comparable.is_empty() { 1 } else { COMPARED };

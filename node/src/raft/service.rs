@@ -1,8 +1,8 @@
-//! The answering side of consensus: what the peer service calls.
+//! The receiving side of consensus, called by the peer service.
 //!
-//! One task reads a peer's stream and hands each request to its shard. Appends of a shard go through in order, a
-//! bounded number at a time, and are answered in order; other requests are answered when they are done. No shard waits
-//! for another.
+//! One task reads a peer's stream and dispatches each request to its shard. A shard's appends are processed and
+//! responded to in order, a bounded number at a time. Other requests get their response as soon as they finish. No
+//! shard waits for another.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,19 +27,19 @@ pub use super::take_snapshot::{Stores, install_snapshot, offer_snapshot};
 use super::types::{Group, LogId};
 use super::wire as convert;
 
-/// Answers that wait to be written to a peer.
+/// The maximum number of responses waiting to be written to a peer.
 const ANSWERS: usize = 1_024;
-/// Appends of one shard under way from one peer; a peer keeps fewer under way.
+/// The maximum number of appends in flight for one shard from one peer. Senders use a smaller window.
 const SHARD_WINDOW: usize = 64;
-/// Votes and hand-overs under way from one peer.
+/// The maximum number of votes and leadership transfers in flight from one peer.
 const OTHERS: usize = 256;
 
 /// Finds the group of a shard that this node serves.
 pub trait Groups: Send + Sync + 'static {
-    /// The group, unless the shard is not here, is stopping, or may not take part yet.
+    /// Returns the shard's Raft group, or `None` if the shard is not on this node, is stopping, or is not admitted yet.
     fn group(&self, shard: ShardId) -> Option<Group>;
 
-    /// A candidate whose log ends before this entry gets no vote here.
+    /// Returns the log id that a candidate's log must reach to get this node's vote.
     fn floor(&self, shard: ShardId) -> Option<LogId>;
 }
 
@@ -125,7 +125,7 @@ impl<G: Groups> Dispatcher<G> {
             Err(mpsc::error::TrySendError::Full(_)) => return self.refuse(id, "too many appends in flight").await,
             Err(mpsc::error::TrySendError::Closed((_, append))) => append,
         };
-        // The queue belonged to a group that has stopped. Start a new one for the current group.
+        // The queue belonged to a group that has stopped. Start a new queue for the current group.
         let queue = start_appends(group, self.answers.clone());
         let sent = queue.try_send((id, append));
         self.appends.insert(shard, queue);
@@ -149,7 +149,7 @@ fn start_appends(group: Group, answers: Answers) -> mpsc::Sender<(u64, wire::App
     queue
 }
 
-/// Feeds a shard's appends to its group in order and answers them in order.
+/// Passes a shard's appends to its Raft group, and sends the responses in the same order.
 async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Append)>, answers: Answers) {
     let mut under_way = FuturesOrdered::new();
     loop {
@@ -180,7 +180,7 @@ async fn run_appends(group: Group, mut appends: mpsc::Receiver<(u64, wire::Appen
     }
 }
 
-/// The answer to an append, and whether the group has stopped.
+/// Processes one append. Returns the response, and whether the group has stopped.
 async fn append_one(group: Group, id: u64, append: wire::Append) -> (wire::ConsensusResponse, bool) {
     let request = match convert::to_append(append) {
         Ok(request) => request,
@@ -200,7 +200,7 @@ fn unavailable(id: u64, error: &dyn std::error::Error) -> wire::ConsensusRespons
     wire::ConsensusResponse { id, answer: Some(Answer::Unavailable(error.to_string())) }
 }
 
-/// Answers a vote, a pre-vote or a leadership transfer.
+/// Handles a vote, a pre-vote or a leadership transfer.
 async fn serve(
     group: &Group,
     detector: &Detector,
@@ -214,7 +214,7 @@ async fn serve(
             let own = group.with_raft_state(|state| *state.vote_ref()).await.map_err(text)?;
             let request = convert::to_vote_request(request, own).map_err(text)?;
             let response = if request.last_log_id < floor {
-                // The log of the previous replica on this node counts as this replica's own.
+                // Deny the vote: the log of the previous replica on this node counts as this replica's own.
                 VoteResponse::new(own, floor, false)
             } else if is_pre_vote {
                 lease::pre_vote(group, detector, shard, request).await.map_err(text)?

@@ -12,26 +12,27 @@ pub struct Applied {
 }
 
 impl Applied {
-    /// Entries of rooms, in order.
+    /// Returns the resulting room events, in order.
     pub fn events(&self) -> impl Iterator<Item = RoomEvent> {
         self.news.events(&self.batches)
     }
 }
 
-/// Takes what apply produced. Called by the shard's apply task, in the order of the log, after the rows are committed;
-/// must not block and must not call back into the shard. On a replica that does not serve, the calls happen too.
+/// Receives the results of apply. The shard's apply task calls it in log order, after the rows are committed, even on a
+/// replica that is not serving. Implementations must not block or call back into the shard.
 pub trait ApplySink: Send + Sync + 'static {
-    /// Entries were added to rooms.
+    /// Called after entries were added to rooms.
     fn applied(&self, shard: ShardId, applied: &Applied);
-    /// A snapshot replaced the shard's rows: subscribers must read again from the rows.
+    /// Called after a snapshot replaced the shard's rows. Subscribers must re-read the rows.
     fn replaced(&self, shard: ShardId);
-    /// The replica loaded rows that include the log up to this term and index, at its start or from a snapshot.
+    /// Called after the replica loaded its rows, at startup or from a snapshot. The rows include the log up to the
+    /// given term and index.
     fn loaded(&self, _shard: ShardId, _position: (u64, u64)) {}
-    /// The log was applied up to this term and index, with these changes to room lists.
+    /// Called after the log was applied up to the given term and index, with the resulting changes to room lists.
     fn advanced(&self, _shard: ShardId, _position: (u64, u64), _changes: &[ListChange]) {}
 }
 
-/// Drops everything: for shards that nobody follows, and for tests.
+/// A sink that discards everything, for shards without subscribers and for tests.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoSink;
 

@@ -1,4 +1,4 @@
-//! Snapshots. Building one is only a flush and a mark; rows are read when one is sent.
+//! Raft snapshots. Building one only flushes the rows and notes the applied mark. The rows are read when it is sent.
 
 use std::io;
 use std::sync::{Arc, Weak};
@@ -18,16 +18,17 @@ use super::{
 
 /// A snapshot's rows.
 pub enum SnapshotHandle {
-    /// Built here: the rows are read from a pinned view when they are sent.
+    /// A local snapshot for sending. Its rows are read from a pinned view.
     Outgoing(Arc<Outgoing>),
-    /// Received whole; becomes the shard's state when it is installed.
+    /// A fully received snapshot, which becomes the shard's state when it is installed.
     Incoming(Box<SnapshotWriter>),
-    /// Built here, and not to be sent: what it holds is durable.
+    /// A local snapshot that is never sent. It only marks that the applied rows are durable.
     Marked,
 }
 
 impl SnapshotHandle {
-    /// Makes it the state of `store`, whole or not at all; its mark. May wait for the disk.
+    /// Atomically replaces the state of `store` with this snapshot, and returns its applied mark. May block on disk
+    /// I/O.
     pub(super) fn install(self, store: &ShardStore) -> Result<AppliedMark, SnapshotError> {
         match self {
             SnapshotHandle::Incoming(writer) => writer.finish(),
@@ -44,14 +45,14 @@ impl SnapshotHandle {
     }
 }
 
-/// The meta of the state at `mark`; of the empty state for none.
+/// Returns the snapshot metadata for the state at `mark`, or for the empty state if `mark` is `None`.
 pub(super) fn meta_of(mark: Option<&AppliedMark>) -> io::Result<SnapshotMeta> {
     let Some(mark) = mark else { return Ok(SnapshotMeta::default()) };
     let last_membership = membership::decode_stored(&mark.membership).map_err(invalid)?;
     Ok(SnapshotMeta { last_log_id: Some(log_id(mark.term, mark.index)), last_membership })
 }
 
-/// Builds a snapshot: makes what is applied durable, so that the log below it may go. Copies nothing.
+/// Builds a snapshot by making the applied rows durable, so that the log before them can be purged. Copies nothing.
 pub struct SnapshotBuilder {
     store: ShardStore,
     mark: Option<AppliedMark>,

@@ -1,9 +1,9 @@
-//! Keeps the snapshot of a shard that is being sent, or whose interrupted transfer may resume.
+//! Caches a shard's snapshot while it is being sent, or while an interrupted transfer may still resume.
 //!
-//! All followers that need a snapshot get the same one while it is still useful. After an interruption it is kept for a
-//! while, so that the next attempt resumes where the last stopped. The log after it is not purged while the transfer
-//! makes progress, nor until the receiver has that log; otherwise the snapshot would be useless on arrival. Only disk
-//! space limits how long that may take.
+//! All followers that need a snapshot get the same one while it is still usable. After an interruption it is kept for a
+//! while, so that the next attempt resumes where the last one stopped. The log after the snapshot is not purged while
+//! the transfer makes progress, nor until the receiver has that log. Otherwise the snapshot would be useless on
+//! arrival. Only disk space limits how long the log is kept this way.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
@@ -17,9 +17,10 @@ use tokio::time::Instant;
 /// How often to check whether the log must still be kept. At 100 MB/s the log grows by 100 MB in between.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// One shard's snapshot, if there is one. It goes with the shard's state machine, even if tasks still wait for it.
+/// One shard's cached snapshot, if any. The cache is dropped with the shard's state machine, even if tasks still wait
+/// on it.
 pub(super) struct SnapshotCache {
-    /// The newest; a sender or `kept` holds it.
+    /// The newest snapshot. It stays alive while a sender or `kept` holds it.
     current: Mutex<Weak<Outgoing>>,
     kept: Mutex<Interrupted>,
     held: watch::Sender<usize>,
@@ -37,21 +38,21 @@ struct Interrupted {
     interruptions: u64,
 }
 
-/// A snapshot that is sent, or could be.
+/// A snapshot that is being sent or is ready to be sent.
 pub struct Outgoing {
     pub(super) source: Arc<SnapshotSource>,
-    /// The feature level of its rows.
+    /// The feature level of the snapshot's rows.
     pub(super) level: u64,
     cache: Weak<SnapshotCache>,
     /// The hold on the log, taken when the first follower starts to receive the snapshot.
     hold: OnceLock<Arc<Hold>>,
 }
 
-/// The log that follows a snapshot is kept until this is dropped.
+/// A guard that prevents the log after a snapshot from being purged.
 pub(super) struct Hold(Weak<SnapshotCache>);
 
 impl Hold {
-    /// For how long no follower has made progress.
+    /// Returns the time since any follower last made progress.
     fn stands_for(&self) -> Duration {
         self.0.upgrade().map_or(Duration::MAX, |cache| cache.stands_for())
     }
@@ -65,7 +66,7 @@ impl Drop for Hold {
     }
 }
 
-/// The nodes that have taken a snapshot of a shard, and not yet the log that follows it.
+/// The log holds of nodes that have installed a shard's snapshot, but have not yet received the log that follows it.
 #[derive(Default)]
 pub(super) struct Delivered(Mutex<HashMap<u64, Arc<Hold>>>);
 
@@ -87,7 +88,7 @@ impl Delivered {
         drop(before);
     }
 
-    /// Records that such a node has made progress with the log.
+    /// Records that `node` has made progress with the log that follows its snapshot.
     pub(super) fn gets_on(&self, node: u64) {
         let cache = lock(&self.0).get(&node).and_then(|hold| hold.0.upgrade());
         if let Some(cache) = cache {
@@ -142,10 +143,11 @@ impl SnapshotCache {
     }
 }
 
-/// Waits until the log need not be kept for a snapshot any more.
+/// Waits until the log no longer has to be kept for a snapshot.
 ///
-/// That is when no follower needs it, when none has made progress for `keep`, or when the disk has no room. A follower
-/// that is cut off this way gets the changed rows from a later snapshot; see [`ShardStore::same_chunk`].
+/// That is when no follower needs the log, when no follower has made progress for `keep`, or when the disk is short of
+/// space. A follower that loses the log this way gets the changed rows from a later snapshot; see
+/// [`ShardStore::same_chunk`].
 pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
     let begun = Instant::now();
     loop {
@@ -183,14 +185,14 @@ impl Outgoing {
         self.hold.get_or_init(hold).clone()
     }
 
-    /// A chunk of it was taken.
+    /// Records that a follower has accepted a chunk of this snapshot.
     pub(super) fn gets_on(&self) {
         if let Some(cache) = self.cache.upgrade() {
             cache.gets_on();
         }
     }
 
-    /// It was sent: it is no longer needed.
+    /// Records that the transfer succeeded, so the snapshot is no longer kept for a retry.
     pub(super) fn sent(self: &Arc<Self>) {
         let Some(cache) = self.cache.upgrade() else { return };
         let mut kept = lock(&cache.kept);

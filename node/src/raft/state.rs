@@ -1,4 +1,5 @@
-//! The state machine adapter: entries in, one commit of rows for all that wait, then answers and events.
+//! Implements openraft's state machine. Applies all waiting entries in one commit of rows, then sends responses and
+//! events.
 
 use std::io;
 use std::sync::Arc;
@@ -28,9 +29,9 @@ use super::{
     types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types, log_id, parts},
 };
 
-/// Entries that are committed together at most: bounds the memory of a long catch-up.
+/// The maximum number of entries per commit, which bounds memory use during a long catch-up.
 const MAX_ENTRIES_PER_COMMIT: usize = 64;
-/// Bytes of batches that are committed together at most.
+/// The maximum bytes of batches per commit.
 const MAX_BYTES_PER_COMMIT: usize = 4 * 1024 * 1024;
 
 /// One shard's state, owned by its apply task.
@@ -49,13 +50,13 @@ pub struct StateMachine {
     cache_bytes: usize,
 }
 
-/// Entries on their way into one commit.
+/// The entries collected for one commit.
 #[derive(Default)]
 struct Group {
     batches: Vec<Decoded>,
     bytes: usize,
     spans: Vec<tracing::Span>,
-    /// In the order of the log; whether the entry has a batch, and who waits.
+    /// For each entry in log order: whether it has a batch, and the responder of the waiting caller.
     entries: Vec<(bool, Option<ApplyResponder<Types>>)>,
     last: Option<LogId>,
     membership: Option<StoredMembership>,
@@ -68,7 +69,7 @@ impl Group {
 }
 
 impl StateMachine {
-    /// The state that `store` holds: after a restart, what its last flush made durable.
+    /// Loads the state machine from `store`. After a restart, this is the state as of the last flush.
     pub fn load(
         store: ShardStore,
         view: watch::Sender<Arc<MetaView>>,
@@ -99,7 +100,7 @@ impl StateMachine {
         Ok(state)
     }
 
-    /// Takes over the applied mark that the rows carry.
+    /// Initialises the applied position and the membership from the rows' applied mark.
     fn adopt_mark(&mut self) -> Result<(), StartError> {
         if let Some(mark) = self.rows.applied() {
             self.membership = membership::decode_stored(&mark.membership)?;
@@ -139,7 +140,8 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Applies a group and commits its rows with the applied mark. Only then does it answer callers and publish events.
+    /// Applies a group of entries and commits their rows with the applied mark. Only then does it respond to callers
+    /// and publish events.
     fn commit(&mut self, group: Group) -> io::Result<()> {
         let Some(last) = group.last else { return Ok(()) };
         let (term, index) = parts(&last);
@@ -184,13 +186,13 @@ impl StateMachine {
     }
 }
 
-/// Why a replica cannot start from what its store holds.
+/// Why a replica cannot start from its stored data.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The rows or the entries.
+    /// The state machine failed to load.
     #[error(transparent)]
     Machine(#[from] MachineError),
-    /// The membership beside the mark.
+    /// The membership in the applied mark is invalid.
     #[error("invalid membership in the applied mark: {0}")]
     Membership(#[from] super::entry::PayloadError),
 }

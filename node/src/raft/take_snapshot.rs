@@ -23,7 +23,7 @@ use super::wire as convert;
 
 /// Finds the store of a shard that this node serves.
 pub trait Stores: Groups {
-    /// The store, unless the shard is not here.
+    /// Returns the shard's store, or `None` if the shard is not on this node.
     fn store(&self, shard: ShardId) -> Option<ShardStore>;
 
     /// This node's limits on snapshot transfers.
@@ -33,7 +33,8 @@ pub trait Stores: Groups {
 /// Reports how much of a snapshot was already received, and which of the offered chunks match local rows.
 ///
 /// # Errors
-/// `UNAVAILABLE`: the shard is not served here, or its rows can't be read. `INVALID_ARGUMENT`: not an offer.
+/// `UNAVAILABLE` if this node does not serve the shard or cannot read its rows. `INVALID_ARGUMENT` if the offer is
+/// malformed.
 pub fn offer_snapshot<S: Stores>(
     shards: &S,
     offer: wire::OfferSnapshotRequest,
@@ -59,11 +60,12 @@ fn same_chunk(store: &ShardStore, print: wire::SnapshotPrint) -> Result<Option<B
     blocking(|| store.same_chunk(&print)).map_err(|error| Status::unavailable(error.to_string()))
 }
 
-/// Receives a snapshot whole, checks it, and installs it.
+/// Receives a complete snapshot, verifies it, and installs it.
 ///
 /// # Errors
-/// `UNAVAILABLE`: the shard is not served here, or what it should go on from is not here. `INVALID_ARGUMENT`: not a
-/// snapshot. `DATA_LOSS`: it came damaged; send it again.
+/// `UNAVAILABLE` if this node does not serve the shard, or lacks the partial snapshot to resume from.
+/// `INVALID_ARGUMENT` if the stream is not a valid snapshot. `DATA_LOSS` if the snapshot arrived damaged and must be
+/// sent again.
 pub async fn install_snapshot<S: Stores>(
     shards: Arc<S>,
     mut chunks: impl Stream<Item = Result<wire::InstallSnapshotRequest, Status>> + Send + Unpin,
@@ -120,7 +122,7 @@ async fn next(
     Ok(chunks.next().await.transpose()?.and_then(|message| message.chunk))
 }
 
-/// What a head says.
+/// A decoded snapshot header.
 pub(super) struct Head {
     pub(super) shard: ShardId,
     pub(super) vote: Vote,
@@ -131,10 +133,11 @@ pub(super) struct Head {
     pub(super) level: u64,
 }
 
-/// Reads a head.
+/// Decodes a snapshot header.
 ///
 /// # Errors
-/// `FAILED_PRECONDITION`: rows of a feature level that this node cannot serve. `INVALID_ARGUMENT`: not a head.
+/// `FAILED_PRECONDITION` if this node does not support the rows' feature level. `INVALID_ARGUMENT` if the header is
+/// malformed.
 pub(super) fn read_head(head: wire::SnapshotHead) -> Result<Head, Status> {
     let level = u64::from(head.format);
     if !(FIRST..=NEWEST).contains(&level) {

@@ -5,16 +5,16 @@ use std::sync::{Arc, Mutex};
 
 use hansard_storage::{FreshIdentity, Options, RocksOptions, Seams, SimDisk, SimEngine, Store, WriterMode};
 
-/// Which store.
+/// The storage implementation to test with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// Files and RocksDB.
     Real,
-    /// Memory, with crashes.
+    /// In memory, with simulated crashes.
     Simulated,
 }
 
-/// Where a node's store lives; it outlives the store.
+/// The backing files or memory of a node's store. They outlive the `Store`, so that a test can reopen it.
 pub(crate) struct TestStore {
     node: u64,
     kind: Kind,
@@ -24,18 +24,18 @@ pub(crate) struct TestStore {
 }
 
 impl TestStore {
-    /// A place for the store of node 1.
+    /// Creates empty backing storage for node 1.
     pub(crate) fn new(kind: Kind) -> TestStore {
         TestStore::of_node(1, kind)
     }
 
-    /// A place for a node's store.
+    /// Creates empty backing storage for `node`.
     pub(crate) fn of_node(node: u64, kind: Kind) -> TestStore {
         let dir = tempfile::tempdir().expect("a temporary directory");
         TestStore { node, kind, dir, disk: SimDisk::new(node), engine: Mutex::new(SimEngine::new()) }
     }
 
-    /// Where the files of a real one are.
+    /// Returns the data directory of a real store.
     pub(crate) fn folder(&self) -> &Path {
         self.dir.path()
     }
@@ -45,7 +45,7 @@ impl TestStore {
         self.engine.lock().expect("lock not poisoned").rows_read()
     }
 
-    /// Opens what is there.
+    /// Opens a `Store` on the existing data.
     pub(crate) fn open(&self) -> Store {
         let fresh = FreshIdentity { store: [self.node as u8; 16], node: self.node };
         // Segments small enough to rotate in a test, large enough for a full entry.
@@ -67,13 +67,14 @@ impl TestStore {
         Store::open(options, seams).expect("the store opens")
     }
 
-    /// Cuts the power under the store, if it is simulated, and opens what is left. The store before must be dropped.
+    /// Simulates a power failure and reopens the store. A real store is only reopened. The previous `Store` must
+    /// already be dropped.
     pub(crate) fn crash_and_open(&self) -> Store {
         self.crash();
         self.open()
     }
 
-    /// Waits until nothing holds the real store any more: its tasks end a moment after it was stopped.
+    /// Waits until a real store's lock is released. Its tasks exit shortly after the store is stopped.
     pub(crate) async fn wait_closed(&self) {
         if self.kind == Kind::Simulated {
             return;
@@ -90,7 +91,7 @@ impl TestStore {
         panic!("the store is still held");
     }
 
-    /// Cuts the power under the store, if it is simulated.
+    /// Simulates a power failure. Does nothing to a real store.
     pub(crate) fn crash(&self) {
         if self.kind == Kind::Simulated {
             self.disk.crash();

@@ -1,5 +1,5 @@
-//! The adapters under openraft's own storage suite, on the real store and on the simulated one, and what that suite
-//! leaves out.
+//! Runs openraft's storage test suite on the adapters, with the real and the simulated store, and tests what the suite
+//! omits.
 
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -28,9 +28,9 @@ fn adapters(store: &Store, shard: ShardId) -> (LogStore, StateMachine) {
     (LogStore::new(store.log(), 1 << 20), machine)
 }
 
-/// The suite does what openraft itself never does, and storage forbids: it purges entries that were never applied, so
-/// that nothing would hold what they said, and it starts logs in the middle. So here a purge is only remembered, and a
-/// log that starts in the middle is filled up below. (The tests after the suite purge in earnest.)
+/// A log store that tolerates two things that the suite does, but that openraft never does and storage forbids: purging
+/// entries that were never applied, and starting a log in the middle. It only remembers a purge, and fills the gap
+/// before a log's first entry with blanks. The other tests in this file purge for real.
 #[derive(Clone)]
 struct Forgiving {
     log: LogStore,
@@ -137,7 +137,7 @@ fn blank(term: u64, index: u64) -> Entry {
 }
 
 #[tokio::test]
-async fn log_and_vote_are_there_after_a_crash() {
+async fn log_and_vote_survive_a_crash() {
     let guard = TestStore::new(Kind::Simulated);
     let store = guard.open();
     let (mut log, _) = adapters(&store, SHARD);
@@ -153,7 +153,7 @@ async fn log_and_vote_are_there_after_a_crash() {
 }
 
 #[tokio::test]
-async fn groups_do_not_see_each_other() {
+async fn shards_have_separate_logs_and_votes() {
     let guard = TestStore::new(Kind::Simulated);
     let store = guard.open();
     let (mut one, _) = adapters(&store, SHARD);
@@ -167,7 +167,7 @@ async fn groups_do_not_see_each_other() {
 }
 
 #[tokio::test]
-async fn a_read_for_replication_is_bounded_by_bytes_and_never_empty() {
+async fn replication_read_is_size_limited_but_never_empty() {
     let guard = TestStore::new(Kind::Simulated);
     let store = guard.open();
     let log = store.shard(SHARD).unwrap().log();
@@ -180,7 +180,7 @@ async fn a_read_for_replication_is_bounded_by_bytes_and_never_empty() {
 }
 
 #[tokio::test]
-async fn a_snapshot_makes_what_is_applied_durable_and_the_log_below_it_may_go() {
+async fn applied_state_survives_snapshot_purge_and_crash() {
     let guard = TestStore::new(Kind::Simulated);
     let store = guard.open();
     let (mut log, mut machine) = adapters(&store, SHARD);

@@ -5,8 +5,8 @@ use hansard_storage::Durations;
 /// The commit and apply latencies of all shards on a node.
 #[derive(Debug, Default)]
 pub struct Timings {
-    /// From a leader's proposal of an entry until a quorum has it and it is applied here.
+    /// The time from a leader's proposal of an entry until it is committed and applied on the leader.
     pub commits: Durations,
-    /// Applying entries that are committed together, and writing their rows.
+    /// The time to apply one group of entries and write their rows.
     pub applies: Durations,
 }

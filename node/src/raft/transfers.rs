@@ -9,15 +9,16 @@ use hansard_storage::ShardLog;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep_until};
 
-/// Snapshots that a node sends at once. Two: one is read and sent while the other waits for its receiver's disk. More
-/// would not end sooner, as all share one rate; the last would only be older when it ends.
+/// The number of snapshots that a node sends concurrently. With two, one is read and sent while the other waits for its
+/// receiver's disk. More would not finish sooner, because all share one rate limit, and the last would only be more
+/// outdated on arrival.
 const SENT_AT_ONCE: usize = 2;
 
 /// The rate multiplier for rows that the receiver already has. They cost a disk read at both ends, but no network.
 const SAME_PASS_FASTER: usize = 4;
 
-/// The longest that catch-up entries wait for those of other shards. With hundreds of shards behind, this cap lets the
-/// rate be exceeded.
+/// The maximum time that catch-up entries wait behind those of other shards. With hundreds of shards behind, this cap
+/// lets the rate be exceeded.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 /// The bytes of catch-up entries allowed per byte of new entries, on top of the rate. Below one, a follower could never
@@ -33,7 +34,7 @@ pub struct Transfers {
     /// Paces the log entries sent to followers that catch up.
     history: Arc<Pacer>,
     slots: Arc<Semaphore>,
-    /// How long what is left of an interrupted transfer is kept, at either end.
+    /// How long sender and receiver keep an interrupted transfer, so that it can resume.
     pub(super) keep: Duration,
     /// The shard's log, if this value was made by [`Transfers::of_shard`].
     log: Option<ShardLog>,
@@ -48,7 +49,7 @@ impl Transfers {
         Arc::new(Transfers { sending: pacer(), taking: pacer(), history: pacer(), slots, keep, log: None })
     }
 
-    /// The same bounds, for the shard with this log.
+    /// Returns a handle that shares these limits, for the shard that owns `log`.
     pub fn of_shard(&self, log: ShardLog) -> Arc<Transfers> {
         Arc::new(Transfers {
             sending: self.sending.clone(),
@@ -60,22 +61,22 @@ impl Transfers {
         })
     }
 
-    /// Index of the last entry in the shard's log; 0 if there is none.
+    /// Returns the index of the last entry in the shard's log, or 0 if there is none.
     pub(super) fn last_index(&self) -> u64 {
         self.log.as_ref().and_then(|log| log.bounds().last).map_or(0, |(_, index)| index)
     }
 
-    /// Index of the last entry that was purged from the shard's log; 0 if none was.
+    /// Returns the index of the last entry purged from the shard's log, or 0 if none was purged.
     pub(super) fn purged_index(&self) -> u64 {
         self.log.as_ref().and_then(|log| log.bounds().purged).map_or(0, |(_, index)| index)
     }
 
-    /// Bytes of snapshots that were sent, those included that did not arrive.
+    /// Returns the total snapshot bytes sent, including those that never arrived.
     pub fn sent_bytes(&self) -> u64 {
         self.sending.passed.load(Ordering::Relaxed)
     }
 
-    /// Bytes of snapshots that were taken in, those included that were not installed.
+    /// Returns the total snapshot bytes received, including those that were never installed.
     pub fn taken_bytes(&self) -> u64 {
         self.taking.passed.load(Ordering::Relaxed)
     }
@@ -97,23 +98,23 @@ impl Transfers {
         self.history.passed.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Accounts for new entries, which earn credit for catch-up entries: see [`OLD_FOR_NEW`].
+    /// Accounts for new entries, which earn credit for catch-up entries: see [`CATCH_UP_CREDIT`].
     pub(super) fn live(&self, bytes: usize) {
         self.history.earn(OLD_FOR_NEW * bytes as u64);
     }
 
-    /// Bytes of old entries that were sent.
+    /// Returns the total bytes of catch-up entries sent.
     pub fn history_bytes(&self) -> u64 {
         self.history.passed.load(Ordering::Relaxed)
     }
 
-    /// Waits for a slot to send a shard's snapshot. Meta never waits: without it a node knows of no shard, and it is
-    /// small.
+    /// Waits for a slot to send a shard's snapshot. `meta` needs no slot, because it is small and a node cannot find
+    /// any other shard without it.
     pub(super) async fn slot(&self, shard: ShardId) -> Option<SemaphorePermit<'_>> {
         if shard == ShardId::META {
             return None;
         }
-        // It is never closed.
+        // The semaphore is never closed.
         self.slots.acquire().await.ok()
     }
 }
@@ -132,7 +133,7 @@ impl Pacer {
         Pacer { bytes_per_second: bytes_per_second.max(1), free_from: Mutex::default(), passed: AtomicU64::new(0) }
     }
 
-    /// Waits for its turn. A caller that gives up while waiting has used its time up all the same.
+    /// Waits until `bytes` may pass. A caller that cancels the wait still uses up its share of the rate.
     pub(super) async fn pass(&self, bytes: usize) {
         let turn = self.turn(Instant::now(), bytes);
         sleep_until(turn).await;
@@ -151,13 +152,13 @@ impl Pacer {
         turn
     }
 
-    /// The next caller waits less, by the time of so many bytes.
+    /// Shortens the next caller's wait by the time that `bytes` take at this rate.
     fn earn(&self, bytes: u64) {
         let mut free_from = self.free_from.lock().unwrap_or_else(PoisonError::into_inner);
         *free_from = free_from.and_then(|free| free.checked_sub(self.time_of(bytes)));
     }
 
-    /// The next caller waits until then at the latest.
+    /// Limits the next caller's wait, so that it ends by `latest`.
     fn free_by(&self, latest: Instant) {
         let mut free_from = self.free_from.lock().unwrap_or_else(PoisonError::into_inner);
         *free_from = free_from.map(|free| free.min(latest));
@@ -172,9 +173,9 @@ impl Pacer {
 mod tests {
     use super::*;
 
-    // Promise moves-are-online: Snapshots are sent and taken in no faster than is allowed.
+    // Promise moves-are-online: Snapshots are sent and received no faster than the rate limit.
     #[tokio::test(start_paused = true)]
-    async fn the_rate_is_held_however_many_come_and_rests_are_not_saved_up() {
+    async fn concurrent_senders_share_the_rate_without_idle_credit() {
         let pacer = Arc::new(Pacer::new(1_000));
         tokio::time::sleep(Duration::from_secs(60)).await;
         let begun = Instant::now();
@@ -189,64 +190,64 @@ mod tests {
             })
             .collect();
         for sender in senders {
-            sender.await.expect("it does not panic");
+            sender.await.expect("the task does not panic");
         }
-        // 5,000 bytes, the last 100 of which pass at once.
+        // Of the 5,000 bytes, the last 100 pass at the start of their time slot, so they add no wait.
         let took = begun.elapsed();
         assert!(took >= Duration::from_millis(4_900) && took < Duration::from_millis(5_000), "{took:?}");
     }
 
     // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
-    async fn old_entries_keep_the_rate_and_new_ones_let_more_of_them_pass() {
+    async fn new_entries_earn_credit_for_catch_up_entries() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
         let now = Instant::now();
         let after = |bytes| transfers.history(now, bytes) - now;
         assert_eq!(after(100), Duration::from_millis(100));
-        assert_eq!(after(100), Duration::from_millis(200), "another shard's wait for the same rate");
+        assert_eq!(after(100), Duration::from_millis(200), "all shards share one rate");
         transfers.live(75);
-        assert_eq!(after(100), Duration::from_millis(150), "150 more may pass");
+        assert_eq!(after(100), Duration::from_millis(150), "75 new bytes earn 150 bytes of credit");
         transfers.live(10_000);
-        assert_eq!(after(100), Duration::from_millis(100), "and are not saved up");
+        assert_eq!(after(100), Duration::from_millis(100), "credit does not accumulate");
         assert_eq!(after(1_000_000), LONGEST_PAUSE);
         assert_eq!(transfers.history_bytes(), 1_000_400);
     }
 
     // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
-    async fn a_rate_that_was_not_held_is_no_debt() {
+    async fn exceeding_the_rate_does_not_delay_later_transfers() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
         let mut now = Instant::now();
-        // 100 shards are behind, and each sends what takes a tenth of a second whenever it has rested: ten times the
-        // rate.
+        // 100 shards are behind. After each pause, every shard sends a tenth of a second's worth, which adds up to ten
+        // times the rate.
         for _ in 0..30 {
             for _ in 0..100 {
                 assert!(transfers.history(now, 100) <= now + LONGEST_PAUSE);
             }
             now += LONGEST_PAUSE;
         }
-        // One is left.
+        // Now only one shard is still behind.
         assert_eq!(transfers.history(now, 100), now + Duration::from_millis(100));
         let shard = transfers.history(now, 100) - now;
         transfers.awaited_history(1_000_000);
         assert_eq!(
             transfers.history(now, 100) - now,
             shard + Duration::from_millis(100),
-            "others do not pay for those"
+            "urgent catch-up entries do not delay other shards"
         );
         assert_eq!(transfers.history_bytes(), 30 * 100 * 100 + 300 + 1_000_000);
     }
 
     // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
-    async fn two_snapshots_are_sent_at_once_and_metas_besides() {
+    async fn only_two_snapshots_besides_meta_are_sent_concurrently() {
         let transfers = Transfers::new(1, Duration::ZERO);
         let shard = ShardId::from_bytes([1; 16]);
         let _first = transfers.slot(shard).await.expect("open");
         let second = transfers.slot(shard).await.expect("open");
         let third = tokio::time::timeout(Duration::from_secs(9), transfers.slot(shard)).await;
         assert!(third.is_err(), "a third waits");
-        assert!(transfers.slot(ShardId::META).await.is_none(), "meta needs none");
+        assert!(transfers.slot(ShardId::META).await.is_none(), "meta needs no slot");
         drop(second);
         assert!(transfers.slot(shard).await.is_some());
     }

@@ -1,4 +1,4 @@
-//! openraft's types, chosen once. Nothing outside `raft` and `shard` names openraft.
+//! The concrete openraft types. No module outside `raft` and `shard` uses openraft.
 
 use openraft::vote::leader_id_std;
 
@@ -6,8 +6,8 @@ use super::entry::Entry;
 use super::node_info::Member;
 use super::proposal::{Outcomes, Proposal};
 
-/// The types that every shard's Raft group uses. Leaders are told apart by term alone, as in the paper: two leaders of
-/// one term cannot be, so a log id is (term, index) on the disk and on the wire.
+/// The type configuration of every shard's Raft group. As in the Raft paper, a term has at most one leader, so a log id
+/// is just (term, index) on disk and on the wire.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Types;
 
@@ -35,7 +35,7 @@ impl openraft::RaftTypeConfig for Types {
     type ErrorSource = openraft::impls::BoxedErrorSource;
 }
 
-/// A vote: a term and whom it is for.
+/// A term and the node voted for in it.
 pub type Vote = openraft::Vote<leader_id_std::LeaderId<u64, u64>>;
 /// A term, as log ids carry it.
 pub type Term = leader_id_std::CommittedLeaderId<u64>;
@@ -45,21 +45,20 @@ pub type LogId = openraft::LogId<Term>;
 pub type Membership = openraft::Membership<u64, Member>;
 /// A membership and the entry that set it.
 pub type StoredMembership = openraft::StoredMembership<Term, Membership>;
-/// What a snapshot is of.
+/// A snapshot's last log id and membership.
 pub type SnapshotMeta = openraft::SnapshotMeta<Term, Membership>;
-/// A snapshot: its meta and a handle to its rows.
+/// A snapshot's metadata and a handle to its rows.
 pub type Snapshot = openraft::Snapshot<Term, Membership, super::snapshot::SnapshotHandle>;
-/// What an entry holds.
+/// The content of an entry: blank, a proposal or a membership.
 pub type Payload = openraft::EntryPayload<Proposal, Membership>;
-/// One shard's Raft group, as this node takes part in it.
+/// This node's handle to one shard's Raft group.
 pub type Group = openraft::Raft<Types, super::state::StateMachine>;
 
-/// The log id of `(term, index)`.
 pub fn log_id(term: u64, index: u64) -> LogId {
     LogId::new_term_index(term, index)
 }
 
-/// `(term, index)` of a log id.
+/// Splits a log id into `(term, index)`.
 pub fn parts(id: &LogId) -> (u64, u64) {
     (id.leader_id.term, id.index)
 }
