@@ -1,4 +1,5 @@
-//! Calls of the e-mail digest worker: who has something waiting, as counts and places, and whose reminders are due.
+//! Handles the e-mail digest worker's calls: which users have unread messages, as counts per room, and whose reminders
+//! are due.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -31,7 +32,7 @@ use crate::{
     state::Node,
 };
 
-/// People about whom a shard is asked at once: each has rows in many rooms.
+/// The maximum number of users in one request to a shard. The limit is low because each user has rows in many rooms.
 const MAX_PEOPLE: usize = 100;
 
 fn refused(status: hansard_proto::rpc::Status) -> Status {
@@ -42,8 +43,8 @@ fn wrong(error: ConvertError) -> Status {
     refused(error.into())
 }
 
-/// Returns a page of people who have an e-mail address and may sign in, or the people that the request names, of
-/// whom the others have no address.
+/// Returns a page of the active users who have an e-mail address. If the request names users, returns those users
+/// instead, with an empty address for any who must not receive e-mail.
 pub(super) async fn addressees(
     node: &Arc<Node>,
     wanted: &wire::ListAddresseesRequest,
@@ -101,7 +102,7 @@ fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addres
     })
 }
 
-/// What waits for people in the rooms of a shard.
+/// Returns the given users' unread counts in the rooms of a shard.
 pub(super) async fn waiting(
     node: &Arc<Node>,
     wanted: &wire::ReadWaitingRequest,
@@ -122,7 +123,8 @@ pub(super) async fn waiting(
             for room in &mut found.rooms {
                 let labels = [std::mem::take(&mut room.name), String::new()];
                 let [name, _] = shard.labels_for(rows, person, (room.room, u64::MAX), labels)?;
-                // The worker would look up a peer's name without regard to information barriers.
+                // Resolve the title here, because the worker would look up a peer's name without checking information
+                // barriers.
                 let others = room.peer.take().map(|peer| vec![peer]).or_else(|| room.group.take());
                 room.name = shard.title_for(person, name, others.as_deref())?;
             }
@@ -152,7 +154,7 @@ fn of(person: PersonId, found: read::Waiting) -> wire::WaitingOf {
     }
 }
 
-/// Records that a digest is being sent to a person. Of two concurrent attempts only one succeeds.
+/// Records that a digest is being sent to a user. Only one of two concurrent attempts succeeds.
 pub(super) async fn note(
     node: &Arc<Node>,
     wanted: &wire::NoteDigestRequest,
@@ -173,7 +175,7 @@ pub(super) async fn note(
     }
 }
 
-/// Lists the people who have a reminder in a shard that is due.
+/// Lists the users who have a due reminder in a shard.
 pub(super) async fn reminded(
     node: &Arc<Node>,
     wanted: &wire::ListRemindedRequest,
@@ -192,7 +194,8 @@ pub(super) async fn reminded(
     }
 }
 
-/// Claims a person's due reminders in a shard, or ends claimed ones. Those for which that fails come again.
+/// Claims a user's due reminders in a shard, or ends the claimed reminders that the request lists. A reminder for which
+/// this fails is offered again later.
 pub(super) async fn claim_reminders(
     node: &Arc<Node>,
     wanted: &wire::ClaimRemindersRequest,
@@ -222,7 +225,7 @@ pub(super) async fn claim_reminders(
     Ok(wire::ClaimRemindersResponse { done: true, leader: 0, claimed: claimed.collect() })
 }
 
-/// Creates the password reset link if an operator's reset is pending, and returns the addressee to mail it to.
+/// Creates the password reset link if an operator's reset is pending, and returns the addressee for the e-mail.
 pub(super) async fn mail_reset(
     node: &Arc<Node>,
     wanted: &wire::MailResetRequest,
@@ -245,7 +248,7 @@ pub(super) async fn mail_reset(
     };
     let nobody = wire::MailResetResponse { done: true, ..Default::default() };
     if is_made {
-        // The answer to an earlier try was lost.
+        // The link already exists: the response to an earlier attempt was lost.
         return Ok(wire::MailResetResponse { addressee, ..nobody });
     }
     let Some(act) = act else { return Ok(nobody) };

@@ -1,4 +1,4 @@
-//! Breaks accepted connections when the node stops, because the streams of nodes and routers never end by themselves.
+//! Aborts accepted connections when the node stops, because node and router streams never close on their own.
 
 use std::{
     io,
@@ -14,14 +14,14 @@ use hansard_runtime::{
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tonic::transport::server::Connected;
 
-/// An accepted connection that breaks once the drain begins.
+/// An accepted connection that fails once the drain begins.
 pub(crate) struct DrainIo {
     io: PeerIo,
     drain: BoxFuture<'static, ()>,
     broken: bool,
 }
 
-/// Breaks every accepted connection once the drain begins.
+/// Wraps every accepted connection in a `DrainIo`.
 pub(crate) fn break_on_drain(incoming: Incoming, drain: Drain) -> impl Stream<Item = io::Result<DrainIo>> {
     incoming.map(move |accepted| {
         let drain: BoxFuture<'static, ()> = Box::pin(drain.clone().started_owned());

@@ -1,4 +1,4 @@
-//! `EdgeService`: one stream for each router.
+//! Implements `EdgeService`, which has one stream per router.
 
 use std::{
     convert::Infallible,
@@ -25,19 +25,19 @@ use tower::service_fn;
 use super::{handshake, link};
 use crate::{error::HandshakeError, outbox::Outbox, state::Node};
 
-/// How long a router may take for its hello.
+/// How long to wait for a router's hello.
 const HELLO: Duration = Duration::from_secs(5);
 
-/// The one method.
+/// The path of the service's only method.
 const LINK: &str = "/hansard.cluster.v1.EdgeService/Link";
 
-/// Serves `EdgeService`. Requests are taken in as bytes, because most of them are decoded by hand.
+/// Serves `EdgeService`. Requests arrive as raw bytes, because most of them use a hand-written decoder.
 #[derive(Clone)]
 pub(crate) struct Edge {
     pub(crate) node: Arc<Node>,
-    /// Largest message of a router, bytes.
+    /// The maximum size of a message from a router, in bytes.
     pub(crate) largest_in: usize,
-    /// Largest message to a router, bytes.
+    /// The maximum size of a message to a router, in bytes.
     pub(crate) largest_out: usize,
 }
 
@@ -79,7 +79,7 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
     let mut requests = request.into_inner();
     let outbox = Arc::new(Outbox::default());
     let (node, sending) = (node.clone(), outbox.clone());
-    // Await the hello in a task, because a router may wait for the response headers before it sends one.
+    // Await the hello in a task, because a router may wait for the response headers before it sends the hello.
     tokio::spawn(async move {
         if let Some(hello) = hello(&mut requests).await {
             match handshake::site(peer.as_ref(), &hello.site) {
@@ -97,7 +97,7 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
     Ok(Response::new(Box::pin(Coalesced::new(Box::pin(responses)))))
 }
 
-/// The writing end; when gRPC drops it, the router is gone.
+/// The sending half of a link. gRPC drops it when the router disconnects, which abandons the outbox.
 struct Sending(Arc<Outbox>);
 
 impl Drop for Sending {

@@ -1,4 +1,4 @@
-//! Erases content on a legal ground, for records officers: in rooms, and in profiles.
+//! Erases room content and profiles on a legal ground, at the request of a records officer.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ use crate::{
     state::Node,
 };
 
-/// The next room of a shard that the erasure of a user must visit.
+/// Returns the next room in a shard that must be visited to erase a user's content.
 pub(super) async fn next_room(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -44,7 +44,7 @@ pub(super) async fn next_room(
     let is_next = |other: RoomId, room: Option<RoomId>| after < Some(other) && room.is_none_or(|room| other < room);
     let withheld = move |rows: &ShardRows| read::reviews::next_withheld_room(rows, person, after);
     room = shard.read_applied(withheld).await.map_err(reply::reading)?.filter(|other| is_next(*other, room)).or(room);
-    // A profile that was last changed before feature level 4 has no history, but has entries in meta.
+    // A profile that was last changed before feature level 4 has no history room, but has entries in `meta`.
     let profile = RoomId::of_profile(person);
     if is_here(&profile)
         && is_next(profile, room)
@@ -63,7 +63,7 @@ pub(super) async fn next_room(
     Ok(wire::NextRoom { room: room.map_or_else(Bytes::new, bytes), bot: bot.map_or_else(Bytes::new, bytes) })
 }
 
-/// Erases contents on a legal ground, for a records officer.
+/// Erases content on a legal ground. The caller must be a records officer.
 pub(super) async fn erase(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -75,8 +75,8 @@ pub(super) async fn erase(
     let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
     let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
     let now_us = node.member.seams.clock.now_us();
-    // The room's leader need not lead meta. Catch up first, so that the two-person approval, the record of who searched
-    // for whom and all rules of that time are visible here.
+    // The room's leader may not lead `meta`. Catch up first, so that this node sees the approval, the audit events that
+    // show who searched for whom, and all rules in force at that time.
     catch_up(&replica(node)?, wanted.time_us).await?;
     let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
     let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());
@@ -112,7 +112,7 @@ pub(super) async fn erase(
     })
 }
 
-/// Erases a user's profile entries in meta from the index `from` on, and the values that they published.
+/// Erases a user's profile entries in `meta`, starting at index `from`, and the values that those entries published.
 async fn erase_profile(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -128,7 +128,7 @@ async fn erase_profile(
     };
     for outcome in join_all(erasures.into_iter().map(propose)).await {
         match outcome.map_err(|error| status::unknown_outcome(error.to_string()))? {
-            // An unknown target has been erased by an earlier attempt.
+            // `TargetUnknown` means that an earlier attempt has already erased the entry.
             MetaOutcome::Refused(refusal) if refusal != Refusal::TargetUnknown => {
                 return Err(status::from_refusal(refusal));
             }
@@ -138,7 +138,7 @@ async fn erase_profile(
     Ok(kept)
 }
 
-/// Refuses to erase single messages of a profile history, because meta would keep their values.
+/// Refuses to erase single messages of a profile history, because `meta` would keep their values.
 async fn refuse_profile_history(shard: &ShardHandle, room: RoomId) -> Result<(), Status> {
     match shard.read(move |rows| read::labels::profile_owner(rows, room)).await.map_err(reply::reading)? {
         Some(owner) => Err(invalid(format!(

@@ -1,5 +1,5 @@
-//! Records a worker's export among the auditors' looks. A worker's certificate reads everything and belongs to no case,
-//! so handing data on must leave a trace.
+//! Records a worker's export as an audited access. A worker's certificate can read everything and belongs to no case,
+//! so every export must leave an audit event.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ use crate::{
     state::Node,
 };
 
-/// Records an export. Clusters at the first feature level have no access log and proceed without an entry.
+/// Records an export. A cluster at the first feature level has no access log, so the export proceeds without an audit
+/// event.
 pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Result<wire::NoteExportResponse, Status> {
     let wire::NoteExportRequest { request, worker, case, reason, what, counting } = asked;
     let request: RequestId =

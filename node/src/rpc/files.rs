@@ -1,4 +1,4 @@
-//! Files attached to messages: who may open them, and scanners' verdicts on them.
+//! Handles calls about attached files: access checks, and the verdicts of virus scanners.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::reply;
 use crate::shard::{ProposeError, ReadError, ShardHandle};
 use crate::state::Node;
 
-/// A file that the person may open, key included.
+/// Returns a file's metadata and key, if the user may open the file.
 pub(super) async fn read(
     shard: &ShardHandle,
     principal: Principal,
@@ -44,8 +44,8 @@ pub(super) async fn judge(
     fits.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
     let elsewhere = |leader: Option<u64>| wire::JudgeFileResponse { leader: leader.unwrap_or(0), ..Default::default() };
     let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
-    // After a restore the file keeper resubmits a "no scanner" verdict for every file, including scanned ones. It
-    // applies only to files that are still waiting.
+    // After a restore, the `files` worker resubmits a "no scanner" verdict for every file, including scanned files.
+    // That verdict applies only to files that are still waiting for a scan.
     if let Some(said_by_none) = Verdict::read(&said.verdict).filter(|verdict| verdict.scanner == NO_SCANNER) {
         let (seq, place) = (said.seq, said_by_none.file);
         match shard.read(move |rows| read::file_state(rows, room, seq, place)).await {
@@ -88,7 +88,7 @@ pub(super) async fn unsaid(
     Ok(wire::ListUnsaidFilesResponse { done: true, leader: 0, files, next })
 }
 
-/// A person's messages with any of some files.
+/// Lists a user's messages that have any of the given files attached.
 pub(super) async fn attached(
     node: &Arc<Node>,
     asked: wire::ListAttachedRequest,

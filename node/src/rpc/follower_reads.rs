@@ -14,21 +14,22 @@ use crate::{
     state::Node,
 };
 
-/// How long to wait for the leader: one round trip to it, and one from it to its quorum. After that the caller must ask
-/// the leader directly.
+/// How long to wait for the leader to confirm a read index. This covers one round trip to the leader, and one from the
+/// leader to its quorum. After that, the caller must send the read to the leader.
 const ANSWER: Duration = Duration::from_millis(500);
 
-/// Reads rows no older than `max`, and says how old they are at most.
+/// Reads rows that are no older than `max_staleness`, and returns an upper bound on their age.
 ///
 /// # Errors
-/// The caller must ask the leader: the rows are too old, or the rules refuse the read and that refusal may be stale.
+/// Redirects the caller to the leader if the rows are too old, or if the read is refused, since the refusal may be
+/// stale.
 pub(super) async fn read<T: Send + 'static>(
     node: &Arc<Node>,
     replica: &Replica,
     max: Duration,
     read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
 ) -> Result<(T, Duration), Status> {
-    // Not to wait for a question that is under way, and will get no answer.
+    // The leader is unreachable, so do not wait for a pending confirmation that will never arrive.
     if node.member.view().is_some_and(|view| leader_contact::is_out_of_reach(&view, replica)) {
         return Err(reply::not_leader(None));
     }
@@ -39,7 +40,7 @@ pub(super) async fn read<T: Send + 'static>(
     let known = Moment::now(&*node.member.seams.clock);
     let leader = replica.leadership().borrow().leader;
     let found = replica.read_applied(read).await.map_err(reply::reading)?;
-    // A read may wait for its turn and for the disk.
+    // Add the time that the read spent waiting in the queue and for the disk.
     let age = age + known.elapsed(&*node.member.seams.clock);
     match found {
         Ok(found) if age <= max => Ok((found, age)),
@@ -50,7 +51,7 @@ pub(super) async fn read<T: Send + 'static>(
 /// Waits until the local replica, leader or not, has applied everything that its shard acknowledged before the call.
 ///
 /// # Errors
-/// No leader could confirm the index to wait for.
+/// Fails if no leader confirms the index to wait for.
 pub(super) async fn catch_up(node: &Arc<Node>, replica: &Replica) -> Result<(), Status> {
     let index =
         leader_contact::confirmed_index(&node.member, replica, ANSWER).await.ok_or_else(|| reply::not_leader(None))?;
@@ -59,10 +60,10 @@ pub(super) async fn catch_up(node: &Arc<Node>, replica: &Replica) -> Result<(), 
     reached.map_err(|_| reply::reading(ReadError::Stopped))
 }
 
-/// The time before which a replica that is out of its leader's reach has everything, microseconds UTC.
+/// Returns the time up to which a replica that cannot reach its leader is complete, in microseconds UTC.
 ///
 /// # Errors
-/// The leader can be reached, and is to be asked; or the rows are older than the office's lease.
+/// Fails if the leader is reachable and should serve the read, or if the rows are older than the office's lease.
 pub(super) fn as_of_us(node: &Node, view: &MetaView, replica: &Replica) -> Result<i64, Status> {
     if !leader_contact::is_out_of_reach(view, replica) {
         return Err(reply::not_leader(replica.leadership().borrow().leader));
@@ -70,10 +71,10 @@ pub(super) fn as_of_us(node: &Node, view: &MetaView, replica: &Replica) -> Resul
     leader_contact::as_of_us(&node.member, view, replica).ok_or_else(|| status::from_refusal(Refusal::OutOfReach))
 }
 
-/// Reads the rows of a replica that is out of its leader's reach.
+/// Reads the rows of a replica that cannot reach its leader.
 ///
 /// # Errors
-/// The rules refuse the read. The person may have been let in since, so the reason is not told.
+/// Reports any refusal as `OutOfReach`, because the user may have been granted access since the rows were last updated.
 pub(super) async fn read_as_of<T: Send + 'static>(
     replica: &Replica,
     read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,

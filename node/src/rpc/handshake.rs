@@ -1,4 +1,5 @@
-//! Admits callers: checks the role and the office in the certificate, the cluster's id, and that this node is the one meant.
+//! Admits callers: checks the role and office in the certificate, the cluster id, and that this node is the intended
+//! recipient.
 
 use hansard_domain::ClusterId;
 use hansard_domain::bug::{self, Bug};
@@ -7,7 +8,7 @@ use tonic::{Extensions, metadata::MetadataMap};
 
 use crate::{error::HandshakeError, raft::handshake, state::Node};
 
-/// Refuses a peer whose certificate does not name this role.
+/// Refuses a peer whose certificate does not have the required role.
 pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), HandshakeError> {
     match extensions.get::<PeerInfo>() {
         Some(peer) if peer.may_act_as(wanted) => Ok(()),
@@ -15,13 +16,13 @@ pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), Handshak
     }
 }
 
-/// Refuses a peer that says that it stands at another site than the office of its certificate.
+/// Refuses a peer that claims a different site from the office in its certificate.
 pub(super) fn site(peer: Option<&PeerInfo>, site: &str) -> Result<(), HandshakeError> {
     peer.map_or(Ok(()), |peer| peer.check_site(site)).map_err(HandshakeError::WrongSite)
 }
 
-/// Returns the calling node. Refuses a consensus stream of another cluster, of a node that was decommissioned, or for
-/// another node that had our address before.
+/// Checks a Raft stream and returns the calling node's id. Refuses a stream from another cluster or a decommissioned
+/// node, and a stream meant for a node that previously had this address.
 pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, HandshakeError> {
     let cluster = headers.get(handshake::CLUSTER).and_then(|value| value.to_str().ok());
     let cluster: Option<ClusterId> = cluster.and_then(|hex| hex.parse().ok());

@@ -1,4 +1,4 @@
-//! Serves one router's link: runs its calls concurrently within bounds, and passes its subscriptions and signals on.
+//! Serves one router's link: runs its calls concurrently within limits, and forwards its subscriptions and signals.
 
 use std::{sync::Arc, time::Duration};
 
@@ -30,13 +30,13 @@ use crate::{
     state::Node,
 };
 
-/// The newest version of the link's messages that this node speaks.
+/// The newest link protocol version that this node supports.
 const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
 
-/// The deadline of a call for which the router gives none.
+/// The deadline of a call if the router does not set one.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
 
-/// The longest that a call may take.
+/// The maximum deadline of a call.
 const MAX_DEADLINE: Duration = Duration::from_secs(60);
 
 struct Reader<'a> {
@@ -45,11 +45,12 @@ struct Reader<'a> {
     bounds: Bounds,
 }
 
-/// How long a new link waits for a freshly joined node to learn the cluster id under which its rooms are found.
+/// How long a new link waits for a node that has just joined to learn the cluster id, which is needed to locate rooms.
 const KNOWING: Duration = Duration::from_secs(2);
 
-/// Returns meta's state once the local replica has applied this cluster's founding, which gives the id by which rooms
-/// are found. On `None` the node reports no cluster and the router reconnects.
+/// Waits until the local replica of `meta` has applied the cluster's bootstrap, and returns its state. The bootstrap
+/// provides the cluster id that is needed to locate rooms. On `None`, the node reports no cluster and the router
+/// reconnects.
 async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
     let (cluster, meta) = (node.member.binding.cluster()?, node.member.host.meta()?);
     let mut views = meta.view().clone();
@@ -57,7 +58,7 @@ async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
     known.ok()?.ok().map(|view| view.clone())
 }
 
-/// Serves a link until either side ends it.
+/// Serves a link until either side closes it.
 #[expect(clippy::disallowed_methods, reason = "ends with the link")]
 pub(super) async fn serve(
     node: &Arc<Node>,
@@ -112,7 +113,8 @@ pub(super) async fn serve(
 }
 
 impl Reader<'_> {
-    /// Does what a `LinkRequest` asks for. Messages are nearly all there is, and come first.
+    /// Handles a `LinkRequest`. Chat messages make up nearly all traffic, so they are encoded first and take a fast
+    /// path.
     async fn take(&mut self, request: Bytes) -> Result<(), DecodeError> {
         let (mut batch, mut rest) = (calls::BatchContext::new(self.node), &request[..]);
         while let Some(call) = hot::take_message(&mut rest) {
@@ -156,7 +158,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Waits until the link has room for a call. The cluster may have changed meanwhile, so the context is read anew.
+    /// Waits until the link has capacity for a call. Reloads the batch context after waiting, because the cluster state
+    /// may have changed.
     async fn make_room(&mut self, batch: &mut calls::BatchContext) {
         if self.bounds.is_full() {
             self.bounds.room().await;
@@ -164,7 +167,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Starts a call, as soon as the link's bounds allow it.
+    /// Starts a call as soon as the link's limits allow.
     async fn call(&mut self, call: wire::NodeCall, batch: &mut calls::BatchContext) {
         let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
         let person = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok());
@@ -202,7 +205,8 @@ impl Reader<'_> {
     }
 }
 
-/// Polls the work once in place, so that proposals reach their shard in the order of arrival; the rest runs in a task.
+/// Polls the future once inline, so that proposals reach their shard in arrival order. Spawns a task if the future is
+/// still pending.
 #[expect(clippy::disallowed_methods, reason = "ends with the call")]
 fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
     let mut work = Box::pin(work.instrument(span));
@@ -211,7 +215,7 @@ fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
     }
 }
 
-/// A call that waits for its answer.
+/// An admitted call that has not been replied to yet.
 struct PendingCall {
     node: Arc<Node>,
     outbox: Arc<Outbox>,
@@ -257,11 +261,11 @@ impl PendingCall {
         });
     }
 
-    /// Answers any call that is not a proposal.
+    /// Handles any call that is not a proposal.
     async fn answer(mut self, call: wire::NodeCall, page: Option<Page>) {
         let deadline = deadline(call.deadline_ms);
         let answer = async {
-            // This comes first, so that a stalled shard does not hold the page budget of another shard.
+            // Confirm leadership first, so that a stalled shard does not hold another shard's page budget.
             let confirmed = reads::batch::confirm(&self.node, &call).await;
             if let Some(page) = page {
                 self.permit._page = Some(page.wait().await);

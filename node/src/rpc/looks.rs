@@ -1,5 +1,5 @@
-//! Auditors' looks at a shard. Each is authorized and committed first; only then are the scopes read, and after them
-//! the shard.
+//! Auditors' audited accesses to a shard. Each access is authorised and committed first. Only then are the scopes read,
+//! and finally the shard.
 
 use std::sync::Arc;
 
@@ -30,19 +30,19 @@ use super::{
 };
 use crate::{shard::ShardHandle, state::Node};
 
-/// An auditor's look that is not recorded yet.
+/// An audited access that has not been recorded yet.
 pub(super) struct PendingLook<'a> {
     pub(super) node: &'a Arc<Node>,
     pub(super) shard: ShardHandle,
     pub(super) who: Principal,
-    /// The same for all tries of one call, which therefore share one entry.
+    /// The request id. All retries of a call use the same id, so they share one audit event.
     pub(super) request: RequestId,
     pub(super) case: String,
     pub(super) reason: String,
 }
 
 impl<'a> PendingLook<'a> {
-    /// The look that a router's call asks for.
+    /// Builds the access that a router's call requests.
     pub(super) fn of_call(
         node: &'a Arc<Node>,
         shard: ShardHandle,
@@ -53,19 +53,19 @@ impl<'a> PendingLook<'a> {
         Ok(Self { node, shard, who, request, case: wanted.case.clone(), reason: wanted.reason.clone() })
     }
 
-    /// Commits the look, and returns what the auditor's scopes with this grant cover.
+    /// Commits the access, and returns what the auditor's scopes with `grant` cover.
     pub(super) async fn record(&self, room: Option<RoomId>, what: String, grant: Grant) -> Result<Vec<Reach>, Status> {
         let look = AuditAction::Look { case: self.case.clone(), reason: self.reason.clone(), room, what };
         audit::reaches(self.node, self.who, self.request, look, grant).await
     }
 
-    /// The same for reading.
+    /// Like `record`, for read access. First rejects an unauthorised caller who has been refused too often.
     pub(super) async fn record_reading(&self, room: Option<RoomId>, what: String) -> Result<Vec<Reach>, Status> {
         check_vain(self.node, self.who.person, &self.case, &self.reason).await?;
         self.record(room, what, Grant::Reading).await
     }
 
-    /// The rooms in scope, and the room after which the next page begins.
+    /// Returns the rooms in scope, and the room after which the next page begins.
     pub(super) async fn rooms(
         self,
         after: Option<RoomId>,
@@ -83,13 +83,14 @@ impl<'a> PendingLook<'a> {
         calls::read(&self.shard, look).await
     }
 
-    /// All versions of a message.
+    /// Returns all versions of a message.
     pub(super) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
         let reaches = self.record_reading(Some(room), format!("{}{seq}", event::VERSIONS)).await?;
         calls::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await
     }
 
-    /// A page of a conversation, and who was there if that is wanted. A request whose `at_us` is 0 is for the present.
+    /// Returns a page of a conversation, and its members if `with_people` is set. An `at_us` of 0 in the request means
+    /// the present.
     pub(super) async fn talk(
         self,
         room: RoomId,
@@ -117,7 +118,7 @@ impl<'a> PendingLook<'a> {
     }
 }
 
-/// Looks at single messages, for a collection or for the download of a file.
+/// Reads individual messages as an audited access, for a collection or a file download.
 pub(super) async fn messages(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -133,13 +134,13 @@ pub(super) async fn messages(
     Ok(page_of(found))
 }
 
-/// These entries as the answer to a router's call.
+/// Converts entries to the response for a router's call.
 pub(super) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
     let entry = |(entry, state): AuditedEntry| wire::LookEntry { entry: Some(entry.into()), state: state as u32 };
     wire::LookPage { entries: entries.into_iter().map(entry).collect(), ..wire::LookPage::default() }
 }
 
-/// Describes a look at a conversation for its entry in the record.
+/// Describes an access to a conversation, for its audit event.
 fn talk_words(request: &TalkRequest, with_people: bool) -> String {
     let mut said = event::conversation(request.after, request.before, request.limit);
     if request.at_us != 0 {
@@ -154,8 +155,8 @@ fn talk_words(request: &TalkRequest, with_people: bool) -> String {
     said
 }
 
-/// Rejects a caller who was refused too often in this minute and is still not authorized. These refusals are counted
-/// instead of getting a record entry each.
+/// Rejects a caller who was refused too often in this minute and is still not authorised. These refusals are only
+/// counted, rather than recorded individually in the audit log.
 async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
     if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
         return Ok(());

@@ -1,4 +1,5 @@
-//! The gRPC services for nodes, routers and workers. They convert, check the caller, and delegate; no rules live here.
+//! The gRPC services for nodes, routers and workers. They convert messages, check the caller and delegate. They contain
+//! no business rules.
 
 mod abuse;
 mod accounts;

@@ -1,4 +1,4 @@
-//! Operators' commands, on the node that leads meta.
+//! Handles operator commands on the node that leads `meta`.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ use crate::{
     state::Node,
 };
 
-/// Does what an operator wants.
+/// Executes an operator's command.
 pub(super) async fn operate(
     node: &Arc<Node>,
     principal: Principal,
@@ -42,7 +42,8 @@ pub(super) async fn operate(
     }
     if let Some(office) = office::standing_in(&node.member) {
         let request = id_of_bytes("request_id", &wanted.request_id)?;
-        // If `meta` has done this request before the cut, the repetition must say the same to get the first answer.
+        // If `meta` applied this request before the partition, the retry must use the same cutoff to get the original
+        // response.
         let said = move |rows: &ShardRows| domain::not_before(rows, principal.person, request, i64::MAX);
         let not_before_s = super::people::replica(node)?.read_applied(said).await.map_err(reply::reading)?;
         let command = meta::command(&node.member, principal.person, request, revocation(node, wanted, not_before_s)?);
@@ -56,8 +57,8 @@ pub(super) async fn operate(
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let view = replica.view().borrow().clone();
     let action = match wanted.command.as_ref().ok_or_else(|| invalid("the command is empty"))? {
-        // This node's clock is not used: a retry on another node must produce the same command. Expiry goes by the
-        // record's time alone.
+        // Do not use this node's clock, because a retry on another node must produce the same command. Expiry depends
+        // only on the audit log's time.
         Command::RevokeToken(token) => {
             MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s }
         }
@@ -82,7 +83,8 @@ pub(super) async fn operate(
             let shard = shard_named(&view, &wanted.shard)?;
             let (from, to) = (wanted.from_node, wanted.to_node);
             may_move(&view, shard, from, to)?;
-            // Held until the order is in meta: the controller, not knowing of it, could move the replica back.
+            // Hold the lock until the order is recorded in `meta`. Until then, the placement controller could move the
+            // replica back.
             let _alone = node.placement.move_lock.lock().await;
             placement::move_replica(&node.member, &node.routers.directory, &replica, shard, from, to)
                 .await
@@ -107,7 +109,7 @@ pub(super) async fn operate(
     put(node, &replica, principal.person, request, action).await
 }
 
-/// The commands of operators that an office takes while it is alone.
+/// Converts a revocation to its action. Revocations are the only operator commands that an isolated office accepts.
 fn revocation(node: &Node, wanted: &wire::Operate, not_before_s: i64) -> Result<MetaAction, Status> {
     match &wanted.command {
         Some(Command::RevokeToken(token)) => {
@@ -120,8 +122,8 @@ fn revocation(node: &Node, wanted: &wire::Operate, not_before_s: i64) -> Result<
     }
 }
 
-/// Revokes all of a person's tokens. An earlier attempt of the request may be applied between the read and the proposal
-/// with a different cutoff; the proposal is then repeated with that cutoff.
+/// Revokes all of a user's tokens. An earlier attempt of the request may be applied with a different cutoff between the
+/// read and the proposal. The proposal is then repeated with that cutoff.
 async fn revoke_person(
     node: &Arc<Node>,
     replica: &MetaShard,
@@ -151,7 +153,8 @@ async fn revoke_person(
         let own = act_asked_at(rows, time_us)?.map(|number| act(rows, number)).transpose()?.flatten();
         let mut open = open_acts(rows)?.into_iter();
         let pending = open.find(|(_, act)| act.deed == Deed::EndTokens(person) && act.asked_by == actor);
-        // A call that joined an earlier approval request has none of its own, so check the effect too.
+        // A call that joined an earlier approval request has no request of its own, so also check whether the tokens
+        // were revoked.
         let still_valid = domain::person(rows, person)?.is_some_and(|user| user.epoch.not_before_s < cutoff_s);
         Ok((pending.map(|(number, _)| number), still_valid || own.is_some_and(|act| act.state == ActState::Refused)))
     };
@@ -179,11 +182,11 @@ fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status
     }
 }
 
-/// Records an operator's placement order in meta so that it persists. This node led meta when it carried the order out,
-/// but may have lost the leadership since.
+/// Records an operator's placement order in `meta` so that it persists. This node led `meta` when it carried out the
+/// order, but may have lost leadership since.
 async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -> Result<wire::Done, Status> {
     if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
-        // A retry may differ in the previous leader, so each attempt gets a new request id.
+        // A retry may see a different previous leader, so each attempt gets a new request id.
         let request = RequestId::from_bytes(node.member.random_bytes());
         let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
         match meta::propose(&node.member, command).await.map_err(|error| not_done(error.to_string()))? {
@@ -242,7 +245,7 @@ fn unfit(why: String) -> Status {
     status::new(Code::FailedPrecondition, Refusal::NodeState.reason(), why)
 }
 
-/// A shard by its id, or by its name in the cluster's status.
+/// Finds a shard by its id, or by its name in the cluster status.
 fn shard_named(view: &MetaView, text: &str) -> Result<ShardId, Status> {
     let named = view.places().map(|place| place.shard).find(|shard| name_of(view, *shard) == text);
     let by_id = || text.parse().ok().filter(|shard| view.place(*shard).is_some());

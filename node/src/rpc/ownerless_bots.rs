@@ -1,4 +1,5 @@
-//! Bots whose owner has left: they go on posting, and read nothing until an operator gives them another owner.
+//! Restricts bots whose owner is deactivated. Such a bot can still post, but cannot read until an operator assigns a
+//! new owner.
 
 use std::sync::Arc;
 
@@ -17,11 +18,11 @@ use hansard_storage::ShardRows;
 use super::{people::replica, reply};
 use crate::state::Node;
 
-/// The restricted answer for a bot without an owner, or `None` if the call is answered normally. For public reads the
-/// table of methods says this.
+/// Returns the restricted response for an ownerless bot, or `None` if the call is handled normally. For public reads,
+/// the method table defines the restriction instead.
 pub(super) fn answer(call: &Call) -> Option<Result<Outcome, Status>> {
     match call {
-        // Answer as if the bot had left the room, which also ends any subscription on its behalf.
+        // Respond as if the bot had left the room, which also ends any subscription on its behalf.
         Call::ReadHistory(wanted) => {
             let ended = wire::HistoryPage { to_seq: wanted.after_seq, ended: true, ..wire::HistoryPage::default() };
             Some(Ok(Outcome::History(ended)))
@@ -40,11 +41,11 @@ pub(super) fn answer(call: &Call) -> Option<Result<Outcome, Status>> {
     }
 }
 
-/// Whether the caller is a bot whose owner has left.
+/// Returns whether the caller is a bot whose owner is deactivated.
 pub(super) async fn is_ownerless(node: &Arc<Node>, who: Option<&wire::Principal>) -> Result<bool, Status> {
     let owner = who.map(|who| optional_id_of_bytes::<PersonId>("owner", &who.owner)).transpose()?;
     let Some(owner) = owner.flatten() else { return Ok(false) };
-    // An office that is alone has cut the owner off, and `meta` does not know yet.
+    // This isolated office has suspended the owner, but `meta` does not know yet.
     if node.deferrals.waiting().epoch_of(owner) == LOCKED_OUT {
         return Ok(true);
     }

@@ -1,5 +1,5 @@
-//! The reads of auditors, records officers and operators. What is recorded and who may read is decided by the functions
-//! that answer the public requests, too.
+//! Legacy reads for auditors, records officers and operators. Access checks and audit events come from the same
+//! functions that serve the public requests.
 
 use hansard_domain::{
     PersonId, ReviewItem, ShardId,

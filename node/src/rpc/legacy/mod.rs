@@ -1,5 +1,5 @@
-//! Answers the calls by which routers of the releases up to 0.2 read what is now read by public requests. This folder
-//! goes with the release after 0.3.
+//! Serves the read calls of routers up to release 0.2. Newer routers send public requests instead. This module will be
+//! removed in the release after 0.3.
 
 mod audit;
 mod people;
@@ -12,7 +12,7 @@ use hansard_proto::{
 
 use super::reads::ReadContext;
 
-/// `None` if the call is none of these.
+/// Handles a legacy read. Returns `None` for any other call.
 pub(super) async fn answer(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
     Ok(Some(match call {
         Call::ReadRoom(wanted) => Outcome::Room(rooms::get(cx, wanted).await?),

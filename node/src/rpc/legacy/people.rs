@@ -1,4 +1,5 @@
-//! The reads of acts and contacts. Their views hold rows, so they share a typed core with the public reads.
+//! Legacy reads of approval requests and contacts. Their responses contain encoded rows, so they call the same typed
+//! functions as the public reads.
 
 use hansard_domain::{
     PersonId,

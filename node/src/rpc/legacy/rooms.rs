@@ -1,4 +1,5 @@
-//! The reads of rooms and messages. Where a view can be made of the public response it is, so that the rules stand once.
+//! Legacy reads of rooms and messages. Where possible they convert the public response, so that the access rules are
+//! implemented only once.
 
 use bytes::Bytes;
 use hansard_domain::{
@@ -19,7 +20,7 @@ use crate::rpc::{
     views,
 };
 
-/// An id of a room or a person as public requests have it.
+/// Converts a room or user id to the text form that public requests use.
 fn id_text(field: &'static str, id: &[u8]) -> Result<String, Status> {
     Ok(optional_id_of_bytes::<RoomId>(field, id)?.map(|id| id.to_string()).unwrap_or_default())
 }
