@@ -1,4 +1,4 @@
-//! `PeerService`: the calls of other nodes.
+//! Implements `PeerService`, which handles calls from other nodes.
 
 use std::{pin::Pin, sync::Arc};
 
@@ -28,7 +28,6 @@ use crate::{
     throttles::brake,
 };
 
-/// Serves `PeerService`.
 pub(crate) struct Peer(pub(crate) Arc<Node>);
 
 type Answers = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;
@@ -38,8 +37,8 @@ impl Peer {
         Ok(handshake::role(request.extensions(), Role::Node)?)
     }
 
-    /// Refuses snapshots while the disk is nearly full: an incoming snapshot is stored beside the rows that it replaces
-    /// until it is complete.
+    /// Refuses snapshots while the disk is nearly full. Until an incoming snapshot is complete, it is stored in
+    /// addition to the rows that it replaces.
     fn has_room(&self) -> Result<(), Status> {
         let full = || Status::unavailable("this node's disk is nearly full, so it cannot accept snapshots");
         self.0.member.store.accepting().then_some(()).ok_or_else(full)

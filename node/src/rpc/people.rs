@@ -1,4 +1,4 @@
-//! Resolves, reads and lists the people in meta.
+//! Resolves, reads and lists the users in `meta`.
 
 use std::sync::Arc;
 
@@ -35,8 +35,8 @@ use crate::{
     state::Node,
 };
 
-/// Resolves an issuer and subject to a person, creating one unless the request asks only for known people. Any replica
-/// can answer for a known person. `by` is the caller, or `None` for a person who is signing in.
+/// Resolves an issuer and subject to a user, and creates the user unless `only_known` is set. Any replica can resolve
+/// an existing user. `caller` is `None` for a user who is signing in.
 pub(super) async fn resolve(
     node: &Arc<Node>,
     by: Option<Principal>,
@@ -45,8 +45,7 @@ pub(super) async fn resolve(
     let replica = replica(node)?;
     let sight = Visibility::of(node, by);
     if sight.is_limited() {
-        // A person hidden by the rule book is reported as unknown, and a restricted caller's lookup never creates a
-        // person.
+        // A user that the policy hides is reported as unknown, and a restricted caller's lookup never creates a user.
         let found = known(node, wanted).await?;
         let person = id_of_bytes("person", &found.person)?;
         let sees = replica.read_applied(move |_| sight.sees(person)).await.map_err(reply::reading)?;
@@ -67,8 +66,8 @@ pub(super) async fn resolve(
         (Some(known), before) if before.as_ref().is_none_or(|before| before.person == known.person) => {
             let signs_in = by.is_none() && !wanted.only_known;
             if signs_in && known.account.attributes.has(Attribute::Awaited) {
-                // Record the first sign-in before admitting the person. From then on the directory alone cannot hand
-                // the account to someone else.
+                // Record the first sign-in before admitting the user. After that, a change in the directory is not
+                // enough to give the account to someone else.
                 let (person, changes) = (known.person, accounts::arrival());
                 let arrives = AccountAction::ChangeAccount { person, revision: 0, changes };
                 return known_after(node, &replica, wanted, arrives).await;
@@ -76,7 +75,7 @@ pub(super) async fn resolve(
             return Ok(view(known));
         }
         (_, Some(before)) => {
-            // The person was known by another subject before.
+            // The user exists under a former subject, so link the new subject to that account.
             let link = AccountAction::LinkSubject { person: before.person, issuer, subject };
             return known_after(node, &replica, wanted, link).await;
         }
@@ -92,7 +91,8 @@ pub(super) async fn resolve(
     let actor = by.filter(|_| bounded).map_or(PersonId::SYSTEM, |by| by.person);
     let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.random_bytes()), action);
     if by.is_some_and(|by| !by.operator && !by.provision) {
-        // Only the leader records the subject, so that attempts in an isolated office do not fill the history.
+        // Confirm leadership before recording the subject, so that attempts in an isolated office do not fill the
+        // profile history.
         replica.read(|_| Ok(())).await.map_err(reply::reading)?;
         Box::pin(profile::record(node, &command)).await?;
     }
@@ -124,14 +124,14 @@ async fn known_after(
     }
 }
 
-/// Looks up an existing person. A miss is never reported from a replica that may lag.
+/// Looks up an existing user. A miss is never reported from a replica that may lag.
 async fn known(node: &Node, wanted: &wire::ResolvePerson) -> Result<wire::PersonView, Status> {
     let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
     let found = read_meta(node, move |rows| domain::find_person(rows, &issuer, &subject)).await?;
     found.map(view).ok_or_else(|| status::from_refusal(Refusal::PersonUnknown))
 }
 
-/// People by id; those that are not known are left out.
+/// Reads users by id, omitting unknown ids.
 pub(super) async fn read(
     node: &Arc<Node>,
     who: Principal,
@@ -150,7 +150,7 @@ pub(super) async fn read(
     Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), ..wire::PersonPage::default() })
 }
 
-/// The people with these ids, in their order and unfiltered; those that are not known are left out.
+/// Returns the users with these ids in the same order, omitting unknown ids. Does not check visibility.
 pub(super) fn by_ids(
     rows: &ShardRows,
     ids: impl IntoIterator<Item = PersonId>,
@@ -158,7 +158,7 @@ pub(super) fn by_ids(
     ids.into_iter().filter_map(|id| domain::person(rows, id).transpose()).collect()
 }
 
-/// A page of people.
+/// Lists a page of users.
 pub(super) async fn scan(
     node: &Arc<Node>,
     who: Principal,
@@ -180,8 +180,8 @@ pub(super) async fn scan(
     Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), more, next, total })
 }
 
-/// The people of a page whom the caller may find, and the last one that was looked at if there are more. That one may
-/// be hidden from the caller.
+/// Returns the users on a page that the caller may see. If there are more pages, also returns the last user scanned,
+/// who may be hidden from the caller.
 pub(super) fn page(
     rows: &ShardRows,
     sight: &Visibility,
@@ -193,7 +193,7 @@ pub(super) fn page(
     Ok((sight.found(items)?, last))
 }
 
-/// Like [`read_meta`], with the filter of whom the caller may see.
+/// Like [`read_meta`], but also passes the caller's visibility filter to `query`.
 pub(super) async fn read_as<T: Send + 'static>(
     node: &Node,
     who: Principal,
@@ -211,7 +211,7 @@ pub(super) async fn read_meta<T: Send + 'static>(
     meta::read(&node.member, look).await.map_err(reply::reading)
 }
 
-/// Like [`read_as`], for what people from outside may not list, such as the company's groups: they get `None`.
+/// Like [`read_as`], but returns `None` for external users. Use it for internal data, such as the company's groups.
 pub(super) async fn read_inside<T: Send + 'static>(
     node: &Node,
     who: Principal,

@@ -1,4 +1,4 @@
-//! Calls about the rule book: how it applies to people, and which rooms it would split.
+//! Handles calls about the policy: how it applies to users, and which rooms a draft would split.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -33,17 +33,18 @@ use crate::{
     state::Node,
 };
 
-/// The most approvers shown to a person: enough to know whom to ask, without listing the staff.
+/// The maximum number of approvers shown to a user. This is enough to find an approver without revealing the staff
+/// list.
 const APPROVERS: usize = 10;
-/// Rooms that one call looks at.
+/// The maximum number of rooms that one call checks.
 const LOOKED_AT: usize = 500;
-/// The most people named in the record entry of an access.
+/// The maximum number of users named in the audit event of an access.
 const NAMED: usize = 20;
-/// How long a rule is reported after it stopped applying to a person, in microseconds: 30 days, so that a monthly
-/// review misses none.
+/// How long a rule is reported after it stopped applying to a user, in microseconds: 30 days, so that a monthly review
+/// sees every such rule.
 const ENDED_WITHIN_US: i64 = 30 * 24 * 3_600 * 1_000_000;
 
-/// Answers what is asked of the rule book.
+/// Dispatches a policy query.
 pub(super) async fn read_policy(
     node: &Arc<Node>,
     who: Principal,
@@ -68,7 +69,7 @@ fn only_operators(who: Principal) -> Result<(), Status> {
     if who.operator { Ok(()) } else { Err(status::from_refusal(Refusal::NotOperator)) }
 }
 
-/// A version of the book with its number; for 0 the one in force. Only operators read it.
+/// Returns a version of the policy and its number. Version 0 means the active policy. The caller must be an operator.
 pub(super) async fn version(node: &Node, who: Principal, version: u64) -> Result<Option<(u64, BookRow)>, Status> {
     only_operators(who)?;
     let look = move |rows: &ShardRows| match version {
@@ -88,8 +89,8 @@ async fn book_of(node: &Node, who: Principal, wanted: u64) -> Result<wire::Polic
     }))
 }
 
-/// Explains which rule lets two people talk or keeps them apart. A caller who has a person's id already knows that
-/// person, so nothing is hidden.
+/// Explains which rule allows or forbids communication between two users. A caller who has a user's id already knows
+/// that user, so no visibility filter applies.
 async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Result<wire::PolicyView, Status> {
     let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let pair: [PersonId; 2] = people.try_into().map_err(|_| invalid("exactly two users are required"))?;
@@ -149,7 +150,7 @@ fn content_rule(rule: &ContentRule) -> wire::ContentRuleView {
     wire::ContentRuleView { name, answer, note }
 }
 
-/// Some of those who approve contacts.
+/// Returns up to `MAX_APPROVERS` of the users who can approve contacts.
 fn approvers<R: hansard_domain::Rows>(rows: &R, book: &Book) -> Result<Vec<PersonId>, R::Error> {
     let mut people = Vec::new();
     for segment in book.chapters().approvers.named().map(|segment| &book.chapters().segments[segment]) {
@@ -166,7 +167,7 @@ fn approvers<R: hansard_domain::Rows>(rows: &R, book: &Book) -> Result<Vec<Perso
     Ok(people)
 }
 
-/// Lists the rules in force that apply to a person.
+/// Lists the active rules that apply to a user.
 async fn rules_of(node: &Arc<Node>, person: PersonId) -> Result<wire::PolicyView, Status> {
     let look = move |rows: &ShardRows| {
         let Some((_, row)) = book::in_force(rows)? else { return Ok(Vec::new()) };
@@ -177,7 +178,7 @@ async fn rules_of(node: &Arc<Node>, person: PersonId) -> Result<wire::PolicyView
     Ok(wire::PolicyView { rules, ..wire::PolicyView::default() })
 }
 
-/// Lists the rules that would stop applying to people under a draft, and those that would hold messages that no
+/// Lists the rules that would stop applying to users under a draft, and the rules that would hold messages that no
 /// reviewer could release.
 async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Status> {
     let draft = Book::decode(draft).map_err(|error| invalid(error.to_string()))?;
@@ -193,7 +194,7 @@ async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Stat
     Ok(wire::PolicyView { ending: shown(ending), unreviewed: shown(unreviewed), ..wire::PolicyView::default() })
 }
 
-/// Lists the rules in force that recently stopped applying to people because their groups or zones changed.
+/// Lists the active rules that recently stopped applying to users because their groups or zones changed.
 async fn ended(node: &Arc<Node>) -> Result<wire::PolicyView, Status> {
     let from_us = node.member.seams.clock.now_us() - ENDED_WITHIN_US;
     let look = move |rows: &ShardRows| match book::in_force(rows)? {
@@ -213,7 +214,7 @@ fn shown(rules: Vec<book::EndingRule>) -> Vec<wire::EndingRule> {
     rules.into_iter().map(rule).collect()
 }
 
-/// Meta as it was at a time.
+/// Rebuilds the state of `meta` at `at_us` by replaying its audit log.
 fn as_of(rows: &ShardRows, at_us: i64) -> Result<Replay, StoreError> {
     let (mut then, mut next) = (Replay::default(), 0);
     loop {
@@ -226,7 +227,7 @@ fn as_of(rows: &ShardRows, at_us: i64) -> Result<Replay, StoreError> {
     }
 }
 
-/// Rooms of a shard that a book would split.
+/// Lists the rooms of a shard from which a draft policy would remove members.
 pub(super) async fn check_rooms(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -262,14 +263,14 @@ pub(super) async fn check_rooms(
         Ok((split, rooms))
     };
     let (split, rooms) = shard.read(look).await.map_err(reply::reading)?;
-    // Record which people the answer reveals before returning it.
+    // Record which users the response reveals before returning it.
     let what = format!("conversations that a policy would split{}", whom(&split));
     audit::look_by_role(node, who, "", what).await?;
     let last = rooms.items.last().map(|room| bytes(*room)).unwrap_or_default();
     Ok(wire::SplitRooms { rooms: split, last, more: rooms.more })
 }
 
-/// Names the people who would have to leave rooms, for the record entry of the access.
+/// Describes the users who would be removed from rooms, for the audit event of the access.
 fn whom(split: &[wire::SplitRoom]) -> String {
     let people: BTreeSet<String> = split
         .iter()

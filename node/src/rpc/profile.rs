@@ -19,7 +19,8 @@ use crate::meta;
 use crate::shard::{ProposeError, Rules};
 use crate::state::Node;
 
-/// Checks and records what a command publishes. Returns whether it added to the actor's history.
+/// Checks the content that a command publishes, and records it in the actor's profile history. Returns whether anything
+/// was recorded.
 pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bool, Status> {
     let items = profile_items(command.actor, &command.action);
     if items.is_empty() && !matches!(command.action, MetaAction::Account(AccountAction::Social(_))) {
@@ -37,7 +38,7 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
         let refusal = refusal.map(|refusal| (refusal, String::new()));
         Ok(Some((objection(&rules, &checked)?.or(refusal), held_picture(rows, &checked)?)))
     };
-    // A retry gets its first outcome, whatever the policy says now.
+    // A retry gets its original outcome, even if the policy has changed since.
     let Some((objection, held)) = meta::read(&node.member, check).await.map_err(reply::reading)? else {
         return Ok(false);
     };
@@ -46,7 +47,7 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
         return Err(status::from_refusal_with(refusal, &note));
     }
     if command.level < GOVERNED_CONTENT {
-        // There is no history yet in which a held picture could be kept.
+        // This feature level has no profile history in which to preserve a picture under legal hold.
         return if held.is_some() { Err(status::from_refusal(Refusal::Held)) } else { Ok(false) };
     }
     if !items.is_empty() {
@@ -57,21 +58,22 @@ pub(super) async fn record(node: &Arc<Node>, command: &MetaCommand) -> Result<bo
         log(node, command.actor, command.request, &Content { picture, ..Content::text(text) }, &screened(&items))
             .await?;
     }
-    // This comes last, so that a change that the history refuses stores no copy.
+    // Preserve the replaced picture last, so that no copy is stored if the history refuses the change.
     if let Some((author, item)) = held {
         // The picture may be older than the history, or its message may have expired.
         let Content { text, picture, .. } = item.message();
         let note = automatic(format!("Shown until now. {}", text.unwrap_or_default()));
         let note = Content { picture, ..note };
         if !log(node, author, command.request, &note, "").await? {
-            // An earlier use of this request id recorded something else, so this picture is not safe yet.
+            // This request id was already used for different content, so the picture has not been preserved yet.
             log(node, author, RequestId::from_bytes(node.member.random_bytes()), &note, "").await?;
         }
     }
     Ok(!items.is_empty())
 }
 
-/// Notes in a history that `meta` refused the change that it recorded. `meta` has an entry for the refusal in any case.
+/// Adds a note to the author's profile history that `meta` refused the recorded change. This is best effort, because
+/// `meta` also has an entry for the refusal.
 pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: RequestId, refusal: Refusal) {
     let note = automatic(format!("The previous change was refused: {}", refusal.reason()));
     if let Err(error) = log(node, author, request, &note, "").await {
@@ -79,7 +81,8 @@ pub(super) async fn note_refused(node: &Arc<Node>, author: PersonId, request: Re
     }
 }
 
-/// Whether an action accepts an invitation that creates no account, because it is unknown or resets a password.
+/// Returns whether an action accepts an invitation that creates no account, because the invitation is unknown or resets
+/// a password.
 fn ignores_names(rows: &ShardRows, action: &MetaAction) -> Result<bool, StoreError> {
     let MetaAction::Account(AccountAction::AcceptInvitation { invitation, .. }) = action else { return Ok(false) };
     Ok(credential(rows, *invitation)?.is_none_or(|found| found.attributes.has(Attribute::Guest)))
@@ -93,8 +96,8 @@ fn screened(items: &[ProfileItem]) -> String {
     items.iter().map(ProfileItem::screened).collect::<Vec<_>>().join("\n")
 }
 
-/// Applies file rules, and content rules where a history cannot: before its feature level, and for an author
-/// whose account, and so whose zone, does not exist yet.
+/// Applies the policy's file rules, and returns any refusal with the rule's note. Also applies content rules where the
+/// profile history cannot: below its feature level, and for an author who has no account, and so no zone, yet.
 fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, String)>, StoreError> {
     let Some(book) = rules.book() else { return Ok(None) };
     let (text, writer) = if let MetaAction::Account(AccountAction::AcceptInvitation { attributes, .. }) =
@@ -103,7 +106,7 @@ fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, St
         ([Attribute::Name, Attribute::UserName].map(|name| attributes.text(name)).join("\n"), Segments::ANYBODY)
     } else {
         let (items, writer) = (profile_items(command.actor, &command.action), rules.standings(&[command.actor])?[0]);
-        // A rule for only some readers hides the picture from them instead.
+        // A rule that applies to only some readers hides the picture from those readers instead of refusing it.
         let pictures = items.iter().filter_map(|item| Some((item.field, item.picture.as_ref()?)));
         let mut barring = pictures.flat_map(|(field, picture)| picture_rules(&book, writer, field, picture));
         if let Some(rule) = barring.find(|rule| rule.to.has(Zone::Inside)) {
@@ -119,8 +122,8 @@ fn objection(rules: &Rules, command: &MetaCommand) -> Result<Option<(Refusal, St
     Ok(found.filter(|found| found.answer != ContentAction::Log).map(|found| (Refusal::ContentRefused, found.note)))
 }
 
-/// The picture that a command replaces or removes, if a legal hold covers its author or it is an emoji that is older
-/// than the history.
+/// Returns the picture that a command replaces or removes, if it must be preserved: a legal hold covers its author, or
+/// it is an emoji that is older than the history.
 fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(PersonId, ProfileItem)>, StoreError> {
     let Some((author, item)) = replaced_picture(rows, &command.action)? else { return Ok(None) };
     let may_remove = author == command.actor || command.rule == RuleId::OperatorsOperate.number();
@@ -133,8 +136,8 @@ fn held_picture(rows: &ShardRows, command: &MetaCommand) -> Result<Option<(Perso
     Ok((may_remove && is_needed).then_some((author, item)))
 }
 
-/// Has the leader of the author's home shard add a message. A retry of `request` adds it only once. Returns false if
-/// the message is automatic and `request` has been used for a different one.
+/// Asks the leader of the author's home shard to append a message to the profile history. A retry of `request` appends
+/// it only once. Returns false if the message is automatic and `request` was already used for a different message.
 async fn log(
     node: &Node,
     author: PersonId,
@@ -169,7 +172,7 @@ async fn log(
     Err(status::unknown_outcome("the shard that records this user's profile changes is unavailable; try again"))
 }
 
-/// Answers [`log`], if this node leads the shard.
+/// Handles a [`log`] request. Fails unless this node leads the shard.
 pub(super) async fn log_here(
     node: &Node,
     asked: &wire::LogProfileRequest,

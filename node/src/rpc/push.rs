@@ -1,4 +1,5 @@
-//! Calls of the push worker: whom to wake, and where. It is told no rooms and no texts.
+//! Handles the push worker's calls: which users to notify, and at which subscriptions. The worker never receives rooms
+//! or message text.
 
 use std::collections::BTreeSet;
 
@@ -30,12 +31,14 @@ fn unavailable(error: ReadError) -> Status {
     Status::unavailable(error.to_string())
 }
 
-/// It need not know a leader, so that pushes go on in an office that is cut off.
+/// Returns the local replica of `meta`. It does not need a leader, so push notifications continue in an isolated
+/// office.
 fn local_meta(node: &Node) -> Result<Replica, Status> {
     node.member.host.replica(ShardId::META).ok_or_else(|| Status::unavailable("this node has no replica of meta"))
 }
 
-/// Commits an action of the worker's. A worker that starts with what is published already makes no entry.
+/// Commits an action for the push worker. Setting the sender that is already published, as a restarted worker does,
+/// adds no entry.
 pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Result<wire::ChangePushResponse, Status> {
     let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number);
     let action = match kind.map(|kind| AccountAction::from_content(kind, &wanted.content)) {
@@ -62,7 +65,8 @@ pub(super) async fn change(node: &Node, wanted: &wire::ChangePushRequest) -> Res
     }
 }
 
-/// Whom a page of a replica's record notifies, and whose reminders come due.
+/// Returns the users that a page of a replica's audit log notifies, and the reminders that are due in the requested
+/// period.
 pub(super) async fn notified(
     node: &Node,
     replica: &Replica,
@@ -100,7 +104,7 @@ pub(super) async fn notified(
     replica.read_applied(look).await.map_err(unavailable)
 }
 
-/// The subscriptions of these people, and what may hold a push back.
+/// Returns the given users' push subscriptions, and the busy state and settings that may suppress a notification.
 pub(super) async fn subscribers(
     node: &Node,
     wanted: &wire::ReadSubscribersRequest,

@@ -1,4 +1,4 @@
-//! Quarantined files, for records officers: lists them, and releases those that no scanner can inspect.
+//! Lets records officers list quarantined files, and release files that no scanner can inspect.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
-/// Lists a shard's files, and returns the key after which the next page begins.
+/// Lists a shard's quarantined files, and returns the key after which the next page begins.
 pub(super) async fn list(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -36,7 +36,7 @@ pub(super) async fn list(
     calls::read(shard, move |rows| read::quarantine(rows, &after, limit).map(Ok)).await
 }
 
-/// Releases a file.
+/// Releases a quarantined file. The officer must not be the file's sender.
 pub(super) async fn release(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -70,7 +70,7 @@ pub(super) async fn release(
     }
 }
 
-/// Whether the message whose file is to be released was sent by this person or by one of their bots.
+/// Returns whether `officer` or one of their bots sent the message whose file is being released.
 async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, who: PersonId, release: Action) -> Result<bool, Status> {
     let look = move |rows: &ShardRows| Ok(Ok(read::facts(rows, who, &release)?.target));
     // If the message does not exist, the shard refuses the release itself.

@@ -1,4 +1,4 @@
-//! The reads of `AccountService`.
+//! Read handlers of `AccountService`.
 
 use hansard_domain::{
     meta::accounts::{self, Act, audit},
@@ -29,8 +29,9 @@ impl Read for v1::ListActsRequest {
     }
 }
 
-/// Lists two-person acts, the newest first: all that wait, or a page below the number `before`. Acts of the record's
-/// keepers are visible only to them, so that a person under investigation does not learn of it here.
+/// Lists approval requests, newest first: either all open requests, or a page below the number `before`. Compliance
+/// requests are visible only to records officers and operators, so that a user under investigation does not learn of it
+/// here.
 pub(in crate::rpc) async fn acts(
     cx: &ReadContext<'_>,
     only_open: bool,
@@ -48,7 +49,7 @@ pub(in crate::rpc) async fn acts(
             let last = found.items.last().map(|(number, _)| *number);
             found.items.retain(|(_, act)| keeps || !act.deed.is_of_record());
             match last {
-                // Keep reading: the caller would take an empty page for the last one.
+                // Keep reading, because the caller would mistake an empty page for the last page.
                 Some(last) if found.items.is_empty() && found.more => before = last,
                 _ => return Ok(found),
             }

@@ -1,4 +1,4 @@
-//! The reads about messages that ask to be confirmed.
+//! Read handlers for messages that request a read confirmation.
 
 use hansard_domain::read::{
     Listing,
@@ -27,7 +27,7 @@ fn request(view: &RequestView) -> v1::AcknowledgementRequest {
     }
 }
 
-/// The people of a page who were asked, and the next page's token.
+/// Converts a page of recipients to their public form, and returns the next page's token.
 async fn people(cx: &ReadContext<'_>, mut page: Answers) -> Result<(Vec<v1::Acknowledgement>, String), Status> {
     let directory = cx.shard()?.people().clone();
     let page = cx.rows(move |_| directory.drop_unaskable(&mut page).map(|()| page)).await?;

@@ -1,4 +1,4 @@
-//! The lists of those who are responsible for the record, and the notice.
+//! Read handlers for the compliance lists, such as cases, scopes and legal holds, and for the notice.
 
 use hansard_domain::{
     limits::MAX_PAGE,
@@ -19,7 +19,7 @@ use tonic::Code;
 use super::{Read, ReadContext};
 use crate::rpc::{audit, people::read_meta};
 
-/// A page of the rows that the caller may see as `show` converts them, with the token of the next one.
+/// Returns a page of the rows that the caller may see, converted by `convert`, and the next page's token.
 async fn page<T>(
     cx: &ReadContext<'_>,
     listed: Listed,
@@ -34,7 +34,7 @@ async fn page<T>(
     Ok((items.ok_or_else(unreadable)?, token_of_key(&next)))
 }
 
-/// The error for a row that cannot be converted.
+/// Returns the error for a row that cannot be converted.
 pub(super) fn unreadable() -> Status {
     status::new(Code::Internal, reason::INTERNAL, "cannot decode a stored row")
 }

@@ -1,5 +1,5 @@
-//! How much waits in a shard for reviewers and workers. The numbers name no person, so reading them is not recorded as
-//! a look.
+//! Reports a shard's backlog for reviewers and workers. The numbers identify no user, so the read is not recorded as an
+//! audited access.
 
 use hansard_domain::{Cursor, ReviewItem, ReviewReason, read};
 use hansard_proto::{convert::timestamp, rpc::Status, v1};
@@ -12,7 +12,7 @@ use crate::{
     rpc::{audit, reply},
 };
 
-/// Reads of the queue for one answer, of 5,000 rows each.
+/// The maximum number of review queue scans for one response. Each scan covers 5,000 rows.
 const READS: usize = 4;
 
 impl Read for v1::GetBacklogRequest {
@@ -26,18 +26,18 @@ impl Read for v1::GetBacklogRequest {
             still_seconds: u64::try_from(still_us / 1_000_000).unwrap_or(0),
             moved: Some(timestamp(moved_us)),
         };
-        // They are a few rows.
+        // A blocking read is acceptable, because there are only a few worker rows.
         let workers = blocking(|| workers::standing(node, &keeper)).into_iter().map(worker).collect();
         Ok(v1::GetBacklogResponse { held: Some(held), passed: Some(passed), workers })
     }
 }
 
-/// What is held, and what has passed.
+/// Counts the messages that wait for review: first those that are held, then those that were delivered.
 fn queued(rows: &ShardRows) -> Result<[v1::ReviewBacklog; 2], StoreError> {
     let mut queued = [v1::ReviewBacklog::default(); 2];
     let mut count = |item: &ReviewItem| {
         let part = &mut queued[usize::from(item.why != ReviewReason::Held)];
-        // The oldest comes first.
+        // The queue is in order of age, so the first item is the oldest.
         part.oldest.get_or_insert_with(|| timestamp(item.written_us));
         part.messages += 1;
         false

@@ -30,10 +30,11 @@ use crate::{
     state::Node,
 };
 
-/// The row reads of a batch beyond one per handler call. A long scan past hidden rooms must not occupy a reader thread.
+/// The number of row reads that a batch may make in addition to one per handler call. The limit stops a long scan past
+/// hidden rooms from occupying a reader thread.
 const EXTRA_READS: usize = 8;
 
-/// The shards that are read concurrently for a request that is not a paged list.
+/// The number of shards that are read concurrently for a request that is not a paged list.
 const CONCURRENT_SHARDS: usize = 16;
 
 /// For each shard of a paged list, its handle if a quorum has confirmed this node's leadership since the call arrived.
@@ -58,12 +59,12 @@ fn not_batchable() -> Status {
     status::new(Code::Aborted, reason::NOT_BATCHABLE, "this read is too long for a batch: ask each shard separately")
 }
 
-/// The address of one shard of a batch.
+/// Builds a call that addresses one shard of a batch.
 fn call_for(target: &wire::ShardRequest) -> wire::NodeCall {
     wire::NodeCall { shard: target.shard.clone(), epoch: target.epoch, ..wire::NodeCall::default() }
 }
 
-/// Confirms the shards of a paged list concurrently. Does nothing for other calls.
+/// Confirms this node's leadership of a paged list's shards concurrently. Does nothing for other calls.
 pub(in crate::rpc) async fn confirm(node: &Node, call: &wire::NodeCall) -> Confirmed {
     let mut confirmations = Vec::new();
     if let Some(Call::ReadShards(batch)) = &call.call
@@ -84,7 +85,7 @@ async fn confirm_shard(shard: Option<ShardHandle>) -> Option<ShardHandle> {
     Some(shard)
 }
 
-/// Returns the shards' public responses.
+/// Handles a batched read, and returns each shard's public response.
 pub(in crate::rpc) async fn answer(
     cx: &ReadContext<'_>,
     batch: &wire::ReadShards,

@@ -1,4 +1,4 @@
-//! The read of contacts, and of the questions for them.
+//! Read handlers for contacts and contact requests.
 
 use hansard_domain::{
     PersonId, Refusal,
@@ -30,7 +30,7 @@ impl Read for v1::ListContactsRequest {
     }
 }
 
-/// The contacts that last: the caller's, or all.
+/// Lists unexpired contacts: the caller's, or those of all users if `all` is set.
 pub(in crate::rpc) async fn contacts(
     cx: &ReadContext<'_>,
     all: bool,
@@ -41,7 +41,7 @@ pub(in crate::rpc) async fn contacts(
     read(cx, all, "approved contacts of all users", move |rows| book::contacts(rows, of, after, size, now_us)).await
 }
 
-/// The questions for contacts, the newest first: the caller's, or all that wait.
+/// Lists contact requests, newest first: the caller's, or all open requests if `all` is set.
 pub(in crate::rpc) async fn asks(
     cx: &ReadContext<'_>,
     all: bool,
@@ -50,7 +50,7 @@ pub(in crate::rpc) async fn asks(
 ) -> Result<Listing<(u64, Ask)>, Status> {
     let caller = cx.who.person;
     let theirs = move |ask: &Ask| if all { book::is_open(ask) } else { ask.asker == caller };
-    // Barriers apply to these texts even if the approver is an operator.
+    // Information barriers apply to the requester's texts even if the approver is an operator.
     let visibility = Visibility::of(cx.node, Some(Principal { operator: false, ..cx.who }));
     let look = move |rows: &ShardRows| {
         let mut found = book::asks(rows, before, size, theirs)?;
@@ -64,14 +64,14 @@ pub(in crate::rpc) async fn asks(
     };
     let mut found = read(cx, all, "contact requests of all users", look).await?;
     if !all {
-        // The requester must not learn whether that person exists.
+        // The requester must not learn whether the requested user exists.
         found.items.iter_mut().for_each(|(_, ask)| ask.person = PersonId::SYSTEM);
     }
     Ok(found)
 }
 
-/// Reads for the caller. What is of `all` people is for approvers and operators; an operator's look goes on record as
-/// `what`.
+/// Runs `query` for the caller. Only approvers and operators may read the data of `all` users. An operator's access is
+/// recorded in the audit log with `description`.
 async fn read<T: Send + 'static>(
     cx: &ReadContext<'_>,
     all: bool,
@@ -88,7 +88,7 @@ async fn read<T: Send + 'static>(
     Ok(found)
 }
 
-/// Whether somebody may see the contacts of all.
+/// Returns whether the caller may see the contacts of all users.
 fn may_see_all(rows: &ShardRows, who: Principal) -> Result<bool, StoreError> {
     if who.operator {
         return Ok(true);

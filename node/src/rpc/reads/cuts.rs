@@ -1,5 +1,5 @@
-//! When a shard went on alone in its office. The list names no person and no room, so reading it is not recorded as a
-//! look.
+//! Lists the periods in which a shard kept running in an isolated office. The list identifies no user or room, so the
+//! read is not recorded as an audited access.
 
 use hansard_domain::{
     Content,

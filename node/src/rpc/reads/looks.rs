@@ -1,4 +1,5 @@
-//! The reads that are recorded as looks. Each validates its request first: an invalid one is no look.
+//! Read handlers that are recorded as audited accesses. Each handler validates its request first, so that an invalid
+//! request is not recorded.
 
 use hansard_domain::{
     RoomId,

@@ -1,4 +1,5 @@
-//! The reads of `MessageService`. History is not among them: sessions catch up by the same call, which is hot.
+//! Read handlers of `MessageService`, except for history. History has its own call, because sessions also use it on the
+//! hot path to catch up.
 
 use hansard_domain::{
     Refusal,
@@ -16,7 +17,7 @@ use hansard_storage::ShardRows;
 
 use super::{Read, ReadContext, event, next_token, nonempty_page, time_position, token_of};
 
-/// Converts a room's counts to their public form.
+/// Converts a room's unread counts to their public form.
 pub(super) fn unread_counts(unread: read::Unread) -> v1::Unread {
     v1::Unread {
         room: unread.room.to_string(),
