@@ -18,7 +18,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// The refusal that a content rule has decided on.
+/// Returns the refusal that corresponds to a content rule's id, if any.
 fn refusal_of(rule: u16) -> Option<Refusal> {
     let answers = [
         (RuleId::ContentIsAsked, Refusal::Confirm),
@@ -28,7 +28,8 @@ fn refusal_of(rule: u16) -> Option<Refusal> {
     answers.into_iter().find(|(id, _)| id.number() == rule).map(|(_, refusal)| refusal)
 }
 
-/// Why a command that the rules of rooms allow has no effect all the same.
+/// Returns the refusal for a command that the room's rules allow, but that a content rule stops or that releases an
+/// item which is not held.
 pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, ReadFailed> {
     if let Some(Review::Release { item, .. }) = command.review.as_deref() {
         return Ok(waiting(stage, *item, ReviewReason::Held)?.err());
@@ -42,7 +43,7 @@ pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Re
     Ok(refusal)
 }
 
-/// Something that waits for this reason, or for another one than that it is held.
+/// Returns an undecided review item. Fails unless the item and `reason` are either both `Held` or both something else.
 fn waiting(stage: &Stage<'_>, item: u64, why: ReviewReason) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
     if let Some(row) = stage.get(Table::Review, &keys::review(false, item))? {
         let found = expect_intact(ReviewItem::decode(&row), Table::Review);
@@ -53,7 +54,7 @@ fn waiting(stage: &Stage<'_>, item: u64, why: ReviewReason) -> Result<Result<Rev
     Ok(Err(if decided { Refusal::ReviewDecided } else { Refusal::ReviewUnknown }))
 }
 
-/// Notes for reviewers what has become of a command, in the record and in their queue.
+/// Records a command's review result in the audit log and in the review queue.
 pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), ReadFailed> {
     let Some(review) = command.review.as_deref() else { return Ok(()) };
     let (seq, time_us) = match *outcome {
@@ -75,7 +76,7 @@ pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) 
             });
             let (request, note) = (command.request, note.clone());
             let decided = Decided { decision: Decision::Released, by: *by, request, time_us, note };
-            // The room has the text from now on: an erasure there must find it nowhere else.
+            // The room now stores the text. Drop this copy, so that erasing the message leaves nothing behind.
             settle(stage, *item, ReviewItem { seq, held: "".into(), ..held }, decided);
             return Ok(());
         }
@@ -103,14 +104,14 @@ pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) 
     Ok(())
 }
 
-/// What was written, and by whom.
+/// Sets the header's room, author and message seq (if the message was sent).
 fn about(header: &mut Header, command: &Command, seq: u64) {
     header.room = command.action.place();
     header.person = Some(command.actor);
     header.target = Some(seq).filter(|seq| *seq > 0);
 }
 
-/// Moves something from what waits to what is decided.
+/// Moves a review item from the pending queue to the decided one.
 fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided) {
     let before = keys::review(false, item);
     stage.put(Table::Review, &before, None);
@@ -121,8 +122,8 @@ fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided)
     stage.put(Table::Review, &keys::review(true, item), Some(row.encode()));
 }
 
-/// Erases what was held and never said. What waits leaves the queue with it: nobody can judge it any more. What a
-/// reviewer has decided stays.
+/// Erases the text of a held message that was never sent. A pending item leaves the queue, since it can no longer be
+/// reviewed. A decided item keeps its decision.
 pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed> {
     for decided in [false, true] {
         let key = keys::review(decided, item);
@@ -137,7 +138,7 @@ pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed>
     Ok(())
 }
 
-/// A reviewer rejects what is held, or has seen what had passed.
+/// Records that a reviewer rejected a held message, or has seen a message that was already sent.
 pub(super) fn decide(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -185,7 +186,7 @@ mod tests {
 
     const SEND: Action = Action::SendMessage { room: ROOM };
 
-    /// Something that Bob writes, by the answer of a content rule.
+    /// Builds a command by Bob that matched a content rule, with `rule` as the verdict.
     fn judged(drawn: u64, action: Action, text: &str, rule: RuleId) -> Command {
         let review = Some(Box::new(Review::Found("cards".into())));
         Command { level: 2, rule: rule.number(), review, ..command(drawn, BOB, action, &Content::text(text)) }
@@ -200,9 +201,9 @@ mod tests {
         }
     }
 
-    /// What a reviewer lets pass, as the proposer makes it of the row.
+    /// Builds the command that releases a held item, as the proposer would.
     fn release(world: &World, drawn: u64, item: u64) -> Command {
-        let Ok(Some(held)) = review(&world.rows, item) else { panic!("it is there") };
+        let Ok(Some(held)) = review(&world.rows, item) else { panic!("the item exists") };
         let content = Content::decode(&held.held).expect("content");
         let (written, reviewer) = (Some(held.written_us.to_string()), Some(CID.to_string()));
         let content = Content { written, reviewer, ..content };
@@ -226,7 +227,7 @@ mod tests {
 
     // Promise content-is-judged-first.
     #[test]
-    fn what_a_rule_finds_has_its_answer_and_is_an_entry_each_time() {
+    fn content_rule_match_is_recorded_whether_refused_or_sent() {
         let mut world = World::with_bob(Role::Member);
         for (drawn, rule, refusal) in
             [(90, RuleId::ContentIsAsked, Refusal::Confirm), (91, RuleId::ContentIsRefused, Refusal::ContentRefused)]
@@ -237,11 +238,11 @@ mod tests {
             assert_eq!((entry.header.kind, entry.header.rule), (Kind::ContentFound, rule.number()));
             let found = entry.content().and_then(|content| Content::decode(&content).ok()).expect("content");
             assert_eq!(found.rules.as_deref(), Some("cards"));
-            assert_eq!(run(&mut world, command), Err(refusal), "the first answer stands");
+            assert_eq!(run(&mut world, command), Err(refusal), "a retry is refused again");
         }
         assert!(!is_anywhere(&world, "my card") && queue(&world, false).is_empty());
         assert_eq!(run(&mut world, judged(92, SEND, "my card", RuleId::MembersSpeak)), Ok(3));
-        let [(item, found)] = &queue(&world, false)[..] else { panic!("one") };
+        let [(item, found)] = &queue(&world, false)[..] else { panic!("one item") };
         assert_eq!((found.why, found.seq, found.writer), (ReviewReason::Found, 3, BOB));
         let Ok(Some(content)) = reviewed_content(&world.rows, found) else { panic!("the room has it") };
         assert_eq!(content, Content::text("my card").encode());
@@ -258,12 +259,12 @@ mod tests {
 
     // Promise content-is-judged-first.
     #[test]
-    fn what_is_held_is_seen_by_nobody_until_it_is_released_once() {
+    fn held_message_is_invisible_until_released_exactly_once() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(run(&mut world, judged(90, SEND, "my card", RuleId::ContentIsHeld)), Err(Refusal::HeldForReview));
         assert_eq!(world.say(ANN, "meanwhile"), Ok(3));
         assert_eq!((world.seqs(ANN), world.seqs(BOB)), (vec![1, 2, 3], vec![2, 3]));
-        let [(item, held)] = &queue(&world, false)[..] else { panic!("one") };
+        let [(item, held)] = &queue(&world, false)[..] else { panic!("one item") };
         assert_eq!((held.why, held.seq, &held.held), (ReviewReason::Held, 0, &Content::text("my card").encode()));
         world.reload();
         let (first, again) = (release(&world, 91, *item), release(&world, 92, *item));
@@ -274,7 +275,7 @@ mod tests {
         assert_eq!((said.actor, said.kind, content.text.as_deref()), (BOB, Kind::Message, Some("my card")));
         assert_eq!(content.written, Some(held.written_us.to_string()));
         assert_eq!(content.reviewer, Some(CID.to_string()));
-        let [(_, decided)] = &queue(&world, true)[..] else { panic!("one") };
+        let [(_, decided)] = &queue(&world, true)[..] else { panic!("one item") };
         assert_eq!((decided.seq, decided.held.len()), (4, 0), "only the room has the text");
         let gone = Content { gone: Some("4".into()), reason: Some("GDPR 17".into()), ..Content::default() };
         let erase = Action::Erase { room: ROOM, holds: 0, changed: 0 };
@@ -285,7 +286,7 @@ mod tests {
 
     // Promise content-is-judged-first.
     #[test]
-    fn an_edit_is_held_like_a_message_and_a_rejected_one_changes_nothing() {
+    fn held_edit_takes_effect_only_if_released() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "hello"), Ok(3));
         let edit = Action::EditMessage { room: ROOM, target: 3 };
@@ -308,7 +309,7 @@ mod tests {
 
     // Promise erased-is-gone.
     #[test]
-    fn what_was_never_said_goes_like_messages_and_who_rejected_it_stays_known() {
+    fn erasing_held_texts_keeps_the_review_decisions() {
         let mut world = World::with_bob(Role::Member);
         for (drawn, text) in [(90, "my card"), (91, "my card, too"), (92, "falcon")] {
             assert_eq!(run(&mut world, judged(drawn, SEND, text, RuleId::ContentIsHeld)), Err(Refusal::HeldForReview));
@@ -330,7 +331,7 @@ mod tests {
             }
             found
         };
-        assert_eq!(kept(word("card")), [items[1], items[0]], "what waits, and what was rejected");
+        assert_eq!(kept(word("card")), [items[1], items[0]], "the pending item, then the rejected one");
         assert_eq!((kept(word("falcon")), kept(of(BOB)).len(), kept(of(ANN)).len()), (vec![items[2]], 3, 0));
 
         let gone = |items: &[u64]| Content { gone: Some(seqs_text(items)), ..Content::default() };
@@ -340,7 +341,7 @@ mod tests {
         assert_eq!((erase(&mut world, 0, PersonId::SYSTEM), erase(&mut world, 0, CID)), (Ok(0), Ok(0)));
         assert!(!is_anywhere(&world, "my card") && is_anywhere(&world, "falcon"));
         assert_eq!(queue(&world, false).iter().map(|(item, _)| *item).collect::<Vec<_>>(), items[2..]);
-        let [(_, rejected)] = &queue(&world, true)[..] else { panic!("one") };
+        let [(_, rejected)] = &queue(&world, true)[..] else { panic!("one item") };
         assert_eq!(rejected.decided.as_ref().map(|of| of.by), Some(CID));
         let late = Action::Review { room: ROOM, item: items[1], rejected: true };
         assert_eq!(world.run_at(2, CID, late, &Content::default()), Err(Refusal::ReviewUnknown));
@@ -348,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_fills_the_queue_and_each_row_has_one_form() {
+    fn held_messages_are_limited_per_user_and_day() {
         let mut world = World::with_bob(Role::Member);
         let held = |drawn| judged(drawn, SEND, "x", RuleId::ContentIsHeld);
         for drawn in 0..MAX_HELD_A_DAY {

@@ -12,7 +12,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, su
     done
 }
 
-/// By an operator: where the last owner is gone for good, nobody in the room can.
+/// Makes a member an owner on an operator's request, for rooms whose last owner is permanently gone.
 pub(super) fn name_owner(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, subject: MemberAt) -> Done {
     let draft = Draft { person: Some(subject.person()), role: Some(Role::Owner), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::OwnerNamed, at, draft);
@@ -42,19 +42,19 @@ mod tests {
     }
 
     #[test]
-    fn a_room_keeps_an_owner() {
+    fn last_owner_cannot_be_demoted() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(ANN, set(ANN, Role::Member)), Err(Refusal::LastOwner));
         assert_eq!(world.act(ANN, set(BOB, Role::Owner)), Ok(3));
         assert_eq!(world.act(ANN, set(ANN, Role::Member)), Ok(4));
         assert_eq!(world.act(BOB, set(BOB, Role::Guest)), Err(Refusal::LastOwner));
-        assert_eq!(world.act(BOB, set(BOB, Role::Owner)), Ok(5), "a change that changes nothing");
+        assert_eq!(world.act(BOB, set(BOB, Role::Owner)), Ok(5), "setting the same role is allowed");
     }
 
-    // Promise roles-are-enforced: An operator can make a member an owner, and nobody else can do so from outside the
+    // Promise roles-are-enforced: An operator can make a member an owner, and no other user can do so from outside the
     // room.
     #[test]
-    fn a_member_whom_an_operator_names_governs_the_room() {
+    fn operator_can_make_a_member_an_owner() {
         let mut world = World::with_bob(Role::Member);
         let mut name = |person| world.run_at(2, CID, Action::NameOwner { room: ROOM, person }, &Content::default());
         assert_eq!((name(CID), name(BOB)), (Err(Refusal::PersonNotMember), Ok(3)));
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn operators_do_not_name_themselves() {
+    fn operator_cannot_make_themselves_an_owner() {
         let mut world = World::with_bob(Role::Guest);
         let name = Action::NameOwner { room: ROOM, person: BOB };
         assert_eq!(world.run_at(3, BOB, name, &Content::default()), Err(Refusal::AboutYou));

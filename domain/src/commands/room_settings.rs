@@ -42,8 +42,9 @@ pub(super) fn make_private(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: Roo
     add_entry(stage, allowed, Kind::MadePrivate, at, draft)
 }
 
-/// An owner shares no more than they see, or one who came late could have the past read out to them.
-/// Messages of a former group DM are never shared, because their authors knew that new members could not read them.
+/// Shares the room's history with new members, but only as far back as the owner can see it. Otherwise an owner who
+/// joined late could read the past through an invitee. Messages of a former group DM are never shared, because their
+/// authors knew that new members could not read them.
 pub(super) fn share_history(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -56,8 +57,9 @@ pub(super) fn share_history(
     Ok(add_entry(stage, allowed, Kind::HistoryShared, at, Draft { target: from, ..Draft::default() }))
 }
 
-/// The seq from which a conversation is known not to be a group DM. It follows the renames back to the first one. If
-/// that chain is too long, or includes a rename from feature level 3, the result is a later seq, so less is shared.
+/// Returns the seq from which a conversation is known not to be a group DM, by following the renames back to the first
+/// one. If that chain is too long, or includes a rename from feature level 3, the result is a later seq, so less is
+/// shared.
 fn room_since(stage: &Stage<'_>, at: RoomAt) -> Result<u64, ReadFailed> {
     if stage.event(at, 1)?.is_none_or(|first| first.visibility != Some(Visibility::Group)) {
         return Ok(1);
@@ -88,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_talk_has_seven_people_until_one_of_them_names_it() {
+    fn group_dm_is_limited_to_seven_users_until_named() {
         let mut world = World::empty();
         let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Group, peer: None };
         assert_eq!(world.run_at(2, ANN, create, &Content::default()), Err(Refusal::LevelTooLow));
@@ -129,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_removed_learns_no_later_name_and_nobody_finds_what_was_made_private() {
+    fn rename_is_hidden_from_removed_member_and_private_room_is_unlisted() {
         let mut world = World::with_room(Visibility::Public);
         world.act_third(ANN, invite(BOB)).unwrap();
         world.act_third(ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
@@ -155,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn under_a_rule_book_history_is_read_only_if_the_proposer_has_judged_that() {
+    fn shared_history_requires_the_policy_to_allow_it() {
         for (rule, seen) in [(RuleId::OwnersInvite, vec![3]), (RuleId::ReadsSharedHistory, vec![1, 2, 3])] {
             let mut world = World::with_room(Visibility::Private);
             world.act_third(ANN, Action::ShareHistory { room: ROOM }).unwrap();

@@ -1,5 +1,5 @@
-//! Keeps a message for later, or takes it off that list. Both are replicated, but make no entry in the record: nobody
-//! else learns what a person has saved.
+//! Adds a message to a user's saved messages, or removes it. Both are replicated, but add no entry to the audit log,
+//! because saved messages are private.
 
 use super::{Allowed, Done, time_index};
 use crate::base::ids::{PersonId, RoomId};
@@ -12,7 +12,8 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// How long a worker holds a reminder, microseconds. One that it has not ended by then is sent again.
+/// How long a worker's claim on a reminder lasts, in microseconds. If the worker has not finished by then, the reminder
+/// is sent again.
 const CLAIM_US: i64 = 10 * 60 * 1_000_000;
 
 pub(super) fn add(
@@ -24,7 +25,7 @@ pub(super) fn add(
 ) -> Result<Done, ReadFailed> {
     let (list, remind_us) = (SavedList::load(stage, allowed.command.actor, room)?, remind_us.max(0));
     let bookmark = match list.get(seq) {
-        // A reminder that keeps its time is not sent anew.
+        // A reminder whose time is unchanged is not sent again.
         Some(before) if before.remind_us == remind_us => before,
         Some(before) => Bookmark { remind_us, send_us: remind_us, ..before },
         None if list.bookmarks.len() >= MAX_SAVED => return Ok(Done::Refused(Refusal::TooManySaved)),
@@ -39,7 +40,8 @@ pub(super) fn remove(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt,
     Ok(Done::New(allowed.committed(seq, false), Fingerprint::Nothing))
 }
 
-/// The outcome counts as repeated if another worker was first, or the person has changed the reminder meanwhile.
+/// Claims a due reminder for a worker or, with `end`, marks it as sent. The outcome is `repeated` if another worker was
+/// first, or if the user has changed the reminder meanwhile.
 pub(super) fn claim(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -55,7 +57,7 @@ pub(super) fn claim(
     Ok(Done::Already(allowed.committed(seq, false)))
 }
 
-/// What a person has saved of one room.
+/// A user's saved messages in one room.
 pub(super) struct SavedList {
     person: PersonId,
     room: RoomId,
@@ -73,18 +75,18 @@ impl SavedList {
         self.bookmarks.iter().copied().find(|bookmark| bookmark.seq == seq)
     }
 
-    /// Whether others may put a reminder here. Half of the list is kept for what the person saves.
+    /// Returns whether other users' reminders may be added. Half of the list is reserved for the user's own bookmarks.
     pub(super) fn takes_reminders(&self) -> bool {
         self.bookmarks.len() < MAX_SAVED / 2
     }
 
     pub(super) fn new_bookmark(&self, seq: u64, now_us: i64, remind_us: i64) -> Bookmark {
-        // Pages go on by this time, so no two of a room may share it.
+        // `saved_us` is the pagination cursor, so it must be unique within a room.
         let after_last_us = self.bookmarks.last().map_or(0, |last| last.saved_us.saturating_add(1));
         Bookmark { seq, saved_us: now_us.max(after_last_us), remind_us, send_us: remind_us }
     }
 
-    /// Replaces, adds or removes a message's bookmark, and keeps the index of reminders in step.
+    /// Replaces, adds or removes a message's bookmark, and updates the index of reminders.
     pub(super) fn set(mut self, stage: &mut Stage<'_>, seq: u64, after: Option<Bookmark>) {
         let key = |bookmark: &Bookmark| reminder_key(self.person, self.room, bookmark);
         if let Some(before) = self.get(seq).filter(|before| before.send_us > 0) {
@@ -115,7 +117,7 @@ mod tests {
 
     const LEVEL: u64 = 3;
 
-    /// Ann has said 3 and 4 to Bob.
+    /// Returns a room with Bob as a guest, and with messages 3 and 4 from Ann.
     fn world() -> World {
         let mut world = World::with_bob(Role::Guest);
         assert_eq!((world.say(ANN, "one"), world.say(ANN, "two")), (Ok(3), Ok(4)));
@@ -130,7 +132,7 @@ mod tests {
         Action::Save { room: ROOM, target, remind_us }
     }
 
-    /// Seq, reminder, and whether the message is shown.
+    /// Returns a user's saved messages as `(seq, remind_us, is_visible)`.
     fn listed(world: &World, person: PersonId) -> Vec<(u64, i64, bool)> {
         let Ok(page) = saved(&world.rows, person, None, 10);
         page.items.iter().map(|item| (item.bookmark.seq, item.bookmark.remind_us, item.entry.is_some())).collect()
@@ -142,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_saved_is_the_persons_alone_and_in_no_record() {
+    fn saved_messages_are_private_and_not_in_the_audit_log() {
         let mut world = world();
         let size = world.shard.record_size();
         assert_eq!((run(&mut world, BOB, save(4, 0)), run(&mut world, BOB, save(3, 50))), (Ok(4), Ok(3)));
@@ -155,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_left_reads_nothing_by_the_list_and_can_clear_it() {
+    fn removed_member_can_clear_but_not_read_saved_messages() {
         let mut world = world();
         run(&mut world, BOB, save(3, 50)).unwrap();
         run(&mut world, ANN, Action::Remove { room: ROOM, person: BOB }).unwrap();
@@ -165,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn one_worker_at_a_time_holds_a_reminder_until_it_is_sent() {
+    fn reminder_is_claimed_by_one_worker_at_a_time() {
         let (mut world, mut drawn) = (world(), 500..);
         let mut claim = |world: &mut World, stamp_us, end| {
             let action = Action::ClaimReminder { room: ROOM, person: BOB, seq: 3, end };
@@ -177,12 +179,12 @@ mod tests {
         run(&mut world, BOB, save(3, 255)).unwrap();
         assert_eq!((due(&world, 254), due(&world, 255)), (vec![], vec![3]));
         assert_eq!([50, 255, 256].map(|at| claim(&mut world, at, false)), [false, true, false]);
-        // The worker has died, or the mail server has put it off.
+        // The claim expires, as it would if the worker crashed or the mail server deferred the e-mail.
         assert_eq!((due(&world, 254 + CLAIM_US), due(&world, 255 + CLAIM_US)), (vec![], vec![3]));
         assert!(claim(&mut world, 255 + CLAIM_US, false) && claim(&mut world, 256 + CLAIM_US, true));
         run(&mut world, BOB, save(3, 255)).unwrap();
         assert_eq!((due(&world, i64::MAX), listed(&world, BOB)), (vec![], vec![(3, 255, true)]));
-        // A reminder that is set while the one before is being sent is not ended with it.
+        // Finishing one reminder does not cancel a new one that was set meanwhile.
         run(&mut world, BOB, save(3, 300)).unwrap();
         assert!(claim(&mut world, 300, false));
         run(&mut world, BOB, save(3, 400)).unwrap();
@@ -192,7 +194,7 @@ mod tests {
 
     // Promise retries-are-safe.
     #[test]
-    fn a_save_that_comes_again_late_undoes_no_removal() {
+    fn late_retry_of_save_does_not_undo_unsave() {
         let mut world = world();
         let first = Command { level: LEVEL, ..command(500, BOB, save(3, 50), &Content::default()) };
         world.apply(vec![first.clone()]);
@@ -203,10 +205,10 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[test]
-    fn a_full_list_refuses_more_and_comes_whole_by_pages() {
+    fn full_saved_list_refuses_additions_and_pages_completely() {
         let mut world = world();
         let seqs: Vec<u64> = (0..MAX_SAVED).map(|_| world.say(ANN, "more").unwrap()).collect();
-        // One batch gives them all one stamp.
+        // All commands have the same timestamp, as in one batch.
         let at_once = |seq: &u64| Command {
             level: LEVEL,
             stamp_us: 1,
@@ -229,7 +231,7 @@ mod tests {
 
     // Promise rolling-upgrades.
     #[test]
-    fn the_formats_stay() {
+    fn bookmark_and_reminder_key_formats_are_stable() {
         let bookmark = Bookmark { seq: 3, saved_us: 1, remind_us: 2, send_us: 4 };
         assert_eq!(encode(&[bookmark]), [&[1, 3][..], &[1, 2, 4].map(i64::to_be_bytes).concat()].concat());
         let key = [&4_i64.to_be_bytes()[..], BOB.as_bytes(), ROOM.as_bytes(), &3_u64.to_be_bytes()].concat();

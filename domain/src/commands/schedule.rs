@@ -1,5 +1,6 @@
-//! Schedules a message, takes it back, and notes what has come of it. The leader sends it as any other message, by a
-//! request id that follows from its entry. The first answer to that id decides between sending and cancelling.
+//! Schedules a message, cancels it, or records the result of sending it. The leader sends it like any other message,
+//! with a request id derived from the seq of its `Scheduled` entry. The first outcome stored for that id decides a race
+//! between sending and cancelling.
 
 use super::{Allowed, Done, Draft, add_entry, set_timer, time_index};
 use crate::base::ids::{PersonId, RequestId};
@@ -34,7 +35,7 @@ pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, ta
 
 pub(super) fn cancel(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
     let list = ScheduleList::load(stage, allowed.command.actor, room)?;
-    // One id must not get two answers.
+    // This request id is reserved for sending the message, and an id can have only one outcome.
     if allowed.command.request == RequestId::of_scheduled(seq) {
         return Ok(Done::Refused(Refusal::RequestReused));
     }
@@ -85,14 +86,14 @@ fn forget_token(stage: &mut Stage<'_>, room: RoomAt, seq: u64) -> Result<(), Rea
     Ok(())
 }
 
-/// Records that a message stays unsent. In a room that is closed for good, its last entry says so for all of them.
+/// Records that a scheduled message was not sent. A closed room gets no entry, since its `Closed` entry implies that.
 fn record(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, room: RoomAt, seq: u64) -> Done {
     if stage.room(room).is_some_and(|room| room.closed) {
         return Done::New(allowed.committed(seq, false), Fingerprint::Nothing);
     }
     let draft = Draft { target: Some(seq), person: allowed.command.action.person(), ..Draft::default() };
     match add_entry(stage, allowed, kind, room, draft) {
-        // The new entry's seq would tell somebody who has left how much was said since.
+        // The new entry's seq would reveal to a former member how many entries were added since they left.
         Done::New(Outcome::Committed { time_us, .. }, _) => {
             Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Nothing)
         }
@@ -100,7 +101,7 @@ fn record(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, room: RoomAt
     }
 }
 
-/// What a person has scheduled in one room.
+/// A user's scheduled messages in one room.
 struct ScheduleList {
     author: PersonId,
     room: RoomAt,
@@ -117,7 +118,8 @@ impl ScheduleList {
         self.all.iter().copied().find(|schedule| schedule.seq == seq)
     }
 
-    /// The answer to the sending. If there is none yet it becomes `refusal`, so that a try that is under way is refused.
+    /// Returns the outcome of sending the message. If there is none yet, stores `refusal` as the outcome, so that an
+    /// attempt in flight is refused.
     fn final_outcome(&self, stage: &mut Stage<'_>, seq: u64, refusal: Refusal) -> Result<Outcome, ReadFailed> {
         let (owner, request) = (keys::person_room(self.author, self.room.id()), RequestId::of_scheduled(seq));
         if let Some(first) = stage.first_answer(&owner, request)? {
@@ -130,7 +132,7 @@ impl ScheduleList {
         Ok(refused)
     }
 
-    /// Replaces, adds or removes a message, and keeps its timer in step.
+    /// Replaces, adds or removes a scheduled message, and updates its timer.
     fn set(mut self, stage: &mut Stage<'_>, seq: u64, after: Option<Schedule>) {
         let room = self.room.id();
         if let Some(Schedule { due_us, .. }) = after.or(self.get(seq)) {
@@ -157,7 +159,7 @@ mod tests {
 
     const CANCEL: Action = Action::CancelScheduled { room: ROOM, seq: 3 };
 
-    /// Ann has scheduled entry 3.
+    /// Returns a room in which Ann has scheduled a message, at seq 3.
     fn world() -> World {
         let mut world = World::with_bob(Role::Member);
         let content = Content { due: Some("1800000000000000".into()), ..Content::text("good morning") };
@@ -178,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_it_leaves_for_members_and_auditors_find_it_with_its_author_alone() {
+    fn scheduled_text_is_visible_only_to_auditors_of_its_author() {
         let world = world();
         assert_eq!(world.page(BOB, 2).unwrap().gaps, [Gap { from: 3, to: 3, reason: GapReason::Withheld }]);
         for entry in [&world.events[2].entry, &feed(&world.rows, ROOM, 2, 9, 999).unwrap()[0]] {
@@ -191,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_sent_stays_sent_once_and_is_erased_with_its_first_version() {
+    fn scheduled_message_is_sent_once_and_then_cannot_be_cancelled() {
         let mut world = world();
         assert_eq!(due_timers(&world.rows, 1_799_999_999_999_999, 9).unwrap(), []);
         assert!(matches!(send(&mut world), Outcome::Committed { seq: 4, repeated: false, .. }));
@@ -204,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sending_that_comes_after_a_cancellation_or_a_refusal_is_refused() {
+    fn send_after_cancellation_or_failure_is_refused() {
         let mut cancelled = world();
         assert_eq!(cancelled.act_third(BOB, CANCEL), Err(Refusal::NotScheduled));
         let same_id = Command { request: RequestId::of_scheduled(3), ..command(80, ANN, CANCEL, &Content::default()) };
@@ -238,7 +240,7 @@ mod tests {
 
     // Promise retries-are-safe.
     #[test]
-    fn a_retry_with_another_token_gets_the_first_answer_and_keeps_the_first_token() {
+    fn retry_with_another_token_keeps_first_outcome_and_token() {
         let mut world = World::with_bob(Role::Member);
         let content = Content { due: Some("9".into()), ..Content::text("good morning") };
         let with = |id| Action::ScheduleWithToken { room: ROOM, target: 0, token: TokenHash::of(id) };

@@ -21,7 +21,7 @@ mod tests {
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]
-    fn members_and_guests_speak_strangers_do_not() {
+    fn only_members_and_guests_can_send() {
         let mut world = World::with_bob(Role::Guest);
         assert_eq!(world.say(BOB, "hello"), Ok(3));
         assert_eq!(world.text(ANN, 3).as_deref(), Some("hello"));
@@ -31,14 +31,14 @@ mod tests {
     }
 
     #[test]
-    fn the_same_request_has_the_same_answer_and_no_second_effect() {
+    fn retry_gets_the_same_outcome_and_has_no_effect() {
         let mut world = World::with_room(Visibility::Private);
         let send = command(77, ANN, Action::SendMessage { room: ROOM }, &Content::text("once"));
         let first = world.apply(vec![send.clone()])[0];
         let Outcome::Committed { seq: 2, time_us, repeated: false } = first else { panic!("{first:?}") };
         let size = world.shard.record_size();
         for _ in 0..2 {
-            // Another proposer stamps and salts anew; the request is the same.
+            // The same request from another proposer has a different timestamp and salt.
             let mut again = command(78, ANN, send.action, &Content::text("once"));
             again.request = send.request;
             assert_eq!(
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_of_other_people_and_rooms_are_other_requests() {
+    fn different_users_can_use_the_same_request_id() {
         let mut world = World::with_bob(Role::Member);
         let send = |actor| command(77, actor, Action::SendMessage { room: ROOM }, &Content::text("same"));
         let seqs: Vec<_> = world.apply(vec![send(ANN), send(BOB)]);
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn time_never_runs_backwards() {
+    fn entry_times_increase_despite_older_timestamps() {
         let mut world = World::with_room(Visibility::Private);
         let times: Vec<_> = [500, 400, 400, 600]
             .map(|n| command(n, ANN, Action::SendMessage { room: ROOM }, &Content::text("x")))

@@ -29,7 +29,7 @@ const SOURCES: [Table; 7] = [
     Table::Followed,
 ];
 
-/// The items after which a build step ends. The shard applies nothing else during a step.
+/// The number of items after which a build step ends. The shard applies nothing else during a step.
 const ITEMS_PER_STEP: usize = 1_000;
 
 /// Marks the index of a new shard as complete, because there is nothing to build.
@@ -105,7 +105,8 @@ fn build_from(stage: &mut Stage<'_>, table: u8, from: &[u8]) -> Result<Vec<u8>, 
     Ok(Vec::new())
 }
 
-/// More keys than one step can use. They include uncommitted changes, which other replicas may have committed already.
+/// Returns the next keys of `source`, more than one step can use. They include keys with uncommitted changes, which
+/// other replicas may have committed already.
 fn next_keys(stage: &Stage<'_>, source: Table, from: &[u8]) -> Result<BTreeSet<Vec<u8>>, ReadFailed> {
     let mut found: BTreeSet<_> = stage.changed(source).filter(|key| *key >= from).map(<[u8]>::to_vec).collect();
     let enough = found.len() + ITEMS_PER_STEP + 1;

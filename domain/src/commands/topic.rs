@@ -16,7 +16,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) ->
     done
 }
 
-/// Repeats the name or topic of the room's first entry, unless it has been replaced or erased meanwhile.
+/// Copies the name or topic from the room's first entry into a new entry, unless it has been replaced or erased
+/// meanwhile.
 pub(super) fn restate(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
@@ -61,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn owners_set_the_topic() {
+    fn only_owners_can_set_the_topic() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(set(&mut world, BOB, "mine"), Err(Refusal::NotAllowed));
         assert_eq!(set(&mut world, ANN, "ours"), Ok(3));
@@ -69,11 +70,11 @@ mod tests {
     }
 
     #[test]
-    fn who_was_removed_does_not_learn_a_newer_one() {
+    fn removed_member_does_not_see_a_newer_topic() {
         let mut world = World::with_room(Visibility::Public);
         assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
         assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(3));
-        assert_eq!(set(&mut world, ANN, "news"), Ok(4));
+        assert_eq!(set(&mut world, ANN, "newer"), Ok(4));
         assert_eq!(topic(&world, BOB), "");
         let Ok(Ok(view)) = room_view(&world.rows, BOB, ROOM) else { panic!("public") };
         assert_eq!(view.head, 3);

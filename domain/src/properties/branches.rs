@@ -1,4 +1,4 @@
-//! Branches beside their origin, each in a shard of its own, and their golden files.
+//! Tests of branches and their origins on separate shards, and the golden file of branches.
 
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RoomId};
@@ -19,7 +19,7 @@ use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
 const BRANCH: RoomId = RoomId::from_bytes([0x20; 16]);
 const SYSTEM: PersonId = PersonId::SYSTEM;
 
-/// `ROOM` at home, with Ann as its owner and Bob as a guest; and a shard of an office that can't reach it.
+/// Two shards: one has `ROOM`, with Ann as owner and Bob as guest, and the other is in an office that cannot reach it.
 struct Offices {
     home: World,
     office: World,
@@ -30,7 +30,7 @@ impl Offices {
         Self { home: World::with_bob(Role::Guest), office: World::empty() }
     }
 
-    /// Bob has opened the branch, and has said something at seq 2.
+    /// Returns offices in which Bob has created the branch and sent a message at seq 2.
     fn with_branch() -> Self {
         let mut offices = Self::new();
         assert_eq!(offices.enter(BOB), Ok(1));
@@ -57,12 +57,12 @@ impl Offices {
         self.office.run_at(3, actor, action, &Content::default())
     }
 
-    /// Brings the branch in line with its origin, and says who is in it then.
+    /// Synchronises the branch's members with its origin, and returns them.
     fn follow(&mut self) -> Vec<(PersonId, Role)> {
         let Ok(members) = read::present(&self.office.rows, BRANCH);
         let people: Vec<_> = members.iter().map(|member| member.person).collect();
         for action in self.origin(&people).differences(BRANCH, &members) {
-            self.act(SYSTEM, action).expect("the cluster may");
+            self.act(SYSTEM, action).expect("the system may change members");
         }
         let Ok(members) = read::present(&self.office.rows, BRANCH);
         members.iter().map(|member| (member.person, member.role)).collect()
@@ -77,12 +77,12 @@ impl Offices {
 
 // Promise members-only.
 #[test]
-fn a_branch_is_no_more_open_than_its_origin() {
+fn branch_admits_only_members_of_its_origin() {
     let mut offices = Offices::with_branch();
     assert_eq!(offices.enter(CID), Err(Refusal::NotMember));
     assert_eq!(offices.act(CID, Action::Join { room: BRANCH }), Err(Refusal::RoomUnknown));
     assert_eq!((offices.enter(ANN), offices.seqs(ANN)), (Ok(3), Ok(vec![1, 2, 3])));
-    assert_eq!(offices.follow(), [(ANN, Role::Owner), (BOB, Role::Guest)], "who opens it does not own it");
+    assert_eq!(offices.follow(), [(ANN, Role::Owner), (BOB, Role::Guest)], "the creator keeps his role from the origin");
     for action in [
         Action::Invite { room: BRANCH, person: CID, role: Role::Guest },
         Action::SetRole { room: BRANCH, person: BOB, role: Role::Member },
@@ -91,15 +91,15 @@ fn a_branch_is_no_more_open_than_its_origin() {
         assert_eq!(offices.act(ANN, action), Err(Refusal::BranchRoom), "{action:?}");
     }
     assert_eq!(offices.home.act(ANN, Action::Invite { room: ROOM, person: CID, role: Role::Member }), Ok(3));
-    assert_eq!((offices.enter(CID), offices.seqs(CID)), (Ok(4), Ok(vec![4])), "as in the origin, nothing of before");
+    assert_eq!((offices.enter(CID), offices.seqs(CID)), (Ok(4), Ok(vec![4])), "no history, as in the origin");
     assert_eq!(offices.act(ANN, Action::Remove { room: BRANCH, person: CID }), Ok(5));
     assert_eq!(offices.enter(CID), Err(Refusal::Removed));
-    assert_eq!(offices.act(ANN, Action::Leave { room: BRANCH }), Ok(6), "it needs no owner");
+    assert_eq!(offices.act(ANN, Action::Leave { room: BRANCH }), Ok(6), "a branch needs no owner");
 }
 
 // Promise members-only.
 #[test]
-fn a_branch_follows_its_origin() {
+fn branch_membership_follows_its_origin() {
     let mut offices = Offices::with_branch();
     assert!(offices.home.act(ANN, Action::SetRole { room: ROOM, person: BOB, role: Role::Member }).is_ok());
     assert_eq!(offices.follow(), [(BOB, Role::Member)]);
@@ -117,7 +117,7 @@ fn a_branch_follows_its_origin() {
 
 // Promise walls-hold.
 #[test]
-fn the_rule_book_has_its_say() {
+fn policy_applies_to_joining_a_branch() {
     let mut offices = Offices::with_branch();
     let (action, content) = offices.entrance(ANN).expect("she is a member");
     let mut judged = |drawn, rule: RuleId| {
@@ -130,7 +130,7 @@ fn the_rule_book_has_its_say() {
 }
 
 #[test]
-fn an_origin_has_one_branch_in_a_shard_until_that_has_rejoined() {
+fn origin_has_at_most_one_open_branch_per_shard() {
     let mut offices = Offices::new();
     let (first, content) = offices.entrance(ANN).expect("she is a member");
     assert_eq!(offices.office.run_at(2, ANN, first, &content), Err(Refusal::LevelTooLow));
@@ -150,7 +150,7 @@ fn an_origin_has_one_branch_in_a_shard_until_that_has_rejoined() {
 }
 
 #[test]
-fn direct_talks_and_branches_get_no_branch_and_names_stay_within_their_bound() {
+fn dms_and_branches_cannot_be_branched() {
     let mut direct = World::empty();
     assert!(
         direct.act(ANN, Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: Some(BOB) }).is_ok()
@@ -166,7 +166,7 @@ fn direct_talks_and_branches_get_no_branch_and_names_stay_within_their_bound() {
 }
 
 #[test]
-fn a_hold_on_the_origin_keeps_what_is_said_in_its_branch() {
+fn legal_hold_on_origin_covers_its_branch() {
     let offices = Offices::with_branch();
     let held = |room| {
         let hold = Reach::new(&Extent { rooms: vec![room], ..Extent::default() }, Vec::new());
@@ -178,7 +178,7 @@ fn a_hold_on_the_origin_keeps_what_is_said_in_its_branch() {
 
 // Promise rolling-upgrades.
 #[test]
-fn the_formats_of_branches() {
+fn branch_formats_match_golden_file() {
     let mut world = World::with_room(Visibility::Private);
     let none = Content::default;
     let (created, link) = (named("room (bangalore)"), named("room (bangalore)"));
@@ -203,7 +203,7 @@ fn the_formats_of_branches() {
     world.reload();
     for event in &world.events {
         let Ok(row) = crate::lookup::events::event(&world.rows, event.room, event.entry.seq);
-        assert_eq!(row.map(|row| row.entry(event.entry.seq, false)).as_ref(), Some(&event.entry), "live as in history");
+        assert_eq!(row.map(|row| row.entry(event.entry.seq, false)).as_ref(), Some(&event.entry), "events match the stored entries");
     }
     let ours = ["Room ", "Event", "Branch", "NewestBranch"];
     lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| ours.iter().any(|table| name.starts_with(table))));

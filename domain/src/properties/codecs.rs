@@ -1,4 +1,4 @@
-//! Formats come back as they were written, and no bytes make their readers panic.
+//! Checks that formats round-trip, and that no input makes a decoder panic.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -18,7 +18,7 @@ const TABLES: [Table; 7] =
 
 proptest! {
     #[test]
-    fn batches_and_rows_come_back(commands in any_commands()) {
+    fn batches_and_rows_round_trip(commands in any_commands()) {
         let batch = Batch { commands };
         let bytes = batch.encode();
         prop_assert!(bytes.len() <= batch.commands.iter().map(|c| c.encoded_len()).sum::<usize>() + 8);
@@ -33,14 +33,14 @@ proptest! {
     }
 
     #[test]
-    fn damaged_batches_are_refused_or_read(commands in any_commands(), at: prop::sample::Index, byte: u8, cut: prop::sample::Index) {
+    fn damaged_batch_fails_to_decode_or_round_trips(commands in any_commands(), at: prop::sample::Index, byte: u8, len: prop::sample::Index) {
         let mut bytes = Batch { commands }.encode().to_vec();
-        let (at, cut) = (at.index(bytes.len()), cut.index(bytes.len()));
+        let (at, len) = (at.index(bytes.len()), len.index(bytes.len()));
         bytes[at] = byte;
         if let Ok(batch) = Batch::decode(&bytes.clone().into()) {
             prop_assert_eq!(&batch.encode()[..], &bytes[..], "one encoding for each batch");
         }
-        bytes.truncate(cut);
+        bytes.truncate(len);
         prop_assert!(Batch::decode(&bytes.into()).is_err(), "a truncated batch is invalid");
     }
 

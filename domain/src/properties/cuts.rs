@@ -1,4 +1,4 @@
-//! The golden file of the formats of leases and cuts: see `golden`.
+//! The golden file for the formats of leases and network partitions: see `golden`.
 
 // Promise rolling-upgrades.
 
@@ -12,7 +12,7 @@ use crate::proposal::outcome::Outcome;
 use crate::testkit::{World, command};
 
 #[test]
-fn a_lease_a_cut_that_is_over_and_one_that_lasts() {
+fn lease_and_partition_formats_match_golden_file() {
     let (mut world, mut lines) = (World::empty(), Vec::new());
     let why = Content { reason: Some("meta does not answer".into()), ..Content::default() };
     let (heard_us, revision) = (1_699_999_999_000_000, 7);

@@ -23,7 +23,7 @@ struct Run {
     events: Vec<RoomEvent>,
 }
 
-/// Commands in batches whose sizes come round.
+/// Splits commands into batches, cycling through `sizes`.
 fn batches(commands: &[Command], sizes: &[usize]) -> Vec<Batch> {
     let (mut rest, mut sizes) = (commands, sizes.iter().cycle());
     let mut batches = Vec::new();
@@ -35,7 +35,7 @@ fn batches(commands: &[Command], sizes: &[usize]) -> Vec<Batch> {
     batches
 }
 
-/// Applies batches, `joined` of them together.
+/// Applies batches, committing `batches_per_commit` at a time.
 fn run(batches: &[Batch], joined: usize, cached: usize, reload: bool) -> Run {
     let mut rows = MemRows::default();
     let Ok(mut shard) = Shard::load_with_caches(SHARD, &rows, cached, cached);
@@ -56,7 +56,7 @@ fn run(batches: &[Batch], joined: usize, cached: usize, reload: bool) -> Run {
 }
 
 proptest! {
-    // Promise replicas-agree: Rows follow from the log's batches, however many are committed at once.
+    // Promise replicas-agree: The rows depend only on the log's batches, however many are committed at once.
     #[test]
     fn commits_caches_and_restarts_change_nothing(
         mut commands in any_commands(),
@@ -81,7 +81,7 @@ proptest! {
 
     // Promise replicas-agree.
     #[test]
-    fn how_commands_are_cut_into_batches_shows_only_in_blocks(
+    fn batch_boundaries_affect_only_block_rows(
         commands in any_commands(),
         sizes in prop::collection::vec(1usize..20, 1..8),
     ) {
