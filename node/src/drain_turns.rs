@@ -1,8 +1,9 @@
-//! Nodes that are told to stop take turns, so that two offices which roll at once take no two voters of a shard away.
+//! Makes stopping nodes take turns, so that simultaneous rolling restarts in two offices do not take down two voters of
+//! one shard.
 //!
-//! Each draws a ticket above all that it has heard of, and asks those that it votes with until none has a lower one, is
-//! away, or lags (Ricart and Agrawala's mutual exclusion). No leader keeps the turn: the leader of meta would forget it
-//! when it stops itself, and an office that is cut off has none.
+//! Each node draws a ticket higher than all tickets it has seen. It then polls the other voters of its shards until
+//! none has a lower ticket, is unreachable, or lags (Ricart and Agrawala's mutual exclusion). No leader coordinates the
+//! turns: the leader of `meta` would lose that state when it stops, and an isolated office has no such leader.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,22 +18,23 @@ use tonic::Code;
 
 use crate::{discovery::readiness::BEHIND, member::ClusterMember, raft::NodeInfo, shard::Replica, sync::Mutex};
 
-/// How long a node that is away holds others up. After that it is broken, not restarting, and waiting does not help.
+/// How long an unreachable node delays the other nodes. After that it is considered broken rather than restarting, and
+/// waiting does not help.
 const TURN: Duration = Duration::from_secs(300);
-/// How long an answer may take.
+/// The timeout for an `AskTurn` call.
 const ANSWER: Duration = Duration::from_secs(2);
-/// Between two rounds of questions.
+/// The interval between rounds of `AskTurn` calls.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// This node's place in the line of those that are to stop.
+/// This node's position in the queue of nodes that are waiting to stop.
 #[derive(Default)]
 pub(crate) struct Tickets(Mutex<Numbers>);
 
 #[derive(Default)]
 struct Numbers {
-    /// The highest ticket that another node has shown.
+    /// The highest ticket received from another node.
     highest: u64,
-    /// Kept until the process ends.
+    /// This node's ticket, which it keeps until the process exits.
     own: Option<u64>,
 }
 
@@ -43,7 +45,8 @@ impl Tickets {
         *numbers.own.get_or_insert(next)
     }
 
-    /// Notes another node's ticket and returns this one's. Who is told of none is thus ahead of any later one.
+    /// Records another node's ticket and returns this node's ticket. If this node has no ticket yet, any ticket that it
+    /// draws later is higher.
     fn exchange(&self, shown: u64) -> Option<u64> {
         let mut numbers = self.0.lock();
         numbers.highest = numbers.highest.max(shown);
@@ -51,20 +54,21 @@ impl Tickets {
     }
 }
 
-/// How another voter stands.
+/// The state of another voter.
 enum Standing {
-    /// It answers.
+    /// The voter responds.
     Running { ticket: Option<u64>, caught_up: BTreeSet<ShardId> },
-    /// It is silent, and its turn is not over.
+    /// The voter is unreachable, but may still be restarting.
     Away,
-    /// It has been silent for longer than a turn.
+    /// The voter has been unreachable for longer than `MAX_TURN`.
     Broken,
 }
 
 /// The voters of each group in which this node votes, itself included.
 type Groups = BTreeMap<ShardId, Vec<NodeInfo>>;
 
-/// Returns when this node may stop, or after `drain_wait` of its configuration. It serves and votes meanwhile.
+/// Waits until it is this node's turn to stop, for at most the configured `drain_wait`. The node keeps serving and
+/// voting meanwhile.
 pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
     if node.config.drain_wait.is_zero() {
         return;
@@ -91,7 +95,7 @@ pub(crate) async fn wait(node: &ClusterMember, tickets: &Tickets) {
     }
 }
 
-/// Answers a node that waits for its turn.
+/// Handles an `AskTurn` request from a node that is waiting to stop.
 pub(crate) fn answer(node: &ClusterMember, tickets: &Tickets, shown: u64) -> wire::AskTurnResponse {
     let follows = |replica: &Replica| replica.leadership().borrow().leader.is_some() && !replica.is_behind(BEHIND);
     wire::AskTurnResponse {
@@ -121,7 +125,7 @@ async fn ask(node: &ClusterMember, other: NodeId, ticket: u64, groups: &Groups) 
             let caught_up = answer.caught_up.iter().filter_map(|shard| ShardId::from_slice(shard).ok()).collect();
             Standing::Running { ticket: answer.ticket, caught_up }
         }
-        // All that is known of an earlier release is that it runs.
+        // A node with an earlier release reports nothing, so assume that it has caught up.
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
             Standing::Running { ticket: None, caught_up: groups.keys().copied().collect() }
         }
@@ -129,13 +133,14 @@ async fn ask(node: &ClusterMember, other: NodeId, ticket: u64, groups: &Groups) 
     }
 }
 
-/// Why the node with this ticket and id should not stop now. Of equal tickets the lower id goes first.
+/// Returns the reason why the node with this ticket and id must not stop now, if any. For equal tickets, the lower id
+/// goes first.
 fn obstacle(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, Standing>) -> Option<String> {
     if all_stop(groups, others) {
         return None;
     }
     let runs = |voter: &&NodeInfo| others.get(&voter.id).is_none_or(|other| matches!(other, Standing::Running { .. }));
-    // A group without a quorum has nothing to lose.
+    // Skip groups that have already lost their quorum, since stopping cannot harm them.
     let mut working = groups.iter().filter(|(_, voters)| voters.iter().filter(runs).count() > voters.len() / 2);
     working.find_map(|(shard, voters)| {
         voters.iter().find_map(|voter| {
@@ -150,7 +155,7 @@ fn obstacle(own: (u64, NodeId), groups: &Groups, others: &BTreeMap<NodeId, Stand
     })
 }
 
-/// Whether the whole cluster is being stopped: nobody stays. With one node a site that proves nothing, since rollouts
+/// Whether the whole cluster is being stopped. Returns `false` if each site has only one node, since rolling restarts
 /// that begin at all sites at once look the same.
 fn all_stop(groups: &Groups, others: &BTreeMap<NodeId, Standing>) -> bool {
     let is_broken = |id| matches!(others.get(id), Some(Standing::Broken));
@@ -170,7 +175,7 @@ mod tests {
         Running { ticket, caught_up: [SHARD].into() }
     }
 
-    /// What holds up node 2 with ticket 5, which votes with nodes 1 and 3.
+    /// Returns the reason why node 2, which has ticket 5 and votes with nodes 1 and 3, must wait.
     fn held_by(sites: [&str; 3], first: Standing, third: Standing) -> Option<String> {
         let voter = |(id, site): (u64, &str)| NodeInfo {
             id,
@@ -183,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_waits_for_earlier_tickets_and_for_voters_that_are_not_back() {
+    fn node_waits_for_earlier_tickets_and_unavailable_voters() {
         let held = |first, third| held_by(["a", "b", "c"], first, third);
         assert_eq!(held(running(None), running(None)), None);
         assert_eq!(held(running(Some(6)), running(Some(5))), None);
@@ -195,15 +200,15 @@ mod tests {
     }
 
     #[test]
-    fn nobody_waits_where_it_does_not_help() {
-        assert_eq!(held_by(["a", "b", "c"], Broken, running(None)), None, "its turn is over");
+    fn node_does_not_wait_when_waiting_cannot_help() {
+        assert_eq!(held_by(["a", "b", "c"], Broken, running(None)), None, "the voter is broken");
         assert_eq!(held_by(["a", "b", "c"], Away, Away), None, "there is no quorum");
-        assert_eq!(held_by(["a", "a", "c"], Away, running(Some(1))), None, "all stop");
-        assert!(held_by(["a", "a", "c"], Away, running(None)).is_some(), "one stays");
+        assert_eq!(held_by(["a", "a", "c"], Away, running(Some(1))), None, "all nodes are stopping");
+        assert!(held_by(["a", "a", "c"], Away, running(None)).is_some(), "one node keeps running");
     }
 
     #[test]
-    fn a_ticket_is_behind_all_that_were_shown() {
+    fn new_ticket_is_higher_than_all_seen_tickets() {
         let tickets = Tickets::default();
         assert_eq!((tickets.exchange(7), tickets.exchange(3)), (None, None));
         assert_eq!((tickets.draw(), tickets.exchange(20), tickets.draw()), (8, Some(8), 8));

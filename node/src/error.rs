@@ -8,43 +8,40 @@ use hansard_runtime::net::TlsError;
 use hansard_storage::OpenError;
 use tonic::Code;
 
-/// Why a node did not start.
+/// The reason why a node failed to start or had to stop.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
-    /// The configuration can't work.
+    /// The configuration is invalid.
     #[error("bad configuration: {0}")]
     Config(String),
-    /// The data directory was not opened.
+    /// The data directory could not be opened.
     #[error(transparent)]
     Store(#[from] OpenError),
-    /// The certificates can't be used.
+    /// The TLS certificates are unusable.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// An address can't be listened on.
+    /// The node cannot listen on an address.
     #[error("cannot listen on {address}: {source}; is another process using the port?")]
     Listen {
-        /// The address.
         address: String,
-        /// Why.
         source: io::Error,
     },
-    /// A restore or a recovery was begun there, and not ended.
+    /// A restore or recovery into this data directory did not finish.
     #[error(
         "a restore or recovery into {} did not finish, and starting a node there would bootstrap an empty cluster. \
          Run the same restore or recover command again. To join a running cluster instead, empty the directory first", .0.display()
     )]
     HalfMade(PathBuf),
-    /// The data directory is of another cluster than the seeds.
+    /// The data directory and the seeds belong to different clusters.
     #[error(
         "this data directory belongs to cluster {ours}, but seed {seed} belongs to another cluster, {theirs}. \
          Nothing was changed. Use this node's own data directory, or an empty one to join as a new node"
     )]
     ForeignCluster {
-        /// Of the directory.
+        /// The data directory's cluster.
         ours: ClusterId,
-        /// Of the seed.
+        /// The seed's cluster.
         theirs: ClusterId,
-        /// The seed.
         seed: String,
     },
     /// Other nodes have recorded a later state of this node than its data directory holds.
@@ -55,11 +52,11 @@ pub enum RunError {
          (HANSARD_REJOIN={node}), which moves these files aside and joins as a new standby"
     )]
     OlderCopy {
-        /// The node.
+        /// This node's id.
         node: u64,
-        /// The node that says so.
+        /// The peer that objected.
         witness: String,
-        /// What is noted.
+        /// A description of the state that the peer has recorded.
         found: String,
     },
     /// The node was decommissioned.
@@ -69,31 +66,30 @@ pub enum RunError {
          its files aside"
     )]
     Retired {
-        /// The node.
+        /// This node's id.
         node: u64,
-        /// The node that says so.
+        /// The peer that reported the decommissioning.
         witness: String,
     },
-    /// The cluster has risen to a feature level that this release can't serve.
+    /// The cluster is at a feature level that this release does not support.
     #[error(
         "the cluster is at feature level {level}, but this release supports levels up to {NEWEST}: start Hansard \
          {release} or later"
     )]
     NewerLevel {
-        /// The level.
         level: u64,
-        /// The first release that serves it.
+        /// The first release that supports the level.
         release: String,
     },
-    /// The other nodes seal with a key that this one lacks.
+    /// The other nodes encrypt with a key that this node lacks.
     #[error(
         "{witness} encrypts with cluster key {key}, which this node lacks: set cluster_key (--cluster-key, \
          HANSARD_CLUSTER_KEY) to a copy of the other nodes' key file, then restart this node"
     )]
     OtherKey {
-        /// What the key is called.
+        /// The key's id.
         key: String,
-        /// The node that seals with it.
+        /// The peer that encrypts with the key.
         witness: String,
     },
     /// A stored shard can't be served.
@@ -104,56 +100,47 @@ pub enum RunError {
     Host(String),
 }
 
-/// Why a peer was turned away.
+/// The reason why a peer's handshake was refused.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HandshakeError {
-    /// It belongs elsewhere.
+    /// The peer belongs to another cluster.
     #[error("this node belongs to cluster {ours}, not to {theirs}: check the seeds and data directories")]
     ForeignCluster {
-        /// Ours.
         ours: ClusterId,
-        /// Theirs.
         theirs: ClusterId,
     },
     /// This node belongs to no cluster yet.
     #[error("this node has not joined a cluster yet, and has not been invited to cluster {theirs}")]
     Unbound {
-        /// Theirs.
         theirs: ClusterId,
     },
     /// This node belongs to no cluster yet, so it cannot serve a router.
     #[error("this node has not joined a cluster yet: try again, or use another node")]
     Homeless,
-    /// The peer named no cluster.
     #[error("the peer sent no cluster id")]
     NoCluster,
-    /// The peer did not identify itself.
     #[error("the peer sent no node id")]
     NoSender,
-    /// It was decommissioned.
+    /// The peer was decommissioned.
     #[error("node {node} was decommissioned, and its id cannot be reused: start it with an empty data directory")]
     Retired {
-        /// The calling node.
         node: u64,
     },
-    /// It wants another node.
+    /// The peer meant to reach another node.
     #[error("this is node {ours}, not {wanted}: the address has been reassigned")]
     WrongNode {
-        /// This node.
         ours: u64,
-        /// The node that was meant.
         wanted: u64,
     },
-    /// Its certificate does not entitle it.
+    /// The peer's certificate does not have the required role.
     #[error("a {wanted} certificate is required")]
     WrongRole {
-        /// The role that is needed.
         wanted: hansard_runtime::net::Role,
     },
-    /// Its certificate is of another office than the site that it names.
+    /// The peer's certificate was issued for another office than the site that the peer reports.
     #[error("{0}")]
     WrongSite(String),
-    /// The binding could not be written.
+    /// The cluster id could not be written to the data directory.
     #[error("cannot write the cluster id: {0}")]
     Storage(String),
 }
@@ -174,29 +161,28 @@ impl From<HandshakeError> for tonic::Status {
     }
 }
 
-/// Why the pump got no page.
+/// The reason why a page of a room's entries could not be read for a feed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SourceError {
-    /// The shard stopped here.
+    /// The shard's replica on this node has stopped.
     #[error("the shard is not on this node")]
     NotHosted,
-    /// The read failed.
     #[error("{0}")]
     Read(String),
 }
 
-/// Why a command for meta has no outcome.
+/// The reason why a proposal to `meta` did not succeed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MetaError {
-    /// There was no leader in time, or the leader could not be reached. Maybe done, maybe not.
+    /// No leader was elected in time, or the leader was unreachable. The command may or may not have been applied.
     #[error("request to meta timed out: {0}")]
     Unknown(String),
-    /// Meta said no.
+    /// `meta` refused the command.
     #[error("meta refused: {0}")]
     Refused(Refusal),
 }
 
-/// A status that says that an operand is malformed.
+/// Returns an `INVALID_ARGUMENT` status with this message.
 pub(crate) fn invalid(what: impl Into<String>) -> rpc::Status {
     status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, what)
 }

@@ -1,4 +1,4 @@
-//! A running node's status for local tools, available with or without a cluster around it.
+//! Exposes a running node's status to local tools, even if the node is not part of a cluster.
 
 use std::sync::{Arc, Weak};
 
@@ -8,29 +8,26 @@ use hansard_storage::disk_bytes;
 
 use crate::{jobs::jobs, rpc::known_status, state::Node};
 
-/// Looks at a running node. Does not keep it running.
+/// A read-only handle to a running node. It does not keep the node alive.
 #[derive(Clone)]
 pub struct Inspector {
     node: Weak<Node>,
     metrics: Metrics,
 }
 
-/// A node at a moment.
+/// A snapshot of a node's status.
 #[derive(Clone, Debug)]
 pub struct NodeReport {
-    /// Its id.
     pub id: u64,
-    /// Its name.
     pub name: String,
-    /// Its site.
     pub site: String,
-    /// Why it is not ready; none if it is.
+    /// The reason why the node is not ready, or `None` if it is ready.
     pub lacks: Option<String>,
-    /// Free bytes of its disk.
+    /// The free space on the node's disk.
     pub free_bytes: u64,
-    /// Bytes of its disk.
+    /// The total size of the node's disk.
     pub disk_bytes: u64,
-    /// The cluster as this node knows it; none before it is part of one.
+    /// This node's view of the cluster, or `None` until the node has joined one.
     pub cluster: Option<Status>,
 }
 
@@ -39,7 +36,7 @@ impl Inspector {
         Self { node: Arc::downgrade(node), metrics }
     }
 
-    /// The node now; none once it has ended.
+    /// Returns the node's current status, or `None` if the node has stopped.
     pub fn report(&self) -> Option<NodeReport> {
         let node = self.node.upgrade()?;
         Some(NodeReport {
@@ -53,8 +50,7 @@ impl Inspector {
         })
     }
 
-    /// The loops that the node runs by itself, with the periods that its configuration gives them; none once it has
-    /// ended.
+    /// Returns the node's background jobs with their configured periods. Empty if the node has stopped.
     pub fn jobs(&self) -> Vec<hansard_runtime::Job> {
         self.node.upgrade().map(|node| jobs(&node.member.config)).unwrap_or_default()
     }
@@ -64,7 +60,7 @@ impl Inspector {
         self.metrics.clone()
     }
 
-    /// Its metrics, as text.
+    /// Returns the node's metrics in the OpenMetrics text format.
     pub fn metrics(&self) -> String {
         self.metrics.encode(Format::OpenMetrics)
     }

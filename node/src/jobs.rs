@@ -1,8 +1,8 @@
-//! The table of the loops that a node runs by itself.
+//! The table of a node's background jobs.
 //!
-//! Rows are spawned in their order, which the deterministic simulation depends on. A loop cannot be started without a
-//! row: `clippy.toml` forbids `tokio::spawn` in this crate, and each exception names its row, or the call, stream or
-//! replica that its task ends with.
+//! Jobs are spawned in table order, which the deterministic simulation depends on. Every background loop needs a row:
+//! `clippy.toml` forbids `tokio::spawn` in this crate, and each exception names its row, or the call, stream or replica
+//! that bounds the task's lifetime.
 
 use std::{sync::Arc, time::Duration};
 
@@ -27,7 +27,7 @@ use crate::{
     timers,
 };
 
-/// The jobs of a node. A few periods follow from its configuration.
+/// Returns a node's background jobs. Some of their periods depend on the configuration.
 pub(crate) fn jobs(config: &NodeConfig) -> Vec<Job> {
     TABLE.iter().map(|row| Job { name: row.name, purpose: row.purpose, period: (row.period)(config) }).collect()
 }
@@ -42,7 +42,7 @@ struct Row {
 enum Start {
     /// Spawned when the node has started, and aborted when it stops.
     Spawn(fn(Arc<Node>) -> BoxFuture<'static, ()>),
-    /// Spawned by the object that it works for, with which it begins and ends.
+    /// Spawned by the object that owns the job, and stopped with that object.
     ByOwner,
 }
 
@@ -238,49 +238,49 @@ const TABLE: &[Row] = &[
         name: "failure-detector",
         purpose: "marks unresponsive nodes as lost",
         period: |config| Some(detector::period(config.tuning().silence)),
-        // `Detector::start`, before any replica opens.
+        // Started by `Detector::start`, before any replica opens.
         start: Start::ByOwner,
     },
     Row {
         name: "listener",
         purpose: "serves requests from nodes, routers and workers",
         period: |_| None,
-        // `rpc::server::serve`; it outlives the other jobs in a drain.
+        // Started by `rpc::server::serve`. It outlives the other jobs during a drain.
         start: Start::ByOwner,
     },
     Row {
         name: "rule-book",
         purpose: "reloads the policy and users' segments when meta changes",
         period: |_| None,
-        // `ShardHost`, with meta's replica.
+        // Started by `ShardHost`, together with the replica of `meta`.
         start: Start::ByOwner,
     },
     Row {
         name: "shard-sweep",
         purpose: "records refusal counts and erases expired content, in each shard that this node leads",
         period: |_| Some(SWEEP_PERIOD),
-        // `ShardHandle::start`, once for each replica.
+        // Started by `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
     Row {
         name: "cuts",
         purpose: "records the start and end of network partitions, in each office shard that this node leads",
         period: |_| Some(cuts::PERIOD),
-        // `ShardHandle::start`, once for each replica.
+        // Started by `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
     Row {
         name: "beyond",
         purpose: "acknowledges writes once an off-site replica has stored them",
         period: |_| None,
-        // `ShardHandle::start`, once for each replica.
+        // Started by `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
     Row {
         name: "rule-enforcement",
         purpose: "removes users from rooms as the policy requires, in each shard that this node leads",
         period: |_| None,
-        // `ShardHandle::start`, once for each replica.
+        // Started by `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },
 ];
@@ -303,7 +303,7 @@ impl RunningJobs {
         Self(tasks.collect())
     }
 
-    /// Aborts them all, without waiting for their ends.
+    /// Aborts all jobs, without waiting for them to finish.
     pub(crate) fn abort(&mut self) {
         for task in self.0.drain(..) {
             task.abort();

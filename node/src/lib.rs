@@ -1,10 +1,11 @@
-//! A node of the cluster: it keeps shards, agrees on them with the other nodes, and serves routers and workers.
+//! A cluster node, which stores shards, replicates them with Raft, and serves routers and workers.
 //!
-//! A module imports only from those before it in `floors` (Cargo.toml). `raft` and `shard` replicate one group;
-//! `member` is this node's place in the cluster; the modules above it each do one job with the parts that they are
-//! given; `state` puts the parts together for `rpc`, `metrics` and `jobs`; `run` starts and stops it all.
+//! A module may import only from the modules before it in `floors` (Cargo.toml). `raft` and `shard` replicate one
+//! group. `member` holds this node's membership in the cluster. Each module above it does one job with the components
+//! that it is given. `state` combines the components for `rpc`, `metrics` and `jobs`, and `run` starts and stops the
+//! node.
 
-#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the tasks of a test end with it"))]
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "a test's tasks end with the test"))]
 
 mod applied;
 mod backup_barrier;

@@ -197,7 +197,7 @@ impl Clocks {
     fn told(&self, node: NodeId, now_us: i64, at_us: i64) {
         let mut others = self.others.lock();
         // Drop expired readings, since their nodes may never return.
-        others.retain(|_, told| told.counts(at_us));
+        others.retain(|_, reading| reading.counts(at_us));
         if now_us != 0 {
             others.insert(node, ClockReading { epoch_us: now_us.saturating_sub(at_us), at_us });
         }
@@ -238,7 +238,7 @@ fn middle(others: &mut Vec<i64>) -> i64 {
     low / 2 + high / 2
 }
 
-/// Whether two times differ by at most `MAX_SKEW`.
+/// Whether two times differ by no more than `MAX_SKEW`.
 fn agree(one_us: i64, other_us: i64) -> bool {
     one_us.abs_diff(other_us) <= FAR.as_micros() as u64
 }

@@ -1,4 +1,4 @@
-//! Greets the other nodes periodically, to learn which are reachable, at what address, and what their clocks say.
+//! Probes the other nodes periodically with `Greet`, to learn their reachability, addresses and clocks.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -12,12 +12,12 @@ use crate::{
     meta::{is_present, register},
 };
 
-/// The time between two greetings of a node, and how long an answer may take: a dead node must not delay the news of
+/// The interval between probes, and the timeout of each probe, so that a dead node does not delay updates about the
 /// others.
 pub(crate) const PERIOD: Duration = Duration::from_millis(750);
 
-/// Greets all nodes that meta knows, to know which are reachable, where, and what time it is there; says so to meta
-/// when this node's address has changed. Runs until it is aborted.
+/// Probes all nodes that are registered in `meta`, and registers this node again if its address or site has changed.
+/// Runs until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut wrong = None;
     loop {
@@ -39,9 +39,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// Where the other nodes are. While one of them does not answer there, it and all that could know of it are asked at
-/// every address that was reported for them, and wherever the configuration says: the node that answers identifies
-/// itself.
+/// Returns the addresses to probe. For an unreachable node, these include every address that was reported for it and
+/// all seeds, since the node may have moved. Any node that responds identifies itself.
 fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
     let mut addresses = BTreeSet::new();
     for (id, row) in view.nodes.iter().filter(|(id, _)| **id != node.local.id) {
@@ -56,7 +55,7 @@ fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
     addresses
 }
 
-/// Says in the log when the clock turns out to be wrong, and when it is right again.
+/// Logs when the local clock becomes wrong, and when it is correct again.
 fn log_clock_change(node: &ClusterMember, told: &mut Option<WrongClock>) {
     let wrong = node.clocks.wrong();
     match (wrong, &told) {

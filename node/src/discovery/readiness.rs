@@ -14,12 +14,12 @@ use crate::{
     shard::{Standing, name_of},
 };
 
-/// How often readiness is looked at.
+/// The interval between readiness checks.
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 /// A replica counts as caught up when it is within this many entries of the end of its log.
 pub(crate) const BEHIND: u64 = 64;
-/// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
-/// aborted.
+/// Updates readiness periodically, until the task is aborted. A node is ready if it is part of a cluster, and every
+/// replica that it hosts has a leader and has caught up.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut unchecked = true;
     loop {
@@ -36,8 +36,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// Says when the cluster is not what the setting `for_load_tests` would let one think. The node goes on all the same: a
-/// setting that was rolled out by mistake must not stop a company's cluster.
+/// Warns if the setting `for_load_tests` does not match the cluster. This is only a warning, because a setting that was
+/// rolled out by mistake must not stop a production cluster.
 fn tell_purpose(node: &ClusterMember, view: &MetaView) {
     match (node.config.for_load_tests, view.for_load_tests) {
         (true, false) => tracing::warn!(
@@ -51,15 +51,15 @@ fn tell_purpose(node: &ClusterMember, view: &MetaView) {
     }
 }
 
-/// What a node that is ready says of its office.
+/// Returns the note that the readiness probe shows while this node's office is isolated.
 fn remark(standing: Option<Standing>) -> String {
     let Some(Standing::Alone { since_us, left }) = standing else { return String::new() };
     let since = timestamp_s(since_us / 1_000_000);
     format!("this office has been isolated since {since}; its lease expires in {} s", left.as_secs())
 }
 
-/// Whether all replicas can do their work, or what the first lacks that cannot. An office that is alone has work for
-/// the shards that are at home in it, and for no others.
+/// Checks that all replicas can serve, and describes the first replica that cannot. In an isolated office, only the
+/// shards whose home is that office count.
 fn readiness(node: &ClusterMember, view: &MetaView, standing: Option<Standing>) -> Result<(), String> {
     let is_alone = match standing {
         Some(Standing::Over { .. }) => {

@@ -42,7 +42,7 @@ struct Log {
     /// Each change has the position of the last entry that was applied with it. Replicas group entries differently, so
     /// a router that switches replicas may receive a change twice.
     changes: VecDeque<(Position, ListChange)>,
-    /// Unanswered watches, by link.
+    /// The watches that are waiting for a response, by link id.
     watches: BTreeMap<u64, (Position, Arc<Outbox>)>,
 }
 

@@ -1,11 +1,11 @@
-//! From a shard's applied entries to the links that subscribe to its rooms.
+//! Delivers a shard's applied entries to the links that subscribe to its rooms.
 //!
-//! Live entries go from apply straight into each link's outbox. A subscription whose link can't keep up, or that starts
-//! below the head, *lags*: the link's pump feeds it from storage until it is caught up, and then it is live again. Both
-//! ways go by seq: what has been sent is skipped, what would leave a hole makes the subscription lag. So there is no
-//! window, no hole and no double, whichever comes first.
+//! Live entries go from apply directly into each link's outbox. A subscription *lags* if its link cannot keep up, or if
+//! it starts below the room's newest seq. The link's pump then feeds it from storage until it has caught up and is live
+//! again. Both paths track the last seq sent: entries that were already sent are skipped, and an entry that would leave
+//! a gap makes the subscription lag. Entries are therefore never missed or duplicated, whichever path sees them first.
 //!
-//! Only a serving leader feeds; when it ceases to be one, its subscriptions end.
+//! Only a serving leader delivers entries. Its subscriptions end when it loses leadership.
 
 mod changes;
 mod pump;
@@ -32,11 +32,11 @@ use crate::{
 };
 use shard::ShardFeed;
 
-/// One link's side of its subscriptions.
+/// The subscriptions of one link.
 pub(crate) struct LinkFeed {
-    /// Unique in this process.
+    /// The link's id, unique in this process.
     pub(crate) id: u64,
-    /// Where entries go.
+    /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
     rooms: Mutex<HashMap<RoomId, ShardId>>,
     lagging: Mutex<std::collections::VecDeque<Lag>>,
@@ -53,18 +53,17 @@ pub(crate) struct Lag {
 }
 
 impl LinkFeed {
-    /// A link without subscriptions.
     pub(crate) fn new(id: u64, outbox: Arc<Outbox>) -> Arc<Self> {
         let (rooms, lagging) = (Mutex::default(), Mutex::default());
         Arc::new(Self { id, outbox, rooms, lagging, wake: Notify::new(), fed: Notify::new() })
     }
 
-    /// Whether the router wants this room's entries (and its typing).
+    /// Whether the router subscribes to this room's entries and typing indicators.
     pub(crate) fn follows(&self, room: &RoomId) -> bool {
         self.rooms.lock().contains_key(room)
     }
 
-    /// Waits until the router has read enough of what it is fed to subscribe to more, or the link is closed.
+    /// Applies backpressure: waits until the router has read enough to add more subscriptions, or the link is closed.
     pub(crate) async fn listens(&self) {
         self.outbox.listens().await;
         loop {
@@ -79,8 +78,8 @@ impl LinkFeed {
         }
     }
 
-    /// Queues a lagging subscription for the pump. Each is queued at most once, and stays queued if it ends before its
-    /// turn; [`listens`](Self::listens) bounds their number.
+    /// Queues a lagging subscription for the pump. A subscription is queued at most once, and stays queued even if it
+    /// ends before its turn. [`listens`](Self::listens) bounds the queue's length.
     fn lag(&self, lag: Lag) {
         self.lagging.lock().push_back(lag);
         self.wake.notify_one();
@@ -93,7 +92,7 @@ impl LinkFeed {
     }
 }
 
-/// All shards' feeds.
+/// The feeds of all shards on this node.
 #[derive(Default)]
 pub(crate) struct Fanout {
     /// Recent changes to users' room lists.
@@ -102,22 +101,22 @@ pub(crate) struct Fanout {
     gauges: Arc<Gauges>,
 }
 
-/// What the metrics show of the fan-out.
+/// The gauges that the fan-out exposes as metrics.
 #[derive(Default)]
 pub(crate) struct Gauges {
-    /// Rooms that links are subscribed to, counted once per link.
+    /// The number of subscriptions, one for each link and room.
     pub(crate) subscriptions: AtomicI64,
-    /// Of these, the ones that are fed from storage.
+    /// The number of subscriptions that are fed from storage.
     pub(crate) lagging: AtomicI64,
 }
 
 impl Fanout {
-    /// See [`Gauges`].
     pub(crate) fn gauges(&self) -> &Gauges {
         &self.gauges
     }
 
-    /// Subscribes a link to a room above `after` (`None`: from now on). What stood for this link and room is replaced.
+    /// Subscribes a link to a room's entries after seq `after`, or to new entries only if `after` is `None`. Replaces
+    /// any existing subscription of the link to this room.
     pub(crate) fn subscribe(&self, link: &Arc<LinkFeed>, shard: ShardId, room: RoomId, after: Option<u64>) {
         self.unsubscribe(link, &room);
         {
@@ -133,7 +132,6 @@ impl Fanout {
         }
     }
 
-    /// Feeds the room to this link no more.
     pub(crate) fn unsubscribe(&self, link: &Arc<LinkFeed>, room: &RoomId) {
         let shard = link.rooms.lock().remove(room);
         if let Some(shard) = shard {
@@ -141,7 +139,7 @@ impl Fanout {
         }
     }
 
-    /// Ends all of a link's subscriptions, without a word: the link is gone.
+    /// Removes all subscriptions of a closed link, without notifying the router.
     pub(crate) fn drop_link(&self, link: &Arc<LinkFeed>) {
         let rooms = std::mem::take(&mut *link.rooms.lock());
         for (room, shard) in rooms {
@@ -152,7 +150,8 @@ impl Fanout {
         link.wake.notify_one();
     }
 
-    /// Whether this node serves the shard; if not, its subscriptions end and point to the leader.
+    /// Sets whether this node serves the shard. If it does not, the shard's subscriptions end with a redirect to
+    /// `leader`.
     pub(crate) fn set_serving(&self, shard: ShardId, serving: bool, leader: Option<u64>) {
         self.feed(shard).set_serving(serving, leader);
         self.changes.report_position(shard);
@@ -166,7 +165,7 @@ impl Fanout {
         shards.entry(shard).or_insert_with(|| Arc::new(ShardFeed::new(shard, self.gauges.clone()))).clone()
     }
 
-    /// The shard stopped: what it fed ends, and it is forgotten.
+    /// Ends all subscriptions of a stopped shard, and removes its feed.
     pub(crate) fn forget(&self, shard: ShardId) {
         self.changes.restart(shard, (0, 0));
         let feed = self.shards.write().expect("no panic under the lock").remove(&shard);

@@ -1,13 +1,14 @@
-//! One task for each link, which feeds lagging subscriptions from storage, a page each in turn.
+//! The pump: a task for each link that feeds its lagging subscriptions from storage, round-robin and one page at a
+//! time.
 
 use std::{sync::Arc, time::Duration};
 
 use super::{Fanout, LinkFeed, RoomSource, shard::Progress};
 
-/// How long to wait before a read that failed is tried again: the shard is stopping or its leader is changing.
+/// The delay before a failed read is retried. Reads fail while the shard is stopping or changing its leader.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// Runs until the link closes.
+/// Feeds a link's lagging subscriptions until the link closes.
 pub(crate) async fn pump(fanout: Arc<Fanout>, link: Arc<LinkFeed>, source: Arc<dyn RoomSource>) {
     while link.outbox.space().await {
         let Some(lag) = link.next_lag() else {

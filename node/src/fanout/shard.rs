@@ -26,7 +26,7 @@ struct State {
 
 #[derive(Default)]
 struct Room {
-    /// The newest seq that apply handed out since the first subscription. What is older can be read from storage.
+    /// The newest seq that was applied since the room's first subscription. Older entries can be read from storage.
     head: u64,
     subscriptions: Vec<Subscription>,
 }
@@ -34,22 +34,23 @@ struct Room {
 struct Subscription {
     id: u64,
     link: Arc<LinkFeed>,
-    /// The last seq sent; `None` until the pump has found the head, for one that starts now.
+    /// The last seq sent. For a subscription to new entries only, it is `None` until the pump has read the room's
+    /// newest seq.
     cursor: Option<u64>,
     started: bool,
     live: bool,
 }
 
-/// What the pump must do next for a subscription.
+/// The pump's next read for a subscription.
 pub(crate) struct Turn {
-    /// Read above this seq; `None`: only find the head.
+    /// The seq after which to read. If `None`, only the room's newest seq is read.
     pub(crate) after: Option<u64>,
 }
 
-/// How a page went.
+/// The state of a subscription after a page was delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Progress {
-    /// Live, ended or gone.
+    /// The subscription is live or has ended, so it needs no more pages.
     Settled,
     /// There is more to read.
     More,
@@ -62,7 +63,7 @@ impl ShardFeed {
         Self { id, state: Mutex::default(), gauges }
     }
 
-    /// Whether the subscription was taken; if not, the link was told.
+    /// Adds a subscription. If this node does not serve the shard, notifies the link and returns `false`.
     pub(crate) fn subscribe(&self, link: &Arc<LinkFeed>, room: RoomId, after: Option<u64>) -> bool {
         let mut state = self.state.lock();
         if !state.serving {
@@ -112,7 +113,8 @@ impl ShardFeed {
         }
     }
 
-    /// A room's next entries, ascending and without holes, as they were applied; their rows can be read already.
+    /// Delivers a room's newly applied entries to its live subscriptions. The entries must have consecutive seqs, and
+    /// must already be readable from storage.
     pub(crate) fn applied(&self, room: RoomId, entries: &[Entry]) {
         let mut state = self.state.lock();
         let Some(fed) = state.rooms.get_mut(&room) else { return };
@@ -132,7 +134,7 @@ impl ShardFeed {
         }
     }
 
-    /// Whether there is any subscription at all: spares apply the encoding.
+    /// Whether the shard has no subscriptions, in which case apply need not encode its entries.
     pub(crate) fn is_idle(&self) -> bool {
         self.state.lock().rooms.is_empty()
     }
@@ -142,14 +144,14 @@ impl ShardFeed {
         self.state.lock().rooms.contains_key(room)
     }
 
-    /// What the pump reads next, unless the subscription is gone.
+    /// Returns the pump's next read, or `None` if the subscription has ended.
     pub(crate) fn turn(&self, lag: &Lag) -> Option<Turn> {
         let mut state = self.state.lock();
         let subscription = state.find(lag)?.1;
         Some(Turn { after: subscription.cursor })
     }
 
-    /// What the pump read for this turn; `None`: the room is not here.
+    /// Delivers a page that the pump has read. A `page` of `None` means that the room is not in this shard.
     pub(crate) fn page(&self, lag: &Lag, turn: &Turn, page: Option<Page>) -> Progress {
         let mut state = self.state.lock();
         let Some((head, subscription)) = state.find(lag) else { return Progress::Settled };
@@ -161,8 +163,8 @@ impl ShardFeed {
             return Progress::Settled;
         };
         let asked = turn.after.unwrap_or(page.head);
-        // A room skips seqs after a rescue. A feed has no holes, so it begins anew beyond them, and the router's followers
-        // learn of the gap from storage.
+        // A room skips seqs after a forced failover. A feed must have no gaps, so it restarts after the skipped seqs,
+        // and the router's followers learn of the gap from storage.
         let after = page.entries.first().map_or(asked, |first| first.seq - 1);
         let dense = page.entries.iter().zip(after + 1..).take_while(|(entry, seq)| entry.seq == *seq).count();
         page.entries.truncate(dense);

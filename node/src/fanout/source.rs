@@ -8,24 +8,25 @@ use hansard_proto::cluster::v1::Entry;
 
 use crate::{error::SourceError, shard::ShardHost};
 
-/// Entries of one page: enough to amortize the read, few enough that rooms take turns.
+/// The maximum number of entries in a page: enough to amortise the read, but few enough that rooms take turns.
 const PAGE_ENTRIES: usize = 512;
 
-/// Bytes of content of one page.
+/// The maximum size of a page's content, in bytes.
 const PAGE_BYTES: usize = 256 << 10;
 
 /// A room's next entries.
 #[derive(Debug)]
 pub(crate) struct Page {
-    /// The room's newest seq when it was read.
+    /// The room's newest seq at the time of the read.
     pub(crate) head: u64,
-    /// Ascending, from the seq after the one asked for, without holes.
+    /// Consecutive entries, starting after the requested seq.
     pub(crate) entries: Vec<Entry>,
 }
 
 /// Reads pages of a room's entries for the pump.
 pub(crate) trait RoomSource: Send + Sync + 'static {
-    /// Entries above `after`; with `None` the head alone. `Ok(None)`: the room is not in the shard.
+    /// Reads the entries after seq `after`, or only the room's newest seq if `after` is `None`. Returns `Ok(None)` if
+    /// the room is not in the shard.
     fn page(
         &self,
         shard: ShardId,
@@ -34,7 +35,7 @@ pub(crate) trait RoomSource: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<Option<Page>, SourceError>>;
 }
 
-/// The rooms of the replicas on this node, as applied.
+/// Reads pages from the applied state of this node's replicas.
 pub(crate) struct StoredRooms(pub(crate) Arc<ShardHost>);
 
 impl RoomSource for StoredRooms {

@@ -1,4 +1,4 @@
-//! Apply, the pump, a router and changes of leadership, all at once.
+//! Stress tests that run apply, the pump, a router and leader changes concurrently.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,7 +24,7 @@ const SHARD: ShardId = ShardId::from_bytes([1; 16]);
 const ROOMS: u8 = 3;
 const PAGE: usize = 100;
 
-/// A room's rows: its newest seq.
+/// Fake storage that holds only each room's newest seq.
 #[derive(Default)]
 struct Rows(Mutex<BTreeMap<RoomId, u64>>);
 
@@ -37,14 +37,14 @@ impl RoomSource for Rows {
         Box::pin(async move {
             let Some(head) = self.0.lock().get(&room).copied() else { return Ok(None) };
             let entries = entries((after.unwrap_or(head) + 1..=head).take(PAGE));
-            // What is committed meanwhile is not in it.
+            // Give apply time to commit entries that this page does not include.
             std::thread::sleep(Duration::from_micros(20));
             Ok(Some(Page { head, entries }))
         })
     }
 }
 
-/// Commits messages and hands them over, as apply does.
+/// Commits messages and passes them to the feed, as apply does.
 fn apply(fanout: &Fanout, rows: &Rows, messages: u64) {
     let feed = fanout.feed(SHARD);
     for head in 1..=messages {
@@ -55,12 +55,12 @@ fn apply(fanout: &Fanout, rows: &Rows, messages: u64) {
     }
 }
 
-/// What a router was told of each room.
+/// A fake router that tracks what it has received for each room.
 #[derive(Default)]
 struct Router {
-    /// The last seq.
+    /// The last seq received in each room.
     seen: BTreeMap<RoomId, u64>,
-    /// Whose subscriptions have ended.
+    /// The rooms whose subscriptions have ended.
     ended: BTreeSet<RoomId>,
 }
 
@@ -74,7 +74,7 @@ impl Router {
         let seen = self.seen.entry(room).or_default();
         for entry in &feed.entries {
             assert!(!self.ended.contains(&room), "an entry after the end of its subscription");
-            assert_eq!(entry.seq, *seen + 1, "a hole or a double");
+            assert_eq!(entry.seq, *seen + 1, "a gap or a duplicate");
             *seen = entry.seq;
         }
         if feed.ended.is_some() {
@@ -84,16 +84,16 @@ impl Router {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_room_is_fed_without_hole_or_double_whoever_comes_first() {
-    // A hundred times what the link holds.
+async fn feed_has_no_gaps_or_duplicates_under_races() {
+    // This is a hundred times the link's capacity.
     feed(200_000).await;
-    // What goes wrong at the end is mended by nothing that comes after it.
+    // Run many short feeds, because an entry that is lost at the end is not repaired by a later entry.
     for _ in 0..500 {
         feed(200).await;
     }
 }
 
-/// So many messages to each room reach a router.
+/// Applies `messages` messages in each room, and checks that all of them reach the router.
 async fn feed(messages: u64) {
     let (fanout, rows, outbox) = (Arc::new(Fanout::default()), Arc::new(Rows::default()), Arc::new(Outbox::default()));
     let link = LinkFeed::new(7, outbox.clone());
@@ -122,11 +122,11 @@ async fn feed(messages: u64) {
     rooms.iter().for_each(|room| fanout.subscribe(&link, SHARD, *room, Some(0)));
     let mut turns = 0;
     while !rooms.iter().all(|room| router.seen.get(room) == Some(&messages)) {
-        let response = tokio::time::timeout(Duration::from_secs(60), outbox.next()).await.expect("it is fed");
-        response.expect("it is open").feeds.iter().for_each(|feed| router.take(feed));
+        let response = tokio::time::timeout(Duration::from_secs(60), outbox.next()).await.expect("entries arrive");
+        response.expect("the link is open").feeds.iter().for_each(|feed| router.take(feed));
         turns += 1;
         for room in &rooms {
-            // Whoever was told of an end subscribes again; and now and then somebody does who was not.
+            // Subscribe again after a subscription has ended, and occasionally while it is still active.
             if router.ended.contains(room) || turns % 7 == 0 {
                 fanout.subscribe(&link, SHARD, *room, Some(router.seen.get(room).copied().unwrap_or_default()));
             }
@@ -141,12 +141,12 @@ async fn feed(messages: u64) {
 }
 
 #[tokio::test]
-async fn a_router_that_subscribes_to_one_room_again_and_again_and_never_reads_is_held_back() {
+async fn router_that_resubscribes_without_reading_gets_backpressure() {
     let (fanout, outbox) = (Fanout::default(), Arc::new(Outbox::default()));
     let link = LinkFeed::new(7, outbox.clone());
     fanout.set_serving(SHARD, true, Some(1));
     for _ in 0..MAX_SUBSCRIPTIONS {
-        link.listens().now_or_never().expect("there is room");
+        link.listens().now_or_never().expect("the queue has capacity");
         fanout.subscribe(&link, SHARD, RoomId::from_bytes([1; 16]), Some(0));
     }
     let mut listens = Box::pin(link.listens());

@@ -1,7 +1,8 @@
-//! Admits a replica that was away while its shard's voters changed.
+//! Admits a replica that was offline while its shard's voters changed.
 //!
-//! Its log names the voters of before, of whom a majority may be gone for good. It learns those of now only from a
-//! leader, and a leader may need its vote. So what other nodes know of the voters counts as well.
+//! The replica's log lists the former voters, a majority of which may be permanently gone. The replica learns the
+//! current voters only from a leader, but electing a leader may need its vote. Admission therefore also uses other
+//! nodes' knowledge of the voters.
 
 use bytes::Bytes;
 use hansard_domain::ShardId;
@@ -9,7 +10,7 @@ use hansard_proto::cluster::v1 as wire;
 
 use crate::member::ClusterMember;
 
-/// This node's replicas that are not admitted yet.
+/// Returns this node's replicas that are not admitted yet.
 pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
     let mut waiting = Vec::new();
     for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
@@ -21,8 +22,8 @@ pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
     waiting
 }
 
-/// Returns those of another node's waiting shards whose voters have changed since, according to the local log, and
-/// where a majority of the new voters has recorded that node's incarnation.
+/// Returns the shards in `waiting` that another node may admit. A shard qualifies if the local log has a newer
+/// membership, and a majority of its voters has recorded that node's incarnation.
 pub(super) async fn admitted_by_later_voters(
     node: &ClusterMember,
     waiting: Vec<wire::WaitingReplica>,
@@ -40,8 +41,8 @@ pub(super) async fn admitted_by_later_voters(
     admitted
 }
 
-/// Whether a shard's current voters have recorded this node's incarnation: either its leader, elected by a majority
-/// without this node, or a majority of the voters that meta lists.
+/// Whether a shard's current voters have recorded this node's incarnation. It suffices if the shard's leader has, since
+/// a majority elected it without this node, or if a majority of the voters listed in `meta` has.
 pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
     let Some(view) = node.view() else { return false };
     let leads = |id: &u64| node.registry.leads(*id).iter().any(|(led, _)| *led == shard);

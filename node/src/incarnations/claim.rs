@@ -1,4 +1,4 @@
-//! What a node claims about its incarnations and its log, and the objections that another node's record can raise.
+//! A node's claim about its incarnations and its Raft log, and the objections that a peer can raise against the claim.
 
 use hansard_domain::bug::{self, Bug};
 use hansard_proto::cluster::v1::{self as wire, note_life_response as answer};
@@ -6,30 +6,30 @@ use hansard_storage::{Life, Noted};
 
 use crate::error::RunError;
 
-/// What a node reports about its own incarnations and log.
+/// A node's report of its own incarnations and Raft log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Claim {
-    /// The node's incarnations, from the last one that enough peers are known to have recorded up to the current one.
+    /// The node's incarnations, from the last one that enough peers are known to have recorded, up to the current one.
     pub(crate) lives: Vec<Life>,
-    /// The last record of its log when this incarnation began.
+    /// The number of the last log record at the start of this incarnation.
     pub(crate) found: u64,
-    /// The last record that it has synced.
+    /// The number of the last log record that the node has synced.
     pub(crate) synced: u64,
 }
 
-/// Why a node must not go on.
+/// The reason why a node must stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Objection {
-    /// This other incarnation of the node is on record; it came later or branched from the same predecessor.
+    /// The peer has recorded another incarnation of the node, which is newer or started from the same predecessor.
     OtherLife(Life),
-    /// It had synced its log up to this record, which it does not have.
+    /// The node had synced its log up to this record, which it no longer has.
     HadSynced(u64),
-    /// It was decommissioned.
+    /// The node was decommissioned.
     Retired,
 }
 
 impl Claim {
-    /// Compares the claim with what is recorded of the node, and returns the objection if they conflict.
+    /// Compares the claim with the state that was recorded for the node, and returns an objection if they conflict.
     pub(crate) fn objection(&self, noted: &Noted) -> Option<Objection> {
         if bug::is(Bug::OlderCopyLetIn) {
             return None;
@@ -42,12 +42,12 @@ impl Claim {
         if self.lives.contains(&noted.life) {
             return had_synced(self.found);
         }
-        // A majority has recorded the first incarnation in the claim, so any older one on record is a dead end.
+        // A majority has recorded the first incarnation in the claim, so any older recorded incarnation is obsolete.
         let first = self.lives.first().map_or(0, |life| life.number);
         (noted.life.number >= first).then_some(Objection::OtherLife(noted.life))
     }
 
-    /// The error with which the node that claims this ends.
+    /// Converts a peer's objection to this claim into the error with which the node exits.
     pub(super) fn refused(&self, node: u64, witness: String, objection: Objection) -> RunError {
         let last = self.lives.last().map_or(0, |life| life.number);
         let found = match objection {
@@ -94,7 +94,7 @@ pub(super) fn to_objection(objection: answer::Objection) -> Objection {
 mod tests {
     use super::*;
 
-    /// The life of this number that was begun by this process.
+    /// Returns the incarnation with this number that `process` started.
     fn life(number: u64, process: u64) -> Life {
         Life { number, id: process }
     }
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn who_goes_on_where_it_stopped_is_let_in() {
+    fn node_restarting_from_latest_data_is_admitted() {
         let next = claim(&[life(3, 1), life(4, 1)], 70, 71);
         assert_eq!(next.objection(&noted(life(3, 1), 70)), None);
         assert_eq!(next.objection(&noted(life(4, 1), 71)), None, "already reported");
@@ -117,23 +117,23 @@ mod tests {
 
     // Promise stale-nodes-stay-out.
     #[test]
-    fn who_goes_on_from_an_older_copy_is_found_out_by_whoever_knows_more() {
+    fn peer_objects_to_restart_from_older_data_copy() {
         let older = claim(&[life(3, 1), life(4, 2)], 70, 90);
         let objects = |noted: Noted| older.objection(&noted);
         assert_eq!(objects(noted(life(5, 1), 0)), Some(Objection::OtherLife(life(5, 1))));
-        assert_eq!(objects(noted(life(4, 1), 0)), Some(Objection::OtherLife(life(4, 1))), "of the same life before");
+        assert_eq!(objects(noted(life(4, 1), 0)), Some(Objection::OtherLife(life(4, 1))), "same predecessor");
         assert_eq!(objects(noted(life(3, 1), 71)), Some(Objection::HadSynced(71)), "a copy of a running node");
         assert_eq!(
             objects(noted(life(4, 2), 91)),
             Some(Objection::HadSynced(91)),
-            "a machine put back, memory and all"
+            "a machine rolled back with its memory"
         );
         let unknowing = claim(&[], 70, 70);
-        assert!(unknowing.objection(&noted(life(1, 1), 0)).is_some(), "from before lives were counted");
+        assert!(unknowing.objection(&noted(life(1, 1), 0)).is_some(), "data without incarnations");
     }
 
     #[test]
-    fn the_error_says_what_is_known_and_the_way_back_in() {
+    fn objection_error_names_the_conflict_and_rejoin_flag() {
         let claim = claim(&[life(3, 1)], 70, 70);
         let text = claim.refused(42, "node2".into(), Objection::HadSynced(71)).to_string();
         assert!(text.contains("node2") && text.contains("record 71") && text.contains("--rejoin 42"), "{text}");

@@ -1,4 +1,4 @@
-//! Announces this node's incarnation to the other nodes, and answers their announcements.
+//! Announces this node's incarnation to the other nodes, and handles their announcements.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,14 +18,14 @@ use super::{
 };
 use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
 
-/// The time between two rounds while a replica waits to be admitted.
+/// The interval between rounds while a replica is waiting to be admitted.
 const HASTE: Duration = Duration::from_millis(100);
 
-/// The time between two rounds otherwise. A copy of a running node that is put in its place lacks at most what was
-/// synced in the last of them, which goes undetected.
+/// The interval between rounds once all replicas are admitted. If a running node is replaced by a copy of itself, the
+/// loss of writes that were synced within the last interval goes undetected.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
-/// Runs until it is aborted, or another node objects to this one.
+/// Announces this node's incarnation until the task is aborted or a peer objects.
 pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
     while !node.host.holds() && !node.is_founded() {
         tokio::time::sleep(HASTE).await;
@@ -41,25 +41,26 @@ pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
 #[derive(Default)]
 struct Witnesses {
     nodes: BTreeSet<u64>,
-    /// Shards whose voters a witness knows better than this node does, and for which it found a majority among the
-    /// witnesses.
+    /// The shards for which a witness knows a newer membership than this node, and has found a majority of those voters
+    /// among the witnesses.
     admitted_shards: BTreeSet<ShardId>,
 }
 
-/// Asks all peers first, so that none records an incarnation that another refuses, and then has them record it. A
-/// replica is admitted once a majority of its shard's voters has recorded it and every reachable peer has answered.
+/// Checks with all peers first, so that no peer records an incarnation that another peer refuses, and then has them
+/// record the incarnation. A replica is admitted once a majority of its shard's voters has recorded it and every
+/// reachable peer has responded.
 async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
     let mut asked = Witnesses::default();
     ask(node, ledger, others(node, ledger), true, &mut asked).await?;
     let mut within_reach = Some(asked.nodes);
     let begun = ledger.begin(u64::from_be_bytes(node.random_bytes())).await;
-    // A failure to write has ended the process, or is about to.
+    // After a failed write, the process is about to exit anyway.
     begun.map_err(|error| RunError::Host(error.to_string()))?;
     let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
     loop {
         let mut others = others(node, ledger);
-        // Peers that have recorded the incarnation are updated once per period with how far the log has grown and which
-        // other peers have recorded it.
+        // Peers that have already recorded the incarnation are updated only once per period, with the log's length and
+        // the list of witnesses.
         if all_told_at.elapsed() >= PERIOD {
             all_told_at = Instant::now();
         } else {
@@ -79,7 +80,7 @@ async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(),
     }
 }
 
-/// All nodes that this one may share a shard with.
+/// Returns all nodes with which this node may share a shard.
 fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
     let mut others: BTreeMap<u64, NodeInfo> = BTreeMap::new();
     for (id, address) in ledger.addresses() {
@@ -94,11 +95,12 @@ fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
         others.extend(view.nodes.iter().map(|(id, row)| (*id, crate::member::info_of(row))));
     }
     others.retain(|id, _| *id != node.local.id && !node.has_retired(*id));
-    // Memberships and meta may have older addresses than the nodes themselves have told.
+    // Prefer the addresses that the nodes reported themselves, since those in memberships and `meta` may be older.
     others.into_iter().map(|(id, info)| node.lookup(id).unwrap_or(info)).collect()
 }
 
-/// Asks these nodes to record this incarnation, or only to check it. Each that does not object becomes a witness.
+/// Asks `others` to record this incarnation, or only to check it if `check_only` is set. Each node that does not object
+/// becomes a witness.
 async fn ask(
     node: &ClusterMember,
     ledger: &Ledger,
@@ -125,7 +127,7 @@ async fn ask(
                 let wire::NoteLifeResponse { node: answerer, objection, admitted_shards } = answer.into_inner();
                 let answerer = NodeInfo::from(answerer?);
                 let refused = |objection| claim.refused(node.local.id, answerer.to_string(), to_objection(objection));
-                // Another node may have got its address.
+                // Another node may have taken over the address, so check the responder's id.
                 let agreed = (answerer.id == other.id).then_some(Ok((other.id, admitted_shards)));
                 objection.map(refused).map(Err).or(agreed)
             }
@@ -142,7 +144,7 @@ async fn ask(
     Ok(())
 }
 
-/// Answers a node that announces its incarnation.
+/// Handles another node's announcement of its incarnation.
 pub(crate) async fn answer(
     node: &ClusterMember,
     ledger: &Ledger,

@@ -8,21 +8,23 @@ use hansard_storage::{Life, Lives, Noted, Store, StoreError};
 use super::claim::{Claim, Objection};
 use crate::{raft::blocking::blocking, sync::Mutex};
 
-/// The most incarnations kept while no majority records them: enough for a crash every ten seconds for three hours.
-/// Older ones are then dropped, and a peer that has recorded none of the later ones would refuse this node.
+/// The maximum number of incarnations to keep while no majority records them: enough for a crash every ten seconds for
+/// three hours. Older incarnations are then dropped, and a peer that has recorded none of the later ones would refuse
+/// this node.
 const LIVES: usize = 1_000;
 
-/// Nodes that are noted at most, beyond any cluster.
+/// The maximum number of nodes to track, which exceeds the size of any cluster.
 const NODES: usize = 1_024;
 
-/// Bytes of an address that are kept.
+/// The maximum length of a stored address, in bytes.
 const ADDRESS: usize = 256;
 
-/// The incarnations in memory, written to the store before a change is answered.
+/// Holds the incarnations in memory, and writes each change to the store before acknowledging it.
 pub(crate) struct Ledger {
     store: Store,
     state: Mutex<State>,
-    /// How many changes are on the disk. Held while they are written, so that one write serves all that wait.
+    /// The number of changes that are on disk. The lock is held while writing, so that one write serves all waiting
+    /// callers.
     written: tokio::sync::Mutex<u64>,
 }
 
@@ -31,13 +33,13 @@ struct State {
     changes: u64,
 }
 
-/// Why nothing was noted.
+/// The reason why an incarnation could not be recorded.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NoteError {
     /// The ledger is full, because of unknown callers or a cluster that is too large.
     #[error("the limit of {NODES} tracked nodes has been reached")]
     Full,
-    /// The process is about to end.
+    /// A write failed, and the process is about to exit.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
@@ -49,13 +51,13 @@ impl Ledger {
         Self { store, state: Mutex::new(state), written: tokio::sync::Mutex::new(0) }
     }
 
-    /// What this node says of itself now.
+    /// Returns this node's current claim.
     pub(crate) fn claim(&self) -> Claim {
         let lives = self.state.lock().lives.own.clone();
         Claim { lives, found: self.store.found(), synced: self.store.synced() }
     }
 
-    /// The last known addresses of other nodes, by id.
+    /// Returns the last known addresses of the other nodes, by id.
     pub(crate) fn addresses(&self) -> BTreeMap<u64, String> {
         self.state.lock().lives.noted.iter().map(|(id, noted)| (*id, noted.address.clone())).collect()
     }
@@ -72,7 +74,8 @@ impl Ledger {
         self.save(change).await
     }
 
-    /// Marks this incarnation as recorded by enough peers, so that a node which knows only an older one cannot object.
+    /// Marks this incarnation as recorded by enough peers, so that a peer that knows only an older incarnation cannot
+    /// object.
     pub(crate) async fn confirmed(&self) -> Result<(), StoreError> {
         if self.state.lock().lives.own.len() <= 1 {
             return Ok(());
@@ -81,8 +84,8 @@ impl Ledger {
         self.save(change).await
     }
 
-    /// Checks a node's claim and returns any objection. If there is none and `only_asked` is false, records its
-    /// incarnation durably. Nodes that have `gone` are evicted to make room.
+    /// Checks a node's claim and returns any objection. If there is none and `check_only` is false, records the node's
+    /// incarnation durably. Nodes for which `gone` returns true are evicted to make room.
     pub(crate) async fn note(
         &self,
         node: u64,
@@ -129,7 +132,7 @@ impl Ledger {
         state.changes
     }
 
-    /// Waits until this change is on the disk.
+    /// Waits until the change with this number is on disk.
     async fn save(&self, change: u64) -> Result<(), StoreError> {
         let mut written = self.written.lock().await;
         if *written < change {

@@ -1,4 +1,4 @@
-//! Before a node opens its data directory, it asks the nodes that it knows whether they object to its start.
+//! Checks that no known peer objects to this node's start, before the node opens its data directory.
 
 use std::time::Duration;
 
@@ -10,14 +10,14 @@ use hansard_storage::{Preview, RealDisk};
 use super::claim::{Claim, from_life, to_objection};
 use crate::{config::NodeConfig, error::RunError, member::PeerClients, raft::blocking::blocking};
 
-/// How long an answer may take: a connection over the farthest sites, and a moment. A node that is down delays the
-/// start by no more than this.
+/// The timeout for a `NoteLife` call, which allows for connecting to the farthest site. A node that is down delays the
+/// start by at most this long.
 pub(super) const ANSWER: Duration = Duration::from_secs(1);
 
-/// Asks the seeds, and the nodes whose addresses are on record. Nothing is written here or there.
+/// Checks this node's claim with the seeds and all nodes whose addresses are stored. No node writes anything.
 ///
 /// # Errors
-/// Another node objects to this start.
+/// Fails if a peer objects to this start.
 pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &PeerClients) -> Result<(), RunError> {
     // An unreadable directory is reported later, when it is opened.
     let preview = blocking(|| Preview::of(&RealDisk::new(&config.data))).ok().flatten();

@@ -25,14 +25,15 @@ use crate::{
 /// delay is short.
 const COALESCE: Duration = Duration::from_millis(10);
 
-/// How often the leader of meta confirms that the directory is fresh. Routers stop admitting clients after 10 s without
-/// a confirmation.
+/// How often the leader of `meta` confirms that the directory is fresh. Routers stop admitting clients after 10 s
+/// without a confirmation.
 pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 
-/// How long the quorum may take to confirm that. With a heartbeat it stays below the second that `fresh` promises.
+/// The timeout for the quorum's confirmation. Together with `HEARTBEAT`, it stays below the one second that `fresh`
+/// guarantees.
 const CONFIRM: Duration = Duration::from_millis(450);
 
-/// The directory as it was last sent, and the links that it goes to.
+/// The directory as it was last sent, and the links that receive it.
 pub(crate) struct DirectoryHub {
     links: Arc<Links>,
     state: Mutex<State>,
@@ -46,7 +47,6 @@ struct State {
 }
 
 impl DirectoryHub {
-    /// Nothing is known yet.
     pub(crate) fn new(links: Arc<Links>) -> Self {
         Self { links, state: Mutex::default(), led: Notify::new() }
     }
@@ -62,7 +62,7 @@ impl DirectoryHub {
         Some(link)
     }
 
-    /// Forgets a link.
+    /// Unregisters a link, and sends the remaining routers the new list of router addresses.
     pub(crate) fn close(&self, link: &Link) {
         let _state = self.state.lock();
         self.links.close(link);
@@ -99,7 +99,7 @@ impl DirectoryHub {
         self.state.lock().leaders.clone()
     }
 
-    /// Meta's state has changed: what is new in it goes out at once.
+    /// Sends routers the changes in a new state of `meta` immediately.
     fn applied(&self, view: Arc<MetaView>) {
         let mut state = self.state.lock();
         let before = state.view.replace(view.clone());
@@ -120,8 +120,8 @@ impl DirectoryHub {
         self.tell(&Directory { revision, fresh: true, ..Directory::default() });
     }
 
-    /// Tells the routers of this node's site how their office stands, and gives its revocations to those that do not
-    /// have the ones of `changed_us`. Both come after all that `meta` has revoked.
+    /// Sends the office's status to the routers of this node's site. Routers that do not have the version `changed_us`
+    /// of the office's revocations also receive those. Both are sent after all revocations from `meta`.
     pub(crate) fn tell_office(
         &self,
         node: &ClusterMember,
@@ -163,7 +163,8 @@ pub(crate) async fn tell_leaders(directory: &DirectoryHub) {
     }
 }
 
-/// Sends routers what meta applies, and freshness heartbeats while this node leads meta. Runs until it is aborted.
+/// Sends routers the changes that `meta` applies, and freshness heartbeats while this node leads `meta`. Runs until it
+/// is aborted.
 #[expect(clippy::disallowed_methods, reason = "ends with one confirmation")]
 pub(crate) async fn tell_meta(node: &ClusterMember, routers: &Arc<Routers>) {
     let mut hosted = node.host.changed();
