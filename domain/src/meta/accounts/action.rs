@@ -1,4 +1,4 @@
-//! The actions on accounts, credentials, groups and acts.
+//! The actions on accounts, credentials, groups and approval requests.
 
 use std::borrow::Cow;
 
@@ -19,20 +19,19 @@ use crate::level::{
 };
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
-/// What a text is that is kept with an account.
+/// The kind of text that is stored with an account.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum NotesKind {
-    /// Settings of the person's clients.
+    /// The user's client settings.
     Settings = 1,
-    /// What the company's directory says besides.
+    /// Additional data from the company's directory.
     Directory = 2,
-    /// When the person was last told by e-mail that something waits, microseconds UTC.
+    /// When the user was last sent a digest e-mail, in microseconds UTC.
     Digest = 3,
 }
 
 impl NotesKind {
-    /// The kind with this number.
     pub const fn from_number(number: u8) -> Option<Self> {
         match number {
             1 => Some(Self::Settings),
@@ -43,127 +42,106 @@ impl NotesKind {
     }
 }
 
-/// An action on an account, a credential, a group or an act.
+/// An action on an account, a credential, a group or an approval request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum AccountAction {
-    /// Somebody gets an account, and an id unless the subject has one.
+    /// Creates an account. If the subject already has a user id, the account keeps that id.
     MakeAccount {
-        /// The id to give.
+        /// The id to assign.
         person: PersonId,
-        /// Who vouches for the person.
+        /// The identity provider that authenticates the user.
         issuer: String,
-        /// As whom.
+        /// The user's identifier at the issuer.
         subject: String,
-        /// What is known.
         attributes: Attributes,
     },
-    /// More or less is known of a person.
+    /// Sets or removes attributes of an account.
     ChangeAccount {
-        /// Whom.
         person: PersonId,
-        /// The revision that was read; 0 for any.
+        /// The expected revision of the account, or 0 to accept any.
         revision: u64,
-        /// What changes.
         changes: Attributes,
     },
-    /// A subject is this person from now on.
+    /// Links an issuer's subject to a user, so that the subject signs in as that user.
     LinkSubject {
-        /// Who.
         person: PersonId,
-        /// The issuer.
         issuer: String,
-        /// Its subject.
         subject: String,
     },
-    /// Keeps a text with an account.
+    /// Stores a text with an account.
     KeepNotes {
-        /// Whose.
         person: PersonId,
-        /// What it is.
         kind: NotesKind,
-        /// The revision that was read.
+        /// The expected revision of the stored text.
         revision: u64,
-        /// The text.
         text: String,
     },
-    /// There is a new way for somebody to come in.
+    /// Creates a credential with which a user can sign in.
     MakeCredential {
-        /// Its id.
         id: CredentialId,
-        /// What it is.
         kind: CredentialKind,
-        /// Whom it lets in; who invites.
+        /// The user whom the credential signs in. For an invitation, the inviter.
         person: PersonId,
-        /// What is known of it.
         attributes: Attributes,
-        /// A password's hash, or a passkey. The record does not keep it.
+        /// A password hash or a passkey. It is left out of the audit log.
         data: Bytes,
     },
-    /// A credential is good for nothing any more.
+    /// Revokes a credential.
     EndCredential(CredentialId),
-    /// Somebody came in by a credential, for the first time on a day.
+    /// Records the first use of a credential on a given day.
     UseCredential(CredentialId),
-    /// Somebody comes by an invitation.
+    /// Accepts an invitation, which creates an account or resets a password.
     AcceptInvitation {
-        /// Which.
         invitation: CredentialId,
-        /// The id to give.
+        /// The id to assign to the new user.
         person: PersonId,
-        /// How they call themselves.
+        /// The name and user name that the invitee chose.
         attributes: Attributes,
-        /// Their password's hash. The record does not keep it.
+        /// The password hash. It is left out of the audit log.
         data: Bytes,
     },
-    /// There is a new group.
     MakeGroup {
-        /// Its id.
         group: GroupId,
-        /// What is known.
         attributes: Attributes,
     },
-    /// More or less is known of a group.
+    /// Sets or removes attributes of a group.
     ChangeGroup {
-        /// Which.
         group: GroupId,
-        /// The revision that was read; 0 for any.
+        /// The expected revision of the group, or 0 to accept any.
         revision: u64,
-        /// What changes.
         changes: Attributes,
     },
-    /// A group has other members.
+    /// Adds and removes members of a group.
     ChangeMembers {
-        /// Which.
         group: GroupId,
-        /// Who comes in.
         add: Vec<PersonId>,
-        /// Who goes.
         remove: Vec<PersonId>,
     },
-    /// A group without members is no more.
+    /// Deletes a group that has no members.
     EndGroup(GroupId),
-    /// An act of two people is asked for.
+    /// Creates an approval request.
     AskAct(Deed),
-    /// The second person says yes.
+    /// Approves the approval request with this number.
     ConfirmAct(u64),
-    /// Somebody says no.
+    /// Rejects the approval request with this number.
     RefuseAct(u64),
-    /// Since the third feature level: a link for another password goes to the person's own e-mail address.
+    /// Creates a password reset link that is sent to the user's own e-mail address. Requires feature level 3.
     MailReset {
-        /// The act that asks for it.
+        /// The number of the approval request for the reset.
         act: u64,
         /// The SHA-256 of the link's secret.
         hash: [u8; 32],
     },
-    /// Who answers for the record changes something, or somebody looks at it.
+    /// A compliance action or an audited access.
     Audit(AuditAction),
-    /// Since the third feature level: a face, a custom group or a custom emoji changes.
+    /// Changes an avatar, a custom group or a custom emoji. Requires feature level 3.
     Social(SocialAction),
-    /// Likewise: Web Push.
+    /// A Web Push action. Requires feature level 3.
     Push(PushAction),
 }
 
 impl AccountAction {
-    /// The kind of entry that it makes.
+    /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
             Self::MakeAccount { .. } => Kind::AccountCreated,
@@ -188,7 +166,7 @@ impl AccountAction {
         }
     }
 
-    /// Whom it is about.
+    /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
             Self::MakeAccount { person, .. }
@@ -210,7 +188,7 @@ impl AccountAction {
         }
     }
 
-    /// The feature level from which on replicas can read it.
+    /// Returns the lowest feature level at which replicas can decode the action.
     pub fn since(&self) -> u64 {
         match self {
             Self::MakeAccount { attributes: told, .. }
@@ -233,8 +211,8 @@ impl AccountAction {
         }
     }
 
-    /// By whose name it gives somebody an account: whoever has that name is whom it is about, and has perhaps another
-    /// id than it says.
+    /// Returns the issuer and subject for which the action creates an account. If that subject already has a user id,
+    /// the action affects that user instead of the one in its `person` field.
     pub fn subject(&self) -> Option<(Cow<'_, str>, Cow<'_, str>)> {
         match self {
             Self::MakeAccount { issuer, subject, .. } => Some((issuer.into(), subject.into())),
@@ -243,7 +221,7 @@ impl AccountAction {
         }
     }
 
-    /// The same about another person.
+    /// Returns a copy of the action that creates the account for `other`.
     pub(crate) fn about(&self, other: PersonId) -> Self {
         let mut told = self.clone();
         if let Self::MakeAccount { person, .. } | Self::AcceptInvitation { person, .. } = &mut told {
@@ -252,7 +230,7 @@ impl AccountAction {
         told
     }
 
-    /// Whether it may end tokens or change roles, of which all routers must hear.
+    /// Whether the action may revoke tokens or change roles. All routers must be notified of such changes.
     pub(crate) fn may_revoke(&self) -> bool {
         match self {
             Self::MakeAccount { attributes: told, .. } | Self::ChangeAccount { changes: told, .. } => {
@@ -269,13 +247,13 @@ impl AccountAction {
         }
     }
 
-    /// Whether a bot gets another owner, of which all routers must hear since the third feature level.
+    /// Whether the action changes a bot's owner. Since feature level 3, all routers must be notified of this.
     pub(crate) fn gives_owner(&self) -> bool {
         matches!(self, Self::ChangeAccount { changes, .. } if changes.speaks_of(Attribute::Owner))
     }
 
-    /// What the record keeps, and knows a repeated request by: all but what nobody shall ever read, which may differ
-    /// from try to try, and the bytes of pictures, which must stay erasable.
+    /// Returns the form of the action that is written to the audit log and used to recognise retries. It omits secrets,
+    /// which may differ between retries, and picture bytes, which must stay erasable.
     pub(crate) fn recorded(&self) -> Self {
         let mut kept = self.clone();
         if let Self::MakeCredential { data, .. } | Self::AcceptInvitation { data, .. } = &mut kept {
@@ -291,7 +269,7 @@ impl AccountAction {
         kept
     }
 
-    /// All fields, canonical.
+    /// Returns the canonical encoding of all fields.
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
@@ -355,10 +333,10 @@ impl AccountAction {
         out.into()
     }
 
-    /// Reads what `content` wrote.
+    /// Decodes the output of `content`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "account command");
         let action = Self::read(kind, r)?;

@@ -1,5 +1,5 @@
-//! Acts that need two people: one operator's request waits for another's approval or, if there is no other operator,
-//! for a day during which all can see it.
+//! Approval requests. One operator's request waits for another operator's approval. If there is no other operator, it
+//! takes effect after a day, during which everyone can see it.
 
 use super::attributes::Attribute;
 use super::deed::Deed;
@@ -17,36 +17,34 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// How an act stands; the numbers are those of `hansard.v1.ActState`.
+/// The state of an approval request. The numbers match `hansard.v1.ActState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum ActState {
-    /// It waits.
+    /// The request awaits a decision.
     Open = 1,
-    /// It took effect.
+    /// The request has taken effect.
     Done = 2,
-    /// Somebody said no.
+    /// The request was rejected.
     Refused = 3,
-    /// It took effect, and what it allowed once was done. To clients that is done.
+    /// The request was approved, and the one-time permission that it granted has been used. Clients see this as `Done`.
     Used = 4,
 }
 
-/// An act of two people.
+/// A sensitive change that needs a second user's approval.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Act {
-    /// How it stands.
     pub state: ActState,
-    /// What it does.
+    /// The change that is made on approval.
     pub deed: Deed,
-    /// Who asked for it.
     pub asked_by: PersonId,
-    /// When, microseconds UTC.
+    /// When the request was made, in microseconds UTC.
     pub asked_us: i64,
-    /// When it takes effect by itself, microseconds UTC; 0 if it does not.
+    /// When the request is approved automatically, in microseconds UTC, or 0 if it needs a second user.
     pub alone_us: i64,
-    /// Who said yes or no; the system if it took effect by itself.
+    /// The user who approved or rejected the request, or `PersonId::SYSTEM` if it was decided automatically.
     pub ended_by: PersonId,
-    /// When, microseconds UTC; 0 while it waits.
+    /// When the request was decided, in microseconds UTC, or 0 while it is open.
     pub ended_us: i64,
 }
 
@@ -55,7 +53,7 @@ pub(super) fn board(stage: &Stage<'_>) -> Result<Board, ReadFailed> {
     Ok(row.map_or_else(Board::default, |row| expect_intact(Board::decode(&row), Table::Board)))
 }
 
-/// Whether one more act can wait, and one more person be an operator.
+/// Checks that the limits allow one more open approval request and one more operator.
 pub(super) fn have_room(stage: &Stage<'_>) -> Checked {
     let board = board(stage)?;
     let room = board.open.len() < MAX_OPEN_ACTS && board.operators.len() < MAX_OPERATORS;
@@ -66,14 +64,14 @@ pub(super) fn put_board(stage: &mut Stage<'_>, board: &Board) {
     stage.put(Table::Board, keys::SINGLE, Some(board.encode()));
 }
 
-/// Somebody asks for an act.
+/// Validates and creates an approval request.
 pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checked {
     if let Some((person, role, holds)) = deed.role() {
         if !is_known(cx.stage, person)? {
             return Ok(Err(Refusal::PersonUnknown));
         }
         let known = account(cx.stage, person)?.attributes;
-        // The company's word makes operators, too.
+        // A user can also be an operator through a claim from the company's identity provider.
         let is_held = known.has(role) || role == Attribute::Operator && is_claimed(&known, cx.time_us);
         if is_held == holds && known.has(role) == holds {
             return Ok(Err(Refusal::InvalidAction));
@@ -86,7 +84,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
             return Ok(Err(refusal));
         }
     } else if let Deed::EndTokens(_) = deed {
-        // It is asked for by ending them.
+        // This request is only created implicitly, by an attempt to revoke the tokens.
         return Ok(Err(Refusal::InvalidAction));
     } else if deed.is_of_directory() {
         if let Err(refusal) = directory::check_asks(cx, deed)? {
@@ -105,7 +103,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
             return Ok(Err(refusal));
         }
     } else if let Deed::BelieveTime { time_us } = deed {
-        // Nothing more is believed than the clocks say.
+        // The trusted cluster time must not run ahead of the clocks.
         if !(1..=cx.time_us).contains(&time_us) {
             return Ok(Err(Refusal::InvalidAction));
         }
@@ -127,13 +125,13 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
     }
 }
 
-/// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the
-/// other's. Neither is a second person thereby.
+/// Returns the user on whose behalf an account acts: a bot's owner, or the account into which it was merged. This
+/// prevents bots and merged accounts from counting as a second approver.
 pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     voice_by(&|person| account(stage, person), person)
 }
 
-/// The same, as these rows say.
+/// Like `principal`, but reads from committed rows.
 pub fn voice_of<R: Rows>(rows: &R, person: PersonId) -> Result<PersonId, R::Error> {
     let account = |person: PersonId| {
         let row = rows.get(Table::Account, person.as_bytes())?;
@@ -150,27 +148,27 @@ fn voice_by<E>(account: &impl Fn(PersonId) -> Result<Account, E>, person: Person
     }
 }
 
-/// Enters an act that can be done; the actor asks for it.
+/// Stores an already validated approval request, with the actor as its requester.
 pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
     let asked_by = cx.actor;
     let mut board = board(cx.stage)?;
     if board.open.len() >= MAX_OPEN_ACTS {
         return Ok(Err(Refusal::TooMany));
     }
-    // These are asked for by a try that is refused, and repeated.
+    // These requests are created by a refused attempt, so retries must not create duplicates.
     let by_tries = deed.is_of_directory() || matches!(deed, Deed::ResetPassword(_) | Deed::EndTokens(_));
     if by_tries && is_asked(cx, &board, &deed)? {
         return Ok(Err(Refusal::SecondPerson));
     }
-    // Nobody is asked whether they shall lose the role.
+    // A user who would lose their role or access does not count as a possible approver.
     let loser = match deed {
         Deed::SetOperator { person, operator: false } | Deed::EndTokens(person) | Deed::LockOut(person) => Some(person),
         _ => None,
     };
-    // What the record's keepers do always asks for two people, and so does what gives up a part of the record.
+    // Compliance changes always need a second user. So does a forced failover, which gives up part of the audit log.
     let mut second = deed.is_of_record() || matches!(deed, Deed::Rescue { .. });
     let asker = voice(cx.stage, asked_by)?;
-    // No clock that is ahead makes another operator's word too old.
+    // Use the trusted time, so that a fast clock cannot expire another operator's role claim.
     let surely_us = audit::surely(cx.stage, cx.time_us)?;
     for other in board.operators.iter().filter(|other| Some(**other) != loser) {
         let known = account(cx.stage, *other)?.attributes;
@@ -193,7 +191,7 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
     Ok(Ok(()))
 }
 
-/// Whether the actor has asked for the same already.
+/// Whether the actor already has an open request for the same change.
 fn is_asked(cx: &Cx<'_, '_>, board: &Board, deed: &Deed) -> Result<bool, ReadFailed> {
     for number in &board.open {
         let row = cx.stage.get(Table::Act, &number.to_be_bytes())?;
@@ -205,9 +203,10 @@ fn is_asked(cx: &Cx<'_, '_>, board: &Board, deed: &Deed) -> Result<bool, ReadFai
     Ok(false)
 }
 
-/// Somebody says yes or no to an act; the system says yes when its day is over, and no after a restore.
+/// Approves or rejects a request. The system approves a request when its waiting day is over, and rejects it after a
+/// restore.
 pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
-    // Others do not learn which acts there are.
+    // Check the role first, so that other users cannot learn which requests exist.
     if cx.rule == RuleId::OfficersKeepRecords.number()
         && !account(cx.stage, cx.actor)?.attributes.has(Attribute::Officer)
     {
@@ -221,7 +220,8 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
         return Ok(Err(Refusal::ActEnded));
     }
     let alone = cx.actor == PersonId::SYSTEM;
-    // A restore does not wait for the day: no node applies what it does, they get the rows.
+    // A restore may reject a request before its waiting day is over. Nodes do not apply the restore's commands; they
+    // only receive the resulting rows.
     let restores = !yes && cx.rule == RuleId::OperatorsRestore.number();
     if alone && !restores && (act.alone_us == 0 || act.alone_us > cx.time_us) {
         return Ok(Err(Refusal::OwnAct));
@@ -239,7 +239,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
     if !counts && !alone {
         return Ok(Err(Refusal::AskerGone));
     }
-    // What nobody can ask for any more is over when its day is.
+    // If the requester has lost their role, the automatic approval becomes a rejection.
     let yes = yes && counts;
     let settled = match (act.deed.role(), act.deed) {
         (Some((person, role, holds)), _) if yes => give(cx, person, role, holds)?,
@@ -273,7 +273,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
     Ok(Ok(()))
 }
 
-/// Puts an act that is over in the place of the one that waited.
+/// Stores a decided request and removes it from the list of open requests.
 pub(super) fn close(cx: &mut Cx<'_, '_>, number: u64, ended: Act) -> Result<(), ReadFailed> {
     let mut board = board(cx.stage)?;
     board.open.retain(|open| *open != number);
@@ -282,7 +282,7 @@ pub(super) fn close(cx: &mut Cx<'_, '_>, number: u64, ended: Act) -> Result<(), 
     Ok(())
 }
 
-/// Gives a role, or takes it.
+/// Grants or revokes a role.
 fn give(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Checked {
     if role == Attribute::Operator {
         let mut board = board(cx.stage)?;
@@ -295,8 +295,8 @@ fn give(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> 
     Ok(Ok(()))
 }
 
-/// Who was invited as an operator has come. An invitation that was made on a node's machine gives the role itself; any
-/// other asks for it, as whoever invited would.
+/// Handles the acceptance of an operator invitation. An invitation created on a node's machine grants the role
+/// directly. Any other invitation creates an approval request on behalf of the inviter.
 pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: PersonId) -> Checked {
     if by != PersonId::SYSTEM {
         return ask(cx, by, Deed::SetOperator { person, operator: true });
@@ -304,14 +304,15 @@ pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: Person
     give(cx, person, Attribute::Operator, true)
 }
 
-/// Somebody is an operator by the company's word: whoever asks for an act is not alone any more.
+/// Lists a user whom the company's identity provider declares an operator, so that other operators' requests need a
+/// second approval.
 pub(super) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let mut board = board(cx.stage)?;
     if board.operators.contains(&person) {
         return Ok(());
     }
     if board.operators.len() >= MAX_OPERATORS {
-        // The company's word ends by itself.
+        // Role claims expire, so make room by dropping users who are no longer operators.
         let (now_us, mut still) = (audit::surely(cx.stage, cx.time_us)?, Vec::new());
         for known in board.operators {
             let attributes = account(cx.stage, known)?.attributes;
@@ -339,7 +340,7 @@ fn list_operator(board: &mut Board, person: PersonId, operator: bool) -> Result<
     Ok(())
 }
 
-/// Two accounts are one person's: the role goes with it.
+/// Transfers the operator role when two accounts are merged.
 pub(super) fn rename_operator(stage: &mut Stage<'_>, from: PersonId, to: PersonId) -> Result<(), ReadFailed> {
     let mut board = board(stage)?;
     board.operators.retain(|known| *known != from && *known != to);

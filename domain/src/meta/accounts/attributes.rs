@@ -8,29 +8,28 @@ use bytes::Bytes;
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};
 
-/// Attributes of one thing: more than there are.
+/// The maximum number of attributes in one set. It exceeds the number of defined attributes.
 const MAX_ATTRIBUTES: usize = 64;
-/// Bytes of the longest value.
 const MAX_VALUE_BYTES: usize = 2_048;
 
-/// How a value is written.
+/// The encoding of an attribute's value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Form {
-    /// UTF-8 of at most so many bytes.
+    /// UTF-8 of at most this many bytes.
     Text(usize),
-    /// One byte, a one. What does not hold has no value.
+    /// The single byte 1. An unset flag has no value.
     Flag,
     /// 64 bits, big-endian.
     Number,
-    /// An id.
+    /// A 16-byte id.
     Id,
-    /// So many bytes.
+    /// Exactly this many bytes.
     Bytes(usize),
 }
 
 macro_rules! attributes {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $form:expr;)*) => {
-        /// What can be known. The numbers are formats: they never change, and are never used again.
+        /// An attribute's key. The numbers are part of the storage format: never change or reuse them.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[repr(u16)]
         pub enum Attribute {
@@ -38,7 +37,7 @@ macro_rules! attributes {
         }
 
         impl Attribute {
-            /// All of them, by number.
+            /// All attributes, ordered by number.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
             const fn form(self) -> Form {
@@ -51,93 +50,89 @@ macro_rules! attributes {
 }
 
 attributes! {
-    /// The full name; a group's name, unique whatever its case.
+    /// A user's full name, or a group's name. Group names are unique, ignoring case.
     Name = 1, Form::Text(256);
-    /// What a person signs in with, unique whatever its case.
+    /// The name with which a user signs in. It is unique, ignoring case.
     UserName = 2, Form::Text(256);
-    /// What the company's directory calls the person or group, unique; of a browser's session, what the company's
-    /// sign-in calls it; of a passkey, what its authenticator does.
+    /// The unique id of a user or group in the company's directory. For a browser session, its id at the identity
+    /// provider. For a passkey, the id that its authenticator assigned.
     ExternalId = 3, Form::Text(256);
-    /// The given name.
     GivenName = 4, Form::Text(128);
-    /// The family name.
     FamilyName = 5, Form::Text(128);
-    /// What the person does.
+    /// The user's job title.
     Title = 6, Form::Text(128);
-    /// Where the person works.
+    /// The user's work location.
     Office = 7, Form::Text(128);
-    /// The person's department.
     Department = 8, Form::Text(128);
-    /// An e-mail address.
     Email = 9, Form::Text(254);
     /// A time zone's IANA name.
     TimeZone = 10, Form::Text(64);
-    /// A language, as in "de-DE".
+    /// A language tag, such as "de-DE".
     Locale = 11, Form::Text(35);
-    /// The person is refused everywhere.
+    /// The account is deactivated, and all its requests are refused.
     Inactive = 12, Form::Flag;
-    /// It is a program.
     Bot = 13, Form::Flag;
     /// A bot's owner.
     Owner = 14, Form::Id;
-    /// The person is an operator; an invitation's guest is to be one.
+    /// The user is an operator. On an invitation: the invitee is to become an operator.
     Operator = 15, Form::Flag;
-    /// The company's directory says who the person is.
+    /// The company's directory manages the account.
     Managed = 16, Form::Flag;
-    /// Busy or away, as `hansard.v1.Availability` numbers it.
+    /// Busy or away, as a `hansard.v1.Availability` number.
     Availability = 17, Form::Number;
-    /// Until when, microseconds UTC.
+    /// When the user's absence ends, in microseconds UTC.
     AbsentUntil = 18, Form::Number;
-    /// A line for whoever is about to write.
+    /// An out-of-office note, shown to users who are about to write to this user.
     AbsenceNote = 19, Form::Text(256);
-    /// What is sent once to whoever writes.
+    /// An out-of-office reply, sent once to each user who writes.
     AbsenceAnswer = 20, Form::Text(1_024);
-    /// Where the person belongs, if not inside: the number of [`crate::meta::book::Zone`].
+    /// The user's zone, as a [`crate::meta::book::Zone`] number. Absent for users inside the company.
     Zone = 22, Form::Number;
-    /// The person is a records officer.
+    /// The user is a records officer.
     Officer = 24, Form::Flag;
-    /// The company's directory says by LDAP who the person is: a word for how it stands there.
+    /// Set if the account is synced from LDAP: a keyword for its state in the directory.
     Ldap = 27, Form::Text(16);
-    /// When the person last came as an operator by the company's word, seconds since 1970; negative once two people
-    /// have taken the role, after which that word counts for nothing.
+    /// When the user last signed in with an operator claim from the identity provider, in Unix seconds. It is negative
+    /// once an approval request has revoked the role, and the claim is ignored from then on.
     Claimed = 28, Form::Number;
-    /// From when on the person is absent, microseconds UTC.
+    /// When the user's absence starts, in microseconds UTC.
     AbsentFrom = 29, Form::Number;
-    /// What the person has set about e-mails that tell them that something waits: see [`super::DigestWish`].
+    /// The user's settings for digest e-mails: see [`super::DigestSettings`].
     Digest = 30, Form::Text(64);
-    /// What a credential is called.
+    /// A credential's display name.
     Label = 32, Form::Text(128);
-    /// What a token may be used for: words, parted by blanks; none: all that the person may.
+    /// A token's space-separated scopes. Without any, the token may do everything that its user may.
     Scopes = 33, Form::Text(64);
-    /// When a credential ends, seconds since 1970.
+    /// When a credential expires, in Unix seconds.
     ExpiresS = 34, Form::Number;
     /// The SHA-256 of a credential's secret.
     SecretHash = 35, Form::Bytes(32);
-    /// The Ed25519 key that signs what is derived from a browser's session.
+    /// The Ed25519 key that signs tokens derived from a browser session.
     PageKey = 36, Form::Bytes(32);
-    /// The day on which a credential last let somebody in, seconds since 1970.
+    /// The day on which a credential was last used, in Unix seconds.
     UsedS = 37, Form::Number;
-    /// The person whose password an invitation sets anew.
+    /// The user whose password an invitation resets.
     Guest = 38, Form::Id;
-    /// When the account ends, microseconds UTC; of an invitation, when that of its guest will.
+    /// When the account expires, in microseconds UTC. On an invitation: when the invitee's account will expire.
     Ends = 39, Form::Number;
-    /// Why an operator has cut the person off; only operators let them in again then.
+    /// The reason for which an operator suspended the user. Only an operator can lift the suspension.
     Cut = 65, Form::Text(1_024);
-    /// To how many talks the person may send the same within minutes, if not to as many as all.
+    /// The user's own spam throttle limit: the number of conversations to which they may send the same content within
+    /// minutes.
     Reach = 66, Form::Number;
-    /// Who the person is: the account was found to be another one's, and has nothing of its own any more.
+    /// The user into whom this account was merged. A merged account has no data of its own.
     Joined = 67, Form::Id;
-    /// Since when the account has its e-mail address, seconds since 1970; not said if it is older than the third
-    /// feature level.
+    /// When the account's e-mail address was set, in Unix seconds. Absent if that was before feature level 3.
     EmailSince = 70, Form::Number;
-    /// Who set the e-mail address, if not the user. Before feature level 4, new accounts are not covered.
+    /// The user who set the e-mail address, if not the account's own user. Before feature level 4, it is not recorded
+    /// for new accounts.
     EmailBy = 71, Form::Id;
-    /// A directory's token has made the account, and nobody has come in by it yet: the key of the one subject that
-    /// leads to it.
+    /// Marks an account that a directory token created and that has never signed in. The value is the key of the only
+    /// subject linked to the account.
     Awaited = 72, Form::Bytes(32);
-    /// Until when a directory may change by what names people sign in, microseconds UTC.
+    /// Until when a directory may change users' sign-in names, in microseconds UTC.
     SignInsOpenUntil = 73, Form::Number;
-    /// The SHA-256 of the person's picture.
+    /// The SHA-256 of the user's avatar.
     Face = 80, Form::Bytes(32);
     /// The user chose the current name.
     NameChosen = 81, Form::Flag;
@@ -146,7 +141,7 @@ attributes! {
 }
 
 impl Attribute {
-    /// A value as people read it; none of what must stay secret.
+    /// Formats a value for display. Returns `None` for values that must stay secret.
     pub fn in_words(self, value: &[u8]) -> Option<String> {
         match self.form() {
             Form::Bytes(_) => None,
@@ -169,17 +164,18 @@ impl Attribute {
     }
 }
 
-/// Values by attribute. In a command an empty value takes one away; a row has none.
+/// A map from attributes to values. In a command, an empty value removes the attribute. Rows never contain empty
+/// values.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Attributes(BTreeMap<u16, Bytes>);
 
 impl Attributes {
-    /// The value's bytes; empty if there is none.
+    /// Returns the value's bytes, which are empty if the attribute is not set.
     pub fn get(&self, attribute: Attribute) -> &[u8] {
         self.0.get(&(attribute as u16)).map_or(&[], |value| value)
     }
 
-    /// A text; empty if there is none.
+    /// Returns the value as text, which is empty if the attribute is not set.
     pub fn text(&self, attribute: Attribute) -> &str {
         std::str::from_utf8(self.get(attribute)).unwrap_or_default()
     }
@@ -189,27 +185,25 @@ impl Attributes {
         self.text(if self.has(Attribute::NameChosen) { Attribute::AssignedName } else { Attribute::Name })
     }
 
-    /// Whether there is a value.
+    /// Whether the attribute has a non-empty value.
     pub fn has(&self, attribute: Attribute) -> bool {
         !self.get(attribute).is_empty()
     }
 
-    /// A number, if there is one.
     pub fn number(&self, attribute: Attribute) -> Option<i64> {
         self.get(attribute).try_into().ok().map(i64::from_be_bytes)
     }
 
-    /// An id, if there is one.
     pub fn id(&self, attribute: Attribute) -> Option<PersonId> {
         PersonId::from_slice(self.get(attribute)).ok()
     }
 
-    /// Sets a value, or says that it is to be taken away.
+    /// Sets a value. An empty value marks the attribute for removal.
     pub fn set(&mut self, attribute: Attribute, value: impl AsRef<[u8]>) {
         self.0.insert(attribute as u16, Bytes::copy_from_slice(value.as_ref()));
     }
 
-    /// Sets a number, or says that it is to be taken away.
+    /// Sets a number. `None` marks the attribute for removal.
     pub fn set_number(&mut self, attribute: Attribute, value: Option<i64>) {
         match value {
             Some(value) => self.set(attribute, value.to_be_bytes()),
@@ -217,29 +211,27 @@ impl Attributes {
         }
     }
 
-    /// Sets a flag, or says that it is to be taken away.
+    /// Sets a flag. `false` marks the attribute for removal.
     pub fn set_flag(&mut self, attribute: Attribute, holds: bool) {
         self.set(attribute, if holds { &[1][..] } else { &[] });
     }
 
-    /// The same with this value.
     #[must_use]
     pub fn with(mut self, attribute: Attribute, value: impl AsRef<[u8]>) -> Self {
         self.set(attribute, value);
         self
     }
 
-    /// Whether a command says anything of it.
+    /// Whether a command sets or removes the attribute.
     pub fn speaks_of(&self, attribute: Attribute) -> bool {
         self.0.contains_key(&(attribute as u16))
     }
 
-    /// Whether nothing is said.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// These with what `changes` says; nothing stays that is empty.
+    /// Returns a copy with `changes` applied and all empty values removed.
     #[must_use]
     pub fn changed(&self, changes: &Self) -> Self {
         let mut values = self.0.clone();
@@ -248,7 +240,7 @@ impl Attributes {
         Self(values)
     }
 
-    /// Those of these that have a value.
+    /// Returns a copy with only the attributes in `kept`.
     #[must_use]
     pub fn only(&self, kept: &[Attribute]) -> Self {
         let is_kept = |number: u16| kept.iter().any(|attribute| *attribute as u16 == number);
@@ -256,7 +248,7 @@ impl Attributes {
         Self(kept.map(|(number, value)| (*number, value.clone())).collect())
     }
 
-    /// Whether each is one of `allowed`, and has a value that it can have.
+    /// Whether every attribute is in `allowed` and has a valid or empty value.
     pub(crate) fn fits(&self, allowed: &[Attribute]) -> bool {
         self.0.iter().all(|(number, value)| {
             let known = allowed.iter().find(|attribute| **attribute as u16 == *number);
@@ -277,7 +269,7 @@ impl Attributes {
         let mut values = BTreeMap::new();
         for _ in 0..count {
             let number = u16::try_from(r.varint()?).map_err(|_| r.malformed())?;
-            // There is one way to write them.
+            // Keys must be strictly ascending, so that the encoding is canonical.
             if values.last_key_value().is_some_and(|(last, _)| *last >= number) {
                 return Err(r.malformed());
             }
@@ -294,7 +286,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_have_their_form_and_numbers_are_unique() {
+    fn attribute_numbers_ascend_and_malformed_values_are_invalid() {
         assert!(Attribute::ALL.is_sorted_by(|a, b| (*a as u16) < (*b as u16)));
         let name = Attributes::default().with(Attribute::Name, "x".repeat(256));
         assert!(name.fits(&[Attribute::Name]) && !name.fits(&[Attribute::Title]));
@@ -311,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_take_away_what_they_say_is_empty() {
+    fn empty_value_in_change_removes_attribute() {
         let before = Attributes::default().with(Attribute::Name, "Ann").with(Attribute::Title, "Boss");
         let after = before.changed(&Attributes::default().with(Attribute::Title, "").with(Attribute::Office, "Denver"));
         assert_eq!(after, Attributes::default().with(Attribute::Name, "Ann").with(Attribute::Office, "Denver"));
@@ -319,7 +311,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn attributes_come_back(values in prop::collection::btree_map(any::<u16>(), prop::collection::vec(any::<u8>(), 0..50), 0..MAX_ATTRIBUTES)) {
+        fn attributes_round_trip(values in prop::collection::btree_map(any::<u16>(), prop::collection::vec(any::<u8>(), 0..50), 0..MAX_ATTRIBUTES)) {
             let attributes = Attributes(values.into_iter().map(|(number, value)| (number, value.into())).collect());
             let mut bytes = Vec::new();
             attributes.encode_to(&mut bytes);

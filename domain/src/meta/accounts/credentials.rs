@@ -1,4 +1,4 @@
-//! The credentials with which people sign in. No secret is stored: only a password's hash, and the SHA-256 of any other
+//! The credentials with which users sign in. No secret is stored: only a password's hash, and the SHA-256 of any other
 //! secret.
 
 use bytes::Bytes;
@@ -19,31 +19,28 @@ use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
 
-/// The issuer of those who come by an invitation, and of bots: no provider's, as it is no URL.
+/// The issuer of invited users and bots. It cannot collide with an identity provider's issuer, because it is not a URL.
 pub const OWN_ISSUER: &str = "hansard";
 
-/// The subject of the company directory's own account, at [`OWN_ISSUER`]. Operators release a held lockout through it,
-/// and the record attributes LDAP's changes to it.
+/// The subject of the company directory's own account at [`OWN_ISSUER`]. Operators release a blocked mass deactivation
+/// through this account, and the audit log attributes LDAP changes to it.
 pub const DIRECTORY_SUBJECT: &str = "directory by LDAP";
 
-/// What a credential is; the numbers are those of `hansard.v1.CredentialKind`.
+/// The kind of a credential. The numbers match `hansard.v1.CredentialKind`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum CredentialKind {
-    /// A browser that is signed in.
+    /// A signed-in browser session.
     Browser = 1,
-    /// A token of a person or a bot.
+    /// An API token of a user or a bot.
     Token = 2,
-    /// A password.
     Password = 3,
-    /// A passkey.
     Passkey = 4,
-    /// An invitation that nobody has accepted yet.
+    /// An invitation that has not been accepted yet.
     Invitation = 5,
 }
 
 impl CredentialKind {
-    /// The kind with this number.
     pub const fn from_number(number: u8) -> Option<Self> {
         Some(match number {
             1 => Self::Browser,
@@ -55,29 +52,26 @@ impl CredentialKind {
         })
     }
 
-    /// Whether somebody comes in by its secret alone.
+    /// Whether this is a bearer credential, whose secret is sufficient to sign in.
     pub const fn is_secret(self) -> bool {
         matches!(self, Self::Browser | Self::Token | Self::Invitation)
     }
 }
 
-/// A credential.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Credential {
-    /// What it is.
     pub kind: CredentialKind,
-    /// Whom it lets in; who invited.
+    /// The user whom the credential signs in. For an invitation, the inviter.
     pub person: PersonId,
-    /// When it was made, microseconds UTC.
+    /// The creation time, in microseconds UTC.
     pub created_us: i64,
-    /// What is known of it.
     pub attributes: Attributes,
-    /// A password's hash, or a passkey: what the record does not keep.
+    /// A password hash or a passkey. It is left out of the audit log.
     pub data: Bytes,
 }
 
 impl Credential {
-    /// When it ends, seconds since 1970; never, if that was not said.
+    /// Returns the expiry time in Unix seconds, or `i64::MAX` if the credential never expires.
     pub fn expires_s(&self) -> i64 {
         self.attributes.number(Attribute::ExpiresS).unwrap_or(i64::MAX)
     }
@@ -88,12 +82,12 @@ pub fn id_of_hash(hash: &[u8; 32]) -> CredentialId {
     CredentialId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))
 }
 
-/// The id of a person's password: there is one.
+/// Returns the id of a user's password. Each user has at most one password.
 pub fn password_id(person: PersonId) -> CredentialId {
     id_of_hash(&digest(b"hansard password", person.as_bytes()))
 }
 
-/// The id of a passkey, by the id that its authenticator gave it.
+/// Derives a passkey's credential id from the id that its authenticator assigned.
 pub fn passkey_id(raw: &[u8]) -> CredentialId {
     id_of_hash(&digest(b"hansard passkey", raw))
 }
@@ -122,7 +116,6 @@ const OF_CREDENTIAL: &[Attribute] = &[
     Attribute::ExternalId,
 ];
 
-/// The credential, if it is there.
 pub(super) fn credential(stage: &Stage<'_>, id: CredentialId) -> Result<Option<Credential>, ReadFailed> {
     let row = stage.get(Table::Credential, id.as_bytes())?;
     Ok(row.map(|row| expect_intact(Credential::decode(&row), Table::Credential)))
@@ -133,19 +126,19 @@ fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, ReadFailed> {
     Ok(row.map_or_else(Vec::new, |row| expect_intact(decode_keyring(&row), Table::Keyring)))
 }
 
-/// Whether the actor may say by what this person comes in: the person, a bot's owner, or, to end something, an
-/// operator.
+/// Whether the actor may manage this user's credentials: the user, a bot's owner or, to revoke one, an operator.
 fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     let own = cx.actor == person || cx.rule != RuleId::PeopleKeepAccounts.number();
     Ok(own || account(cx.stage, person)?.attributes.id(Attribute::Owner) == Some(cx.actor))
 }
 
-/// Whether it takes two people to give somebody what they may: whoever alone can set their password would have it, too.
+/// Whether the user has privileges that need a second approval. A single operator who could reset the user's password
+/// would gain those privileges.
 pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, ReadFailed> {
     Ok(people::is_second(known) || audit::is_auditor(cx, person)?)
 }
 
-/// Whether others may have somebody who has an account choose another password.
+/// Checks that `guest` has an account, and that the actor may reset its password.
 pub(super) fn check_guest(cx: &Cx<'_, '_>, guest: PersonId) -> Checked {
     let known = account(cx.stage, guest)?.attributes;
     if known.is_empty() {
@@ -155,7 +148,7 @@ pub(super) fn check_guest(cx: &Cx<'_, '_>, guest: PersonId) -> Checked {
     Ok(if power { Err(Refusal::IsOperator) } else { Ok(()) })
 }
 
-/// Makes a credential, or puts another password or passkey in the place of the same.
+/// Creates a credential, or replaces the password or passkey that has the same id.
 pub(super) fn make(
     cx: &mut Cx<'_, '_>,
     id: CredentialId,
@@ -185,7 +178,7 @@ pub(super) fn make(
     if let Err(refusal) = people::check_zone(cx, &attributes) {
         return Ok(Err(refusal));
     }
-    // The first invitation is the cluster's own, made on a node's machine.
+    // The cluster itself issues the first invitation, on a node's machine.
     let by_cluster = person == PersonId::SYSTEM && kind == CredentialKind::Invitation && cx.actor == person;
     if !by_cluster {
         if !is_known(cx.stage, person)? {
@@ -211,7 +204,7 @@ pub(super) fn make(
     match credential(cx.stage, id)? {
         Some(there) if !secret && (there.kind, there.person) == (kind, person) => {
             ring.retain(|one| one.0 != id);
-            // Each use of a passkey writes its row anew. A password is another one.
+            // Each use of a passkey rewrites its row, so keep its creation time. A replaced password counts as new.
             if kind == CredentialKind::Passkey && cx.level >= SECOND_PEOPLE {
                 created_us = there.created_us;
             }
@@ -228,7 +221,7 @@ pub(super) fn make(
         return Ok(Err(refusal));
     }
     if ring.len() >= MAX_CREDENTIALS {
-        // Whoever signs in once more has forgotten the first browser.
+        // At the limit, a new browser session evicts the oldest one.
         let oldest = ring.iter().position(|one| one.1 == CredentialKind::Browser);
         let Some(at) = oldest.filter(|_| kind == CredentialKind::Browser) else {
             return Ok(Err(Refusal::TooManyCredentials));
@@ -256,7 +249,7 @@ pub(super) fn make(
     Ok(Ok(()))
 }
 
-/// Ends a credential, and what came by it.
+/// Revokes a credential and the tokens derived from it.
 pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     let Some(found) = credential(cx.stage, id)? else { return Ok(Err(Refusal::CredentialUnknown)) };
     if !may_keep(cx, found.person)? {
@@ -267,7 +260,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     {
         return Ok(Err(refusal));
     }
-    // Or one operator could keep another one out, who says yes and no to acts.
+    // Otherwise a single operator could lock out the users who approve or reject their requests.
     let comes_by_it = matches!(found.kind, CredentialKind::Password | CredentialKind::Passkey);
     if comes_by_it && cx.rule == RuleId::OperatorsOperate.number() && cx.actor != found.person {
         let known = account(cx.stage, found.person)?.attributes;
@@ -284,8 +277,8 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     Ok(Ok(()))
 }
 
-/// Takes the row away. Routers must know of it for as long as they may go by what they remember, or by what was derived
-/// from it.
+/// Deletes a credential and publishes its revocation. The revocation must last as long as routers may have the
+/// credential cached, or accept tokens derived from it.
 fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
     let until_s = expires_s.min(cx.time_us.div_euclid(1_000_000) + DERIVED_TOKEN_LIFE_S);
     if let Err(refusal) = revocations::revoke_token(cx.stage, cx.view, &id.to_string(), until_s.max(1), cx.time_us)? {
@@ -295,7 +288,7 @@ fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
     Ok(Ok(()))
 }
 
-/// Takes a credential's row away, and what it is found by, unless another one is found by that now.
+/// Deletes a credential's row and its session index entry, unless that entry now points to another credential.
 fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     push::end_of_browser(stage, id)?;
     let found = credential(stage, id)?.filter(|found| found.attributes.has(Attribute::ExternalId));
@@ -310,8 +303,8 @@ fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     Ok(())
 }
 
-/// Somebody comes by an invitation: gets an account, or, if the invitation is for somebody who has one, another
-/// password. `data`: the password's hash; none for who makes a passkey instead.
+/// Accepts an invitation. Creates an account or, if the invitation names an existing user, resets their password.
+/// `data` is the password hash, and is empty if the invitee creates a passkey instead.
 pub(super) fn accept(
     cx: &mut Cx<'_, '_>,
     invitation: CredentialId,
@@ -327,10 +320,10 @@ pub(super) fn accept(
     let host = account(cx.stage, found.person)?.attributes;
     let invites = found.person == PersonId::SYSTEM || two_person::is_operator(&host, cx.time_us);
     if host.has(Attribute::Inactive) || (cx.level >= SECOND_PEOPLE && !invites) {
-        // Nobody comes by the word of who has left, or is no operator any more.
+        // An invitation is void once its inviter is deactivated or is no longer an operator.
         return Ok(Err(Refusal::CredentialUnknown));
     }
-    // All that can go wrong is looked at before anything is changed.
+    // Check everything that can fail before changing any state.
     if data.len() > MAX_DATA_BYTES {
         return Ok(Err(Refusal::InvalidContent));
     }
@@ -344,7 +337,7 @@ pub(super) fn accept(
             if known.has(Attribute::Inactive) {
                 return Ok(Err(Refusal::PersonInactive));
             }
-            // The role may be newer than the invitation.
+            // The user may have gained privileges since the invitation was created.
             if found.person != PersonId::SYSTEM && has_power(cx, guest, &known)? {
                 return Ok(Err(Refusal::IsOperator));
             }
@@ -382,7 +375,7 @@ pub(super) fn accept(
         }
     }
     if guest != person {
-        // So whoever asks whom the invitation let in finds them by it, as those who came anew.
+        // Link the invitation to the existing user, so that a lookup by invitation works as it does for new users.
         revocations::link(cx.stage, guest, OWN_ISSUER, &invitation.to_string());
     }
     let mut ring = keyring(cx.stage, found.person)?;

@@ -1,4 +1,4 @@
-//! The changes that an act of two people can make, and their encoding.
+//! The changes that an approval request can make, and their encoding.
 
 use super::attributes::Attribute;
 use super::audit::{LeastTime, RetentionTarget};
@@ -7,74 +7,66 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::meta::{OfficePlan, SiteName};
 use crate::model::field::Field;
 
-/// What an act does.
+/// The change that an approval request makes once it is approved.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Deed {
-    /// Gives somebody the operator's role, or takes it.
+    /// Grants or revokes the operator role.
     SetOperator {
-        /// Whom.
         person: PersonId,
-        /// Whether the person shall be an operator.
         operator: bool,
     },
-    /// Makes somebody a records officer, or takes the role.
+    /// Grants or revokes the records officer role.
     SetOfficer {
-        /// Whom.
         person: PersonId,
-        /// Whether the person shall be one.
         officer: bool,
     },
     /// Gives an auditor a scope.
     GiveScope(ScopeId),
-    /// Lifts a hold.
+    /// Lifts a legal hold.
     LiftHold(HoldId),
-    /// Keeps contents for less time.
+    /// Shortens a retention period.
     KeepLess {
-        /// Which.
         of: RetentionTarget,
-        /// Seconds; none: as another rule says.
+        /// The period in seconds. `None` removes the rule, so that another rule applies.
         rule: Option<u64>,
     },
-    /// Puts a rule book up, in the place of the one before.
+    /// Activates a policy version, which replaces the active policy.
     PutUpBook {
-        /// Its version.
         version: u64,
     },
-    /// Says for how long contents must be kept at least.
+    /// Sets a minimum retention period.
     SetLeast {
-        /// Which.
         of: RetentionTarget,
-        /// None: for no longer than another rule says.
+        /// `None` removes the rule, so that only other rules apply.
         least: Option<LeastTime>,
     },
-    /// Erases contents that must still be kept.
+    /// Allows erasing content before its minimum retention ends.
     EraseEarly(ErasureId),
-    /// Believes the clocks, whose time has leapt.
+    /// Trusts the clocks after they have jumped ahead.
     BelieveTime {
-        /// What time it is when this is asked for, microseconds UTC.
+        /// The time at which the request was made, in microseconds UTC.
         time_us: i64,
     },
-    /// Since the third feature level: lets who asks make a link by which somebody chooses another password.
+    /// Lets the requester create a password reset link for this user. Requires feature level 3.
     ResetPassword(PersonId),
-    /// Likewise: ends an operator's tokens, again within a day.
+    /// Revokes an operator's tokens for a second time within a day. Requires feature level 3.
     EndTokens(PersonId),
-    /// Likewise: locks out an operator or records officer whom a directory's token has switched off.
+    /// Locks out an operator or records officer whom a directory token has deactivated. Requires feature level 3.
     LockOut(PersonId),
-    /// Likewise: lets the directory with this account change, for a day, by what names people sign in.
+    /// Lets the directory with this account change users' sign-in names for a day. Requires feature level 3.
     ChangeSignIns(PersonId),
-    /// Likewise: sets an office, and how many shards are at home there.
+    /// Configures an office and its number of home shards. Requires feature level 3.
     SetOffice(OfficePlan),
-    /// Likewise: fences an office that is lost, and has its shards go on from the copies outside.
+    /// Fences a lost office, and fails its shards over to their off-site replicas. Requires feature level 3.
     Rescue {
-        /// The office.
         site: SiteName,
-        /// Both people say that it is gone, so nothing waits for its lease.
+        /// Both operators confirm that the office is destroyed, so the failover does not wait for its lease to expire.
         gone: bool,
     },
 }
 
 impl Deed {
-    /// The role that it gives or takes, if it does.
+    /// If this is a role change, returns the user, the role, and whether the role is granted.
     pub(super) const fn role(&self) -> Option<(PersonId, Attribute, bool)> {
         match *self {
             Self::SetOperator { person, operator } => Some((person, Attribute::Operator, operator)),
@@ -83,7 +75,7 @@ impl Deed {
         }
     }
 
-    /// Whether records officers ask for it and say yes to it, besides operators.
+    /// Whether this is a compliance change, which records officers as well as operators may request and approve.
     pub const fn is_of_record(&self) -> bool {
         matches!(
             self,
@@ -95,13 +87,13 @@ impl Deed {
         )
     }
 
-    /// Whether the company's directory asks for it, and nobody else does.
+    /// Whether only the company's directory can request this change.
     pub const fn is_of_directory(&self) -> bool {
         matches!(self, Self::LockOut(_) | Self::ChangeSignIns(_))
     }
 
-    /// Whether those who answer for the record see it among what was done: it is theirs, or somebody is read or locked
-    /// out by it.
+    /// Whether the request is listed as an audit event: it is a compliance change, could expose a user's messages, or
+    /// locks a user out.
     pub(super) const fn is_noted(&self) -> bool {
         self.is_of_record() || self.is_of_directory() || matches!(self, Self::ResetPassword(_))
     }

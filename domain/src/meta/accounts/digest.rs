@@ -1,23 +1,22 @@
-//! A person's settings for digests: the e-mails that say that unread messages are waiting.
+//! A user's settings for digests: the e-mails that report unread messages.
 
-/// The longest time that one can be away before, hours: a month.
+/// The maximum value of [`DigestSettings::after_hours`]: one month.
 pub const MAX_AFTER_HOURS: u16 = 31 * 24;
-/// Minutes of a day.
 const DAY: u16 = 24 * 60;
 
-/// A person's settings for digests. The default is the company's setting, at any time of the day.
+/// A user's digest settings. The default uses the company's delay and has no quiet hours.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct DigestWish {
-    /// Never.
+    /// Disables digests.
     pub off: bool,
-    /// After so many hours without a sign of life; 0: as the company has it.
+    /// The hours of inactivity after which a digest is sent, or 0 for the company's default.
     pub after_hours: u16,
-    /// From and until when not, minutes of the person's own day; the same if that is at no time.
+    /// The start and end of the quiet hours, in minutes of the user's local day. Equal values mean no quiet hours.
     pub quiet: (u16, u16),
 }
 
 impl DigestWish {
-    /// As an account keeps it, such as `off` or `48 1320-420`; nothing if nothing is set.
+    /// Returns the stored form, such as `off` or `48 1320-420`. It is empty for the default settings.
     pub fn to_text(self) -> String {
         match self {
             Self { off: true, .. } => "off".to_owned(),
@@ -26,7 +25,7 @@ impl DigestWish {
         }
     }
 
-    /// Reads what [`DigestWish::to_text`] wrote; whatever else there is sets nothing.
+    /// Parses the output of [`DigestSettings::to_text`]. Any other text gives the default settings.
     pub fn read(text: &str) -> Self {
         if text == "off" {
             return Self { off: true, ..Self::default() };
@@ -41,7 +40,7 @@ impl DigestWish {
         read().unwrap_or_default()
     }
 
-    /// Whether there are such hours.
+    /// Whether the delay and the quiet hours are in range.
     pub fn is_possible(self) -> bool {
         self.after_hours <= MAX_AFTER_HOURS && self.quiet.0 < DAY && self.quiet.1 < DAY
     }
@@ -52,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wishes_come_back_and_what_is_none_sets_nothing() {
+    fn settings_round_trip_and_invalid_text_gives_defaults() {
         let night = DigestWish { off: false, after_hours: 48, quiet: (1_320, 420) };
         for wish in [DigestWish::default(), night, DigestWish { off: true, ..DigestWish::default() }] {
             assert_eq!(DigestWish::read(&wish.to_text()), wish);

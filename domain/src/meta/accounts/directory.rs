@@ -1,6 +1,6 @@
-//! Limits on a directory's token, since the third feature level. One operator creates such a token and knows its
-//! secret, so it has no more authority than that operator: it can neither let one person sign in as another nor lock
-//! out those who approve acts. A directory that routers read by LDAP is exempt, as no operator controls it.
+//! Limits on a directory token, since feature level 3. One operator creates such a token and knows its secret, so it
+//! has no more authority than that operator: it can neither let one user sign in as another nor lock out approvers. A
+//! directory that routers read by LDAP is exempt, as no operator controls it.
 
 use super::attributes::{Attribute, Attributes};
 use super::credentials::{self, password_id};
@@ -18,11 +18,11 @@ use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
-/// Microseconds for which a directory changes by what names people sign in, once two people let it: a day, within
-/// which providers try again.
+/// How long a directory may change sign-in names after an approval. Identity providers retry within a day.
 pub(super) const SIGN_INS_OPEN_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// Whether the command comes by a directory's token. The account by which LDAP speaks is a bot that nobody owns.
+/// Whether the command was sent with a directory token. The LDAP sync's account does not count: it is a bot without an
+/// owner.
 pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || cx.rule != RuleId::DirectoryKeepsPeople.number() || cx.actor == PersonId::SYSTEM {
         return Ok(false);
@@ -30,12 +30,12 @@ pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     Ok(!account(cx.stage, acts::voice(cx.stage, cx.actor)?)?.attributes.has(Attribute::Bot))
 }
 
-/// The change by which the cluster notes that somebody has come in for the first time.
+/// Returns the attribute change that records a user's first sign-in.
 pub fn arrival() -> Attributes {
     Attributes::default().with(Attribute::Awaited, [])
 }
 
-/// Somebody comes in. From now on there is something to read as them.
+/// Records a user's first sign-in. From then on, the account may have messages that an impersonator could read.
 pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let known = account(cx.stage, person)?;
     if known.attributes.has(Attribute::Awaited) {
@@ -44,20 +44,21 @@ pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), 
     Ok(())
 }
 
-/// Changes what no directory is shown. The revision stays, or the version that the directory has read would be stale.
+/// Changes attributes that directories never see. Keeps the revision, so that the version a directory has read stays
+/// valid.
 pub(super) fn amend(cx: &mut Cx<'_, '_>, person: PersonId, known: Account, changes: &Attributes) {
     let amended = Account { attributes: known.attributes.changed(changes), ..known };
     cx.stage.put(Table::Account, person.as_bytes(), Some(amended.encode()));
 }
 
-/// Whether two people have let the actor change by what names people sign in.
+/// Checks that the actor currently has approval to change sign-in names.
 fn check_sign_ins_open(cx: &Cx<'_, '_>) -> Checked {
     let until_us = account(cx.stage, cx.actor)?.attributes.number(Attribute::SignInsOpenUntil);
     Ok(if until_us.is_some_and(|until_us| cx.time_us < until_us) { Ok(()) } else { Err(Refusal::SecondPerson) })
 }
 
-/// Whether one more subject may lead to a person: whoever has it at the company's sign-in comes in as them. Of somebody
-/// who has never come it takes the place of the one before, so that no way in is left that nobody sees.
+/// Checks that another subject may be linked to a user, since the subject's holder can then sign in as that user. If
+/// the user has never signed in, the new subject replaces the old one, so that no hidden way to sign in remains.
 pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject: &str) -> Checked {
     if !is_token(cx)? || enrolled(cx.stage, issuer, subject)? == Some(person) {
         return Ok(Ok(()));
@@ -82,8 +83,8 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
     Ok(open)
 }
 
-/// Whether a change of an account keeps nobody out whom one operator alone can't: by switching them off, or by taking
-/// the name away by which their password is found.
+/// Checks that a directory token does not lock out a protected user, either by deactivating the account or by changing
+/// the name with which it signs in.
 pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes, after: &Attributes) -> Checked {
     if before.has(Attribute::Inactive) || !is_token(cx)? || !two_person::is_protected(cx, person)? {
         return Ok(Ok(()));
@@ -100,7 +101,7 @@ pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attribute
     Ok(Ok(()))
 }
 
-/// Whether the actor may ask for one of a directory's deeds.
+/// Checks that the actor is a directory token that may request this change.
 pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
     let is_needed = match deed {
         Deed::LockOut(person) => {
@@ -111,8 +112,8 @@ pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
     Ok(if is_needed && is_token(cx)? { Ok(()) } else { Err(Refusal::InvalidAction) })
 }
 
-/// Ends the tokens of somebody who waits to be locked out. Who has really left can't sign in at the company any more,
-/// and is out by this; anybody else signs in again. It is done once a day, as by any single operator.
+/// Revokes the tokens of a user whose lockout awaits approval. A user who has really left cannot sign in at the
+/// identity provider again, while any other user can. As for a single operator, this happens at most once a day.
 pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
     if two_person::were_ended_lately(cx, person) {
         return Ok(Ok(()));
@@ -120,14 +121,14 @@ pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
     revoke(cx.stage, cx.view, person, 0, cx.time_us)
 }
 
-/// A second person agrees that somebody has left.
+/// Applies an approved lockout: deactivates the account and revokes its tokens.
 pub(super) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
     let known = account(cx.stage, person)?;
     people::put(cx, person, &known, &known.attributes.clone().with(Attribute::Inactive, [1]))?;
     revoke(cx.stage, cx.view, person, 0, cx.time_us)
 }
 
-/// A second person agrees that a directory changes by what names people sign in.
+/// Applies an approval that lets a directory change sign-in names for a day.
 pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), ReadFailed> {
     let known = account(cx.stage, directory)?;
     let mut allowed = known.attributes.clone();

@@ -6,7 +6,7 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::model::field::Field;
 
-/// An enum of actions whose fields follow each other in their bytes.
+/// Defines an action enum whose variants are encoded as the concatenation of their fields.
 macro_rules! wanted {
     ($(#[$enum_doc:meta])* enum $enum:ident; $(
         $(#[$doc:meta])*
@@ -19,29 +19,29 @@ macro_rules! wanted {
         }
 
         impl $enum {
-            /// One of each.
+            /// One example of each variant.
             pub const EXAMPLES: &'static [Self] = &[$(Self::$name { $($field: Field::EXAMPLE,)* },)*];
 
-            /// The kind of entry that it makes.
+            /// Returns the kind of audit log entry that the action writes.
             pub const fn kind(&self) -> Kind {
                 match self {
                     $(Self::$name { .. } => Kind::$kind,)*
                 }
             }
 
-            /// Whether it makes entries of this kind.
+            /// Whether any variant writes entries of this kind.
             pub(in crate::meta::accounts) fn makes(kind: Kind) -> bool {
                 Self::EXAMPLES.iter().any(|action| action.kind() == kind)
             }
 
-            /// All fields, canonical.
+            /// Appends the canonical encoding of all fields.
             pub(in crate::meta::accounts) fn encode_to(&self, out: &mut Vec<u8>) {
                 match self {
                     $(Self::$name { $($field,)* } => { $($field.put(out);)* })*
                 }
             }
 
-            /// Reads the action that makes entries of this kind.
+            /// Decodes the variant that writes entries of this kind.
             pub(in crate::meta::accounts) fn read(kind: Kind, r: &mut Reader<'_>) -> Result<Self, CodecError> {
                 Ok(match kind {
                     $(Kind::$kind => Self::$name { $($field: Field::read(r)?,)* },)*
@@ -57,167 +57,152 @@ wanted! {
     /// An action of a records officer or an auditor.
     enum AuditAction;
 
-    /// Opens a case, gives it another title, or closes it.
+    /// Opens, renames or closes a case.
     SaveCase {
-        /// The company's own number of it.
+        /// The case number, assigned by the company.
         number: String,
-        /// What it is about.
         title: String,
-        /// It is over.
         closed: bool,
     } makes CaseSaved;
 
-    /// Asks for an auditor to get a scope, which waits for a second person.
+    /// Requests a scope for an auditor. The scope needs a second user's approval.
     AskScope {
-        /// The id to give.
+        /// The id to assign.
         scope: ScopeId,
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// Who is to look.
         auditor: PersonId,
-        /// At what.
+        /// The messages that the scope covers.
         extent: Extent,
-        /// Until when, microseconds UTC.
+        /// When the scope expires, in microseconds UTC.
         ends_us: i64,
-        /// What it is good for.
         grant: Grant,
     } makes ScopeAsked;
 
-    /// Ends a scope.
     EndScope {
-        /// Which.
         scope: ScopeId,
     } makes ScopeEnded;
 
-    /// An auditor looks; or, for no case, whoever has a role at what that shows. Nothing is shown before this is
-    /// committed.
+    /// Records an audited access: by an auditor for a case, or without a case by a user whose role shows the data. No
+    /// data is returned before this action is committed.
     Look {
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// Why.
         reason: String,
-        /// The room, if it is one.
+        /// The room, if the access concerns a single room.
         room: Option<RoomId>,
-        /// What else is looked at or for, in words.
+        /// A description of any other data that is accessed or searched for.
         what: String,
     } makes AuditorRead;
 
-    /// An auditor exports what the scopes show.
+    /// Records an auditor's export of messages within their scopes.
     Export {
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// Why.
         reason: String,
-        /// The room, if it is one.
+        /// The room, if the export concerns a single room.
         room: Option<RoomId>,
-        /// What else, in words.
+        /// A description of any other data that is exported.
         what: String,
-        /// Direct talks, too: only some scopes allow that.
+        /// Whether direct messages are included, which only some scopes allow.
         direct: bool,
     } makes Export;
 
-    /// Keeps contents from being erased.
+    /// Places a legal hold, which protects content from erasure.
     PlaceHold {
-        /// The id to give.
+        /// The id to assign.
         hold: HoldId,
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// Why.
         reason: String,
-        /// What is kept.
+        /// The content that the hold protects.
         extent: Extent,
     } makes HoldPlaced;
 
-    /// Says how long contents are kept. To keep them for less time waits for a second person.
+    /// Sets a retention period. Shortening the period needs a second user's approval.
     SetRetention {
-        /// What it is for.
         of: RetentionTarget,
-        /// Seconds; 0: for ever. None: the rule is taken away.
+        /// The period in seconds, where 0 means forever. `None` removes the rule.
         rule: Option<u64>,
     } makes RetentionSet;
 
-    /// Says for how long contents must be kept at least. Less than now, and what can't be taken back, waits for a
-    /// second person.
+    /// Sets a minimum retention period. Shortening it, or setting a strict (irrevocable) one, needs a second user's
+    /// approval.
     SetLeast {
-        /// What it is for: not everything.
+        /// A room or a group. `RetentionTarget::Everything` is not allowed.
         of: RetentionTarget,
-        /// None: the rule is taken away.
+        /// `None` removes the rule.
         least: Option<LeastTime>,
     } makes LeastSet;
 
-    /// Asks for contents to be erased that must still be kept, which waits for a second person.
+    /// Requests the erasure of content before its minimum retention ends. It needs a second user's approval.
     AskErasure {
-        /// The number of the case; empty if there is none.
+        /// The case number, or empty if there is no case.
         case: String,
-        /// The legal ground.
+        /// The legal basis for the erasure.
         ground: String,
-        /// Where.
         room: RoomId,
-        /// Whose, if a person is named.
+        /// The author, if the erasure is limited to one user.
         person: Option<PersonId>,
-        /// The seqs that are named, in words.
+        /// The selected seqs, as text.
         what: String,
     } makes ErasureAsked;
 
-    /// Contents are about to be erased on a legal ground; each erasure is an entry of its room, too.
+    /// Records that content is about to be erased on a legal basis. Each erasure also gets an entry in its room.
     NoteErasure {
-        /// The number of the case; empty if there is none.
+        /// The case number, or empty if there is no case.
         case: String,
-        /// The legal ground.
+        /// The legal basis for the erasure.
         ground: String,
-        /// Where.
         room: Option<RoomId>,
-        /// Whose, if a person is named.
+        /// The author, if the erasure is limited to one user.
         person: Option<PersonId>,
-        /// The seqs that are named, in words.
+        /// The selected seqs, as text.
         what: String,
     } makes Erased;
 
-    /// Publishes a notice that talks are recorded.
+    /// Publishes the notice that conversations are recorded.
     PublishNotice {
-        /// What it says.
         text: String,
-        /// Where people accept it.
+        /// The URL at which users accept the notice.
         address: String,
-        /// Until then tokens of before are good without it, microseconds UTC; 0: they are not.
+        /// Until this time, in microseconds UTC, older tokens work without accepting the notice. 0 means no grace
+        /// period.
         programs_until_us: i64,
     } makes NoticePublished;
 
-    /// Accepts the notice.
+    /// Accepts the recording notice.
     AcceptNotice {
-        /// The version that was read.
+        /// The version that the user has read.
         version: u64,
     } makes NoticeAccepted;
 
-    /// An auditor makes a collection, or says anew what it is for.
+    /// Creates a collection, or updates its note.
     SaveCollection {
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// What it is called.
         name: String,
-        /// What it is for.
+        /// The purpose of the collection.
         note: String,
     } makes CollectionSaved;
 
-    /// An auditor puts messages into a collection, or says something else of them.
+    /// Adds messages to a collection, updates their note and tags, or removes them.
     Collect {
-        /// The number of the case.
+        /// The case number.
         case: String,
         /// The collection's name.
         name: String,
-        /// Which.
         messages: Vec<MessageAt>,
-        /// They are taken out; else note and tags are said of each.
+        /// If true, the messages are removed. Otherwise `note` and `tags` are set on each message.
         out: bool,
-        /// Why they are there.
+        /// The reason for collecting the messages.
         note: String,
-        /// By what they are found again.
         tags: Vec<String>,
     } makes Collected;
 }
 
 impl AuditAction {
-    /// Whom it is about.
+    /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
             Self::AskScope { auditor, .. } => Some(*auditor),
@@ -226,7 +211,7 @@ impl AuditAction {
         }
     }
 
-    /// The number of the case that it is for; empty if there is none.
+    /// Returns the number of the action's case, or an empty string if it has none.
     pub fn case(&self) -> &str {
         match self {
             Self::SaveCase { number: case, .. }
@@ -243,14 +228,13 @@ impl AuditAction {
     }
 }
 
-/// What a rule of retention is for.
+/// The content to which a retention rule applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RetentionTarget {
-    /// All that no other rule is for.
+    /// All content that no other rule covers.
     Everything,
-    /// A room.
     Room(RoomId),
-    /// What the members of a group write.
+    /// Messages written by the members of a group.
     Group(GroupId),
 }
 

@@ -17,7 +17,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// An account, followed by its current and former owners if it is a bot.
+/// Returns the account, followed by its current and former owners if it is a bot.
 pub fn with_owners<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<PersonId>, R::Error> {
     Ok(std::iter::once(person).chain(linked(rows, what::BOT_OWNER, person)?).collect())
 }

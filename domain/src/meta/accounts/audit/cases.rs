@@ -1,4 +1,4 @@
-//! Cases, the scopes of their auditors, and the authorization of each look at the record.
+//! Cases, their auditors' scopes, and the authorisation of each audited access.
 
 use bytes::Bytes;
 
@@ -18,7 +18,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// A case's key: its number, filled up, so that cases are listed by their numbers.
+/// Returns a case's key: its number, zero-padded so that cases sort by number. Returns `None` for an invalid number.
 pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {
     let line = !number.trim().is_empty() && !number.chars().any(char::is_control);
     let mut key = [0; MAX_CASE_BYTES];
@@ -26,7 +26,7 @@ pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {
     Some(key)
 }
 
-/// A row of the record's keepers.
+/// Reads and decodes a row of a compliance table.
 pub(in crate::meta::accounts) fn get<T: Field>(
     stage: &Stage<'_>,
     table: Table,
@@ -42,7 +42,7 @@ fn case(stage: &Stage<'_>, number: &str) -> Result<Option<Case>, ReadFailed> {
     }
 }
 
-/// Whether there is such a case that is not over.
+/// Checks that the case exists and is open.
 pub(super) fn check_open(stage: &Stage<'_>, number: &str) -> Checked {
     let open = case(stage, number)?.is_some_and(|case| case.closed_us == 0);
     Ok(if open { Ok(()) } else { Err(Refusal::CaseUnknown) })
@@ -73,7 +73,7 @@ pub(super) fn save(cx: &mut Cx<'_, '_>, number: &str, title: &str, closed: bool)
                 return Ok(Err(Refusal::AboutYou));
             }
         }
-        // They end with their case: one that is opened again gives nobody back what they saw.
+        // Scopes end with their case, so that reopening the case does not restore access.
         for id in &before.scopes {
             if let Some(scope) = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())? {
                 cx.stage.put(Table::Scope, id.as_bytes(), Some(encode(&Scope { state: ScopeState::Ended, ..scope })));
@@ -96,7 +96,7 @@ pub(super) fn ask(
     if !extent.fits(false) || !(cx.time_us..=cx.time_us + SCOPE_LIFE_US).contains(&ends_us) {
         return Ok(Err(Refusal::InvalidContent));
     }
-    // Figures are of everybody: those of a few would be about them.
+    // Statistics must cover all users, because statistics on a few users would identify them.
     let is_narrow = extent.people.len() + extent.groups.len() + extent.rooms.len() > 0;
     if grant == Grant::Figures && is_narrow {
         return Ok(Err(Refusal::InvalidContent));
@@ -136,7 +136,7 @@ pub(super) fn ask(
     Ok(Ok(()))
 }
 
-/// The scopes of somebody and their bots that wait or are in force.
+/// Returns the pending and active scopes of a user and their bots.
 fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, ReadFailed> {
     let listed = get::<Vec<ScopeId>>(cx.stage, Table::Keeping, &keeping::key(what::AUDITOR, voice.as_bytes()))?;
     let (now_us, mut open) = (surely(cx.stage, cx.time_us)?, Vec::new());
@@ -148,13 +148,13 @@ fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, ReadFai
     Ok(open)
 }
 
-/// Whether somebody is an auditor, or will be one once a second person says yes; or a bot of theirs is.
+/// Whether a user or one of their bots has a pending or active scope.
 pub(in crate::meta::accounts) fn is_auditor(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(!open_scopes(cx, acts::voice(cx.stage, person)?)?.is_empty())
 }
 
-/// Whether a scope is about the actor, so that they don't decide about it. To be looked at as one of a group one may
-/// agree. Who asked for it may take it back, whomever it is about.
+/// Whether a scope covers the actor, who then must not decide on it. Two exceptions apply: the actor may approve a
+/// scope that covers them only through a group, and the requester may always withdraw a scope.
 pub(in crate::meta::accounts) fn is_about_actor(
     cx: &Cx<'_, '_>,
     id: ScopeId,
@@ -164,7 +164,7 @@ pub(in crate::meta::accounts) fn is_about_actor(
     Ok(!two_person::is_same(cx, scope.asked_by)? && names_actor(cx, &scope.extent, !agrees)?)
 }
 
-/// Whether what a hold keeps is about the actor.
+/// Whether a hold covers the actor, by name or through a group.
 pub(in crate::meta::accounts) fn holds_of_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, ReadFailed> {
     match get::<Hold>(cx.stage, Table::Hold, id.as_bytes())? {
         Some(hold) => names_actor(cx, &hold.extent, true),
@@ -189,11 +189,11 @@ fn names_actor(cx: &Cx<'_, '_>, extent: &Extent, by_group: bool) -> Result<bool,
     Ok(false)
 }
 
-/// The second person says yes to a scope, or somebody no.
+/// Applies the approval or rejection of a scope.
 pub(super) fn settle(cx: &mut Cx<'_, '_>, id: ScopeId, yes: bool) -> Checked {
     let asked = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())?.filter(|scope| scope.state == ScopeState::Asked);
     let Some(scope) = asked else {
-        // It was ended meanwhile: there is nothing to say no to any more.
+        // The scope was ended in the meantime, so a rejection has nothing left to do.
         return Ok(if yes { Err(Refusal::ScopeUnknown) } else { Ok(()) });
     };
     if yes {
@@ -223,12 +223,13 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: ScopeId) -> Checked {
     Ok(Ok(()))
 }
 
-/// Whether the actor may look now, for this case and with this reason, by a scope that is good for what is `wanted`.
+/// Checks that the actor gives a reason and has an active scope in this case that includes the `required` grant.
 pub(super) fn look(cx: &mut Cx<'_, '_>, number: &str, reason: &str, wanted: Grant) -> Checked {
     judge(|table, key| cx.stage.get(table, key), cx.actor, (number, reason), wanted, cx.time_us)
 }
 
-/// Whether somebody may look, as these rows say: for who is not to make an entry in vain again.
+/// Checks against committed rows whether an auditor has access. Callers use this to avoid logging the same refusal
+/// again.
 pub fn may_look<R: Rows>(
     rows: &R,
     auditor: PersonId,
@@ -255,7 +256,7 @@ fn judge<E>(
     in_force(get, auditor, number, wanted, now_us)
 }
 
-/// Whether the actor has a scope in this case that is in force, and by which one reads.
+/// Checks that the actor has an active scope in this case that allows reading.
 pub(super) fn is_reading(cx: &mut Cx<'_, '_>, number: &str) -> Checked {
     in_force(|table, key| cx.stage.get(table, key), cx.actor, number, Grant::Reading, cx.time_us)
 }
@@ -291,7 +292,7 @@ fn in_force<E>(
 }
 
 impl Scope {
-    /// Whether its auditor may look at this time.
+    /// Whether the scope is approved and has not expired at `now_us`.
     pub fn is_in_force(&self, now_us: i64) -> bool {
         self.state == ScopeState::Given && now_us < self.ends_us
     }

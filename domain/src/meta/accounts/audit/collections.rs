@@ -1,8 +1,8 @@
 //! Collections: messages that an auditor gathers in a case, with notes and tags. They hold only rooms and seqs, so that
-//! each reader of a collection sees only what their own scopes show.
+//! each reader of a collection sees only what their own scopes allow.
 //!
-//! Their keys in [`Table::Keeping`]: the kind of row u8, the collection's id of 16 bytes, and for a message its room
-//! and seq.
+//! A key in [`Table::Keeping`] consists of the row kind (1 byte), the collection id (16 bytes) and, for a message, its
+//! room and seq.
 
 use super::cases::{get, is_reading};
 use super::keeping::{key, what};
@@ -21,37 +21,33 @@ use crate::store::rows::Table;
 coded! {
     /// A named set of messages.
     struct Collection {
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// What it is called, which no other collection of the case is.
+        /// The name, which is unique within the case.
         name: String,
-        /// What it is for.
+        /// The purpose of the collection.
         note: String,
-        /// Who made it.
         made_by: PersonId,
-        /// When, microseconds UTC.
+        /// The creation time, in microseconds UTC.
         made_us: i64,
-        /// Messages in it.
+        /// The number of messages in the collection.
         messages: u64,
     }
 
-    /// What is said of a message in a collection.
+    /// An auditor's annotation of a message in a collection.
     struct Collected {
-        /// Why it is there.
+        /// The reason for collecting the message.
         note: String,
-        /// By what it is found again.
         tags: Vec<String>,
-        /// Who put it there, or said this last.
+        /// The user who added the message or last changed the annotation.
         by: PersonId,
-        /// When, microseconds UTC.
+        /// The time of the last change, in microseconds UTC.
         time_us: i64,
     }
 
-    /// Where a message is.
+    /// A reference to a message.
     struct MessageAt {
-        /// The room.
         room: RoomId,
-        /// Its seq there.
         seq: u64,
     }
 }
@@ -60,7 +56,7 @@ pub(super) fn collection_key(id: CollectionId) -> [u8; 17] {
     key(what::COLLECTION, id.as_bytes())
 }
 
-/// What the keys of a collection's messages begin with.
+/// Returns the key prefix of a collection's messages.
 pub(super) fn collected_key(id: CollectionId) -> [u8; 17] {
     key(what::COLLECTED, id.as_bytes())
 }
@@ -70,7 +66,7 @@ impl MessageAt {
         [&collected_key(of)[..], self.room.as_bytes(), &self.seq.to_be_bytes()].concat()
     }
 
-    /// Of the key of a [`Collected`].
+    /// Parses the key of a [`Collected`] row.
     pub fn of_key(key: &[u8]) -> Option<Self> {
         let (rest, seq) = key.split_last_chunk()?;
         let room = RoomId::from_bytes(*rest.last_chunk()?);
@@ -78,7 +74,7 @@ impl MessageAt {
     }
 }
 
-/// A line that people read: a name, or a tag.
+/// Whether `text` is valid as a name or tag: not blank, within the length limit, and free of control characters.
 fn is_line(text: &str, most: usize) -> bool {
     !text.trim().is_empty() && text.len() <= most && !text.chars().any(char::is_control)
 }
@@ -87,7 +83,7 @@ fn put(stage: &mut Stage<'_>, id: CollectionId, collection: &Collection) {
     stage.put(Table::Keeping, &collection_key(id), Some(encode(collection)));
 }
 
-/// Makes a collection, or says anew what it is for.
+/// Creates a collection, or updates its note.
 pub(super) fn save(cx: &mut Cx<'_, '_>, case: &str, name: &str, note: &str) -> Checked {
     if !is_line(name, MAX_NAME_BYTES) {
         return Ok(Err(Refusal::InvalidContent));
@@ -116,7 +112,7 @@ pub(super) fn save(cx: &mut Cx<'_, '_>, case: &str, name: &str, note: &str) -> C
     Ok(Ok(()))
 }
 
-/// Puts messages into a collection, says something else of those that are there, or takes them out.
+/// Adds messages to a collection or updates their annotation. Removes them if `annotation` is `None`.
 pub(super) fn collect(
     cx: &mut Cx<'_, '_>,
     (case, name): (&str, &str),
@@ -145,7 +141,7 @@ pub(super) fn collect(
     let mut changes: Vec<Vec<u8>> = Vec::with_capacity(messages.len());
     for message in messages {
         let key = message.key(id);
-        // Naming one twice names it once.
+        // Ignore duplicates.
         if changes.contains(&key) {
             continue;
         }

@@ -1,4 +1,4 @@
-//! The index of what was done with the record: a row for each such entry, and the form in which officers see it.
+//! Audit events: the index of compliance-related entries, and the form in which records officers see them.
 
 use bytes::Bytes;
 
@@ -14,7 +14,7 @@ use crate::meta::accounts::{self, AccountAction, Cx, Deed};
 use crate::model::field::Field;
 use crate::store::rows::{Rows, Table};
 
-/// What is being done is done with the record: its entry, which is the next one, makes this kind.
+/// Indexes the current command's entry, which is the next in the audit log, as an audit event of this kind.
 pub(in crate::meta::accounts) fn note(cx: &mut Cx<'_, '_>, kind: Kind) {
     let index = cx.stage.warm.head.size;
     let mut row = Vec::new();
@@ -22,19 +22,18 @@ pub(in crate::meta::accounts) fn note(cx: &mut Cx<'_, '_>, kind: Kind) {
     cx.stage.put(Table::Audited, &index.to_be_bytes(), Some(row));
 }
 
-/// Something that was done with the record. What its entry names by an id or a number alone is looked up.
+/// A recorded compliance action, together with the case and change that its entry refers to only by id or number.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordDeed {
-    /// The number of the case that it was for; empty if it was for none.
+    /// The case number, or empty if there is no case.
     pub case: String,
-    /// Of an act of two people: what it does.
+    /// The requested change, if the entry concerns an approval request.
     pub act: Option<Deed>,
-    /// The entry.
     pub entry: RecordEntry,
 }
 
 impl RecordDeed {
-    /// The deed whose entry has this index in meta's record.
+    /// Loads the audit event whose entry has this index in the audit log of `meta`.
     pub(super) fn at<R: Rows>(rows: &R, index: u64) -> Result<Option<Self>, R::Error> {
         let Some(leaf) = leaf(rows, ShardId::META, index)? else { return Ok(None) };
         let entry = RecordEntry { header: leaf.header, state: ContentState::Shown, changed_by: 0, body: leaf.body };
@@ -57,7 +56,7 @@ impl RecordDeed {
         Ok(Some(Self { case: case.unwrap_or_default(), act, entry }))
     }
 
-    /// Its bytes, as nodes tell routers.
+    /// Encodes the event for transfer from a node to a router.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::new();
         self.case.put(&mut out);
@@ -69,10 +68,10 @@ impl RecordDeed {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "audit event");
         let case = String::read(&mut r)?;

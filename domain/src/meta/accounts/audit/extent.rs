@@ -1,4 +1,4 @@
-//! Selects contents by people, rooms, words and time: what an auditor may read, or what a hold protects.
+//! Selects content by users, rooms, words and time. Defines what an auditor may read, or what a hold protects.
 
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{GroupId, PersonId, RoomId};
@@ -10,25 +10,26 @@ use crate::model::field::{Field, coded};
 use crate::model::sight::Sight;
 
 coded! {
-    /// Each part that is said narrows it: with people and rooms it is what these people could see in these rooms.
+    /// A selection of messages. Each non-empty field narrows it: with both `people` and `rooms`, it selects what those
+    /// users could see in those rooms.
     struct Extent {
-        /// What they could see.
+        /// Selects the messages that these users could see.
         people: Vec<PersonId>,
-        /// Whose members of now count as people.
+        /// The current members of these groups are treated as if they were in `people`.
         groups: Vec<GroupId>,
-        /// Where.
         rooms: Vec<RoomId>,
-        /// Messages that have one of these in any of their versions.
+        /// Selects messages that contain one of these words in any of their versions.
         words: Vec<String>,
-        /// From then on, microseconds UTC.
+        /// The inclusive start, in microseconds UTC.
         from_us: i64,
-        /// Before then; 0: whenever.
+        /// The exclusive end, in microseconds UTC, or 0 for no end.
         until_us: i64,
     }
 }
 
 impl Extent {
-    /// Whether it says something, and within its bounds. `words`: they may be there; groups may be where words may not.
+    /// Whether the extent has at least one criterion and is within the limits. If `words` is true, it may have words
+    /// but no groups. Otherwise it may have groups but no words.
     pub(super) fn fits(&self, words: bool) -> bool {
         let lists = self.people.len() + self.groups.len() + self.rooms.len() + self.words.len();
         let says = lists > 0 || self.from_us != 0 || self.until_us != 0;
@@ -40,23 +41,23 @@ impl Extent {
     }
 }
 
-/// An extent as a shard can look at it: with the people of its groups.
+/// An [`Extent`] whose groups are expanded to their members, so that a shard can evaluate it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Reach {
-    /// What they could see; none: whoever could.
+    /// Selects the messages that these users could see. `None` means any user.
     pub people: Option<Vec<PersonId>>,
-    /// Where; empty: everywhere.
+    /// Empty means all rooms.
     pub rooms: Vec<RoomId>,
-    /// In lower case.
+    /// The words to match, in lower case.
     pub words: Vec<String>,
-    /// From then on, microseconds UTC.
+    /// The inclusive start, in microseconds UTC.
     pub from_us: i64,
-    /// Before then.
+    /// The exclusive end, in microseconds UTC.
     pub until_us: i64,
 }
 
 impl Reach {
-    /// Of an extent, whose groups have these members.
+    /// Resolves an extent, given the members of its groups.
     pub fn new(extent: &Extent, members: Vec<PersonId>) -> Self {
         let named = !extent.people.is_empty() || !extent.groups.is_empty();
         Self {
@@ -68,29 +69,27 @@ impl Reach {
         }
     }
 
-    /// Whether it speaks of a room at all.
     pub fn has_room(&self, room: RoomId) -> bool {
         self.rooms.is_empty() || self.rooms.contains(&room)
     }
 
-    /// Whether it speaks of a time.
     pub fn has_time(&self, time_us: i64) -> bool {
         (self.from_us..self.until_us).contains(&time_us)
     }
 
-    /// Whether any text or file name of the content has one of its words.
+    /// Whether any text or file name in the content contains one of the extent's words.
     pub fn has_word_in(&self, content: &Content) -> bool {
         content.typed().any(|text| self.has_word(text))
             || content.attached().iter().any(|file| self.has_word(&file.name))
     }
 
-    /// Whether it covers a user's profile history, at any time and with any words.
+    /// Whether the extent covers a user's profile history. Its time range and words are ignored.
     pub fn has_profile(&self, person: PersonId) -> bool {
         self.has_room(RoomId::of_profile(person)) && self.people.as_ref().is_none_or(|people| people.contains(&person))
     }
 
-    /// Whether any form of a text has one of its words, if it has any. Leaders check this before they propose an
-    /// erasure, so replicas need not agree on it.
+    /// Whether any form of the text contains one of the extent's words, or the extent has no words. Leaders check this
+    /// before they propose an erasure, so replicas need not agree on the result.
     pub fn has_word(&self, text: &str) -> bool {
         let contains = |form: &str, word: &str| {
             let visible = without_invisible(word);
@@ -103,11 +102,12 @@ impl Reach {
     }
 }
 
-/// Whether an entry is in one of these reaches, each with what each of its people could see of the room.
+/// Whether an entry is within one of the extents. Each extent is paired with the parts of the room that its users could
+/// see.
 pub fn in_scope(views: &[(Vec<Sight>, Reach)], seq: u64, row: &EventRow) -> bool {
     let told = row.target.filter(|_| row.kind.tells_of_target());
     let seen = |sights: &[Sight]| sights.iter().any(|sight| sight.withholds(seq, told).is_none());
-    // What is scheduled was seen by its author alone.
+    // A scheduled message was visible only to its author.
     let author = row.person.unwrap_or(row.actor);
     let is_theirs =
         |reach: &Reach| !row.kind.is_concealed() || reach.people.as_ref().is_none_or(|people| people.contains(&author));

@@ -1,7 +1,7 @@
-//! Legal holds, retention, erasures on request, and the notice.
+//! Legal holds, retention, erasures on request, and the recording notice.
 //!
-//! The keys of [`Table::Keeping`]: the kind of row u8, and an id of 16 bytes. Those of messages in a collection are
-//! longer: see `collections`.
+//! A key in [`Table::Keeping`] consists of the row kind (1 byte) and an id (16 bytes). The keys of collected messages
+//! are longer: see `collections`.
 
 use super::cases::{check_open, get};
 use super::rows::{Acceptance, Hold, Notice, encode};
@@ -16,47 +16,47 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// The kinds of rows.
+/// The row kinds, each of which is the first byte of a key.
 pub(crate) mod what {
-    /// One row: the revision of the holds, and how many are in force. In the shards of rooms: the revision that is
-    /// heeded.
+    /// A single row. In `meta`: the revision of the holds and the number of active holds. In a room shard: the revision
+    /// that the shard enforces.
     pub(crate) const HOLDS: u8 = 0;
     pub(crate) const EVERYTHING: u8 = 1;
     pub(crate) const ROOM: u8 = 2;
     pub(crate) const GROUP: u8 = 3;
-    /// By version.
+    /// Recording notices, keyed by version.
     pub(crate) const NOTICE: u8 = 4;
-    /// By person.
+    /// Acceptances of the notice, keyed by user.
     pub(crate) const ACCEPTANCE: u8 = 5;
-    /// One row: how many collections there are.
+    /// A single row: the number of collections.
     pub(crate) const COLLECTIONS: u8 = 6;
-    /// By id.
+    /// Keyed by collection id.
     pub(crate) const COLLECTION: u8 = 7;
-    /// By collection, room and seq.
+    /// Collected messages, keyed by collection, room and seq.
     pub(crate) const COLLECTED: u8 = 8;
-    /// One row in the shards of rooms: how often something was erased there.
+    /// A single row in each room shard: the number of erasures in that shard.
     pub(crate) const ERASURES: u8 = 9;
-    /// By person: the scopes of theirs that had not ended when the last one was asked for.
+    /// Keyed by user: their scopes that were still open when their latest scope was requested.
     pub(crate) const AUDITOR: u8 = 10;
-    /// One row in the shards of rooms: up to where requests were forgotten that only marked something as read.
+    /// A single row in each room shard: how far the request ids of read marks have been purged.
     pub(crate) const MARKS: u8 = 17;
-    /// One row: what time the cluster believes that it is.
+    /// A single row: the trusted cluster time.
     pub(crate) const TIME: u8 = 11;
-    /// In the shards of rooms, by room: up to which seq nothing is left whose time could end.
+    /// In room shards, keyed by room: the seq up to which no content is left for retention to erase.
     pub(crate) const EXPIRED: u8 = 12;
     /// Replaces `EXPIRED` at feature level 4, because earlier scans skipped room names and topics.
     pub(crate) const EXPIRED_WITH_LABELS: u8 = 18;
-    /// By room, and by group: for how long it must be kept.
+    /// Minimum retention periods, keyed by room and by group.
     pub(crate) const LEAST_OF_ROOM: u8 = 13;
     pub(crate) const LEAST_OF_GROUP: u8 = 14;
-    /// By person: what they wrote in groups that they have left.
+    /// Keyed by user: the minimum retention of messages written in groups that the user has left.
     pub(crate) const LEFT_GROUP: u8 = 15;
-    /// By what is to be erased before its time.
+    /// Early erasure requests, keyed by an id derived from the content to erase.
     pub(crate) const EARLY_ERASURE: u8 = 16;
-    /// By current or former owner and bot, and by bot and owner.
+    /// The bot index in both directions: from a current or former owner to the bot, and from the bot to the owner.
     pub(crate) const OWNED_BOT: u8 = 24;
     pub(crate) const BOT_OWNER: u8 = 25;
-    /// By a hash of an emoji's creator, name and picture: when it was available.
+    /// Keyed by a hash of an emoji's creator, name and picture: the period in which the emoji was available.
     pub(crate) const EMOJI_PERIOD: u8 = 26;
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn key(what: u8, id: &[u8; 16]) -> [u8; 17] {
     key
 }
 
-/// Of the row that says up to where the requests of read marks were forgotten.
+/// Returns the key of the row that records how far the request ids of read marks have been purged.
 pub(crate) fn marks_key() -> [u8; 17] {
     key(what::MARKS, &[0; 16])
 }
@@ -93,7 +93,8 @@ pub(super) fn acceptance_key(person: PersonId) -> [u8; 17] {
     key(what::ACCEPTANCE, person.as_bytes())
 }
 
-/// The revision of the holds that a shard heeds, or that are in force in meta; how many there are, in meta.
+/// Returns the revision of the holds and the number of active holds. In a room shard, the revision is the one that the
+/// shard enforces, and the number is unused.
 pub(crate) fn holds_row(stage: &Stage<'_>) -> Result<(u64, u64), ReadFailed> {
     Ok(get(stage, Table::Keeping, &key(what::HOLDS, &[0; 16]))?.unwrap_or_default())
 }
@@ -102,7 +103,7 @@ pub(crate) fn put_holds_row(stage: &mut Stage<'_>, revision: u64, count: u64) {
     stage.put(Table::Keeping, &key(what::HOLDS, &[0; 16]), Some(encode(&(revision, count))));
 }
 
-/// Something was erased from this shard of rooms.
+/// Increments a room shard's count of erasures.
 pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
     let key = key(what::ERASURES, &[0; 16]);
     let count: u64 = get(stage, Table::Keeping, &key)?.unwrap_or_default();
@@ -110,7 +111,7 @@ pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
     Ok(())
 }
 
-/// Nothing up to that seq of a room is left whose time could end: so nobody looks there again.
+/// Records that retention has nothing left to erase in a room up to `seq`, so that later scans skip that range.
 pub(crate) fn put_expired(stage: &mut Stage<'_>, room: RoomId, seq: u64, with_labels: bool) {
     stage.put(Table::Keeping, &expired_key(room, with_labels), Some(encode(&seq)));
 }
@@ -151,7 +152,7 @@ fn in_force(stage: &Stage<'_>, id: HoldId) -> Result<Option<Hold>, ReadFailed> {
     Ok(get::<Hold>(stage, Table::Hold, id.as_bytes())?.filter(|hold| hold.lifted_us == 0))
 }
 
-/// Whether a hold in force names this person, or is about everybody and everything.
+/// Whether an active hold names this user, or is not limited by user, room or word.
 pub(in crate::meta::accounts) fn holds_person(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
     let mut ids: Vec<HoldId> = stage.changed(Table::Hold).filter_map(|key| HoldId::from_slice(key).ok()).collect();
     stage.rows.scan(Table::Hold, &[], &keys::end_of(&[]), false, &mut |key, _| {
@@ -180,13 +181,13 @@ pub(super) fn lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {
     Ok(Ok(()))
 }
 
-/// Sets a rule at once if nothing is kept for less time by it; else a second person is asked.
+/// Sets a retention rule immediately if it cannot shorten retention. Otherwise creates an approval request.
 pub(super) fn retain(cx: &mut Cx<'_, '_>, of: RetentionTarget, rule: Option<u64>) -> Checked {
     let before = get::<u64>(cx.stage, Table::Keeping, &kept_key(of))?;
     let longer = match (before, rule) {
-        // Nothing is kept longer than for ever.
+        // 0 means forever, which never shortens retention.
         (_, Some(0)) => true,
-        // Another rule counted until now, which may have been a longer one.
+        // Adding or removing a rule may replace a longer one, and any finite period is shorter than forever.
         (None, _) | (_, None) | (Some(0), _) => before == rule,
         (Some(before), Some(rule)) => rule >= before,
     };
@@ -201,7 +202,7 @@ pub(super) fn set(stage: &mut Stage<'_>, of: RetentionTarget, rule: Option<u64>)
     stage.put(Table::Keeping, &kept_key(of), rule.map(|seconds| encode(&seconds)));
 }
 
-/// An erasure has a legal ground. Whether a hold keeps what it is about, the shard knows.
+/// Checks that an erasure states a legal basis, and that its case, if any, is open. The room's shard checks the holds.
 pub(in crate::meta::accounts) fn check_erasure(cx: &mut Cx<'_, '_>, case: &str, ground: &str) -> Checked {
     if !case.is_empty()
         && let Err(refusal) = check_open(cx.stage, case)?
@@ -227,7 +228,7 @@ pub(super) fn publish(cx: &mut Cx<'_, '_>, text: &str, address: &str, programs_u
     };
     cx.stage.put(Table::Keeping, &notice_key(version), Some(encode(&notice)));
     cx.view.notice = Some(NoticeHead::of(version, &notice));
-    // Who publishes it has read it.
+    // The publisher accepts the notice implicitly.
     accept(cx, version)
 }
 

@@ -1,6 +1,6 @@
-//! Minimum retention ("least times") for the contents of a room, or for what a group writes. An earlier erasure needs
-//! two people or, where the law demands it, is refused until the time has passed. There is no minimum for everything at
-//! once, since most laws do not allow making all contents unerasable.
+//! Minimum retention for the content of a room, or for the messages of a group's members. An earlier erasure needs a
+//! second user's approval or, where the law demands it, is refused until the time has passed. There is no global
+//! minimum, since most laws do not allow making all content unerasable.
 
 use super::RetentionTarget;
 use super::cases::{check_open, get};
@@ -15,39 +15,34 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
-    /// For how long something must be kept.
+    /// A minimum retention period.
     struct LeastTime {
-        /// Seconds.
         seconds: u64,
-        /// Nobody may erase it before, nor take the rule back.
+        /// If set, the content cannot be erased early, and the rule cannot be relaxed or removed.
         strict: bool,
     }
 
-    /// What somebody who has left a group wrote while they were in it.
+    /// The minimum retention that still applies to messages that a user wrote before leaving a group.
     struct LeftGroup {
-        /// Until then, microseconds UTC.
+        /// When the user left the group, in microseconds UTC.
         until_us: i64,
-        /// For how long that must be kept.
         least: LeastTime,
     }
 
-    /// An erasure before its time.
+    /// A request to erase content before its minimum retention ends.
     struct EarlyErasure {
-        /// The number of the case; empty if there is none.
+        /// The case number, or empty if there is no case.
         case: String,
-        /// The legal ground.
+        /// The legal basis for the erasure.
         ground: String,
-        /// Where.
         room: RoomId,
-        /// Whose messages, if a person is named.
+        /// The author, if the erasure is limited to one user.
         person: Option<PersonId>,
-        /// The seqs that are named, in words.
+        /// The selected seqs, as text.
         what: String,
-        /// How it stands.
         state: ScopeState,
-        /// Who asked for it.
         asked_by: PersonId,
-        /// When, microseconds UTC: what is written later is not meant.
+        /// When the erasure was requested, in microseconds UTC. Later messages are not covered.
         asked_us: i64,
     }
 }
@@ -55,7 +50,7 @@ coded! {
 impl Copy for LeastTime {}
 
 impl LeastTime {
-    /// What both ask for.
+    /// Returns the weakest rule that satisfies both rules.
     fn and(self, other: Self) -> Self {
         Self { seconds: self.seconds.max(other.seconds), strict: self.strict || other.strict }
     }
@@ -69,7 +64,7 @@ fn least_key(of: RetentionTarget) -> Option<[u8; 17]> {
     }
 }
 
-/// Sets a rule at once if more is kept by it and it can be taken back; else a second person is asked.
+/// Sets a rule immediately if it is not strict and does not shorten the period. Otherwise creates an approval request.
 pub(super) fn set(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
     match judge(cx, of, least)? {
         Ok(true) => put(cx, of, least),
@@ -78,7 +73,7 @@ pub(super) fn set(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastT
     }
 }
 
-/// The second person says yes. The rule may have become another one meanwhile.
+/// Applies an approved rule. Validates it again, because the current rule may have changed since the request.
 pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
     match judge(cx, of, least)? {
         Ok(_) => put(cx, of, least),
@@ -86,7 +81,7 @@ pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Optio
     }
 }
 
-/// Whether one person is enough for a rule.
+/// Validates a new rule, and returns whether it can be set without approval.
 fn judge(cx: &Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Result<Result<bool, Refusal>, ReadFailed> {
     let Some(key) = least_key(of).filter(|_| least.is_none_or(|least| least.seconds > 0)) else {
         return Ok(Err(Refusal::InvalidAction));
@@ -103,13 +98,14 @@ fn judge(cx: &Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Resu
 fn put(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
     let key = least_key(of).expect("validated earlier");
     cx.stage.put(Table::Keeping, &key, least.map(|least| encode(&least)));
-    // As for a hold: no shard erases anything by earlier rules once it has heard of this.
+    // Raise the revision, as for a hold. A shard that has seen the new revision refuses erasures based on the old
+    // rules.
     let (revision, count) = holds_row(cx.stage)?;
     put_holds_row(cx.stage, revision + 1, count);
     Ok(Ok(()))
 }
 
-/// Somebody leaves a group: what they wrote in it must be kept as before.
+/// Records that a user left a group, so that the group's minimum retention still covers their earlier messages.
 pub(in crate::meta::accounts) fn left(cx: &mut Cx<'_, '_>, group: GroupId, person: PersonId) -> Result<(), ReadFailed> {
     let rule: Option<LeastTime> = get(cx.stage, Table::Keeping, &key(what::LEAST_OF_GROUP, group.as_bytes()))?;
     if let Some(least) = rule {
@@ -121,7 +117,7 @@ pub(in crate::meta::accounts) fn left(cx: &mut Cx<'_, '_>, group: GroupId, perso
     Ok(())
 }
 
-/// Asks for an erasure before its time, unless that waits already.
+/// Requests an early erasure, unless the same request is already pending.
 pub(super) fn ask(
     cx: &mut Cx<'_, '_>,
     (case, ground): (&str, &str),
@@ -159,7 +155,7 @@ pub(super) fn ask(
     Ok(Ok(()))
 }
 
-/// The second person says yes to an erasure, or somebody no.
+/// Applies the approval or rejection of an early erasure.
 pub(super) fn settle_erasure(cx: &mut Cx<'_, '_>, id: ErasureId, yes: bool) -> Checked {
     if let Some(asked) = get::<EarlyErasure>(cx.stage, Table::Keeping, &erasure_key(id))? {
         let state = if yes { ScopeState::Given } else { ScopeState::Ended };
@@ -172,7 +168,7 @@ fn erasure_key(id: ErasureId) -> [u8; 17] {
     key(what::EARLY_ERASURE, id.as_bytes())
 }
 
-/// All least times, those of rooms first.
+/// Returns all minimum retention rules, starting with the rules for rooms.
 pub fn least_times<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, LeastTime)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Keeping, &[what::LEAST_OF_ROOM], &[what::LEFT_GROUP], false, &mut |key, value| {
@@ -182,7 +178,7 @@ pub fn least_times<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, LeastTime)
     Ok(found)
 }
 
-/// A rule by its row.
+/// Decodes a minimum retention rule from its key and row.
 pub fn read_least(key: &[u8], row: &[u8]) -> Option<(RetentionTarget, LeastTime)> {
     let id = *key.get(1..)?.first_chunk()?;
     let of = match key[0] {
@@ -193,13 +189,14 @@ pub fn read_least(key: &[u8], row: &[u8]) -> Option<(RetentionTarget, LeastTime)
     Some((of, decode(row).ok()?))
 }
 
-/// What somebody wrote in groups that they have left, if that must be kept.
+/// Returns the minimum retention, if any, for messages that a user wrote in groups that they have left.
 pub fn left_group<R: Rows>(rows: &R, person: PersonId) -> Result<Option<LeftGroup>, R::Error> {
     let row = rows.get(Table::Keeping, &key(what::LEFT_GROUP, person.as_bytes()))?;
     Ok(row.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-/// Up to when two people have let somebody erase this before its time, microseconds UTC; 0 if they have not.
+/// Returns the time up to which the early erasure of this content is approved, in microseconds UTC, or 0 if it is not
+/// approved.
 pub fn erased_early<R: Rows>(rows: &R, room: RoomId, person: Option<PersonId>, what: &str) -> Result<i64, R::Error> {
     let row = rows.get(Table::Keeping, &erasure_key(ErasureId::derive(room, person, what)))?;
     let found: Option<EarlyErasure> = row.map(|row| expect_intact(decode(&row), Table::Keeping));

@@ -1,6 +1,6 @@
-//! Oversight of the record: cases, auditors' scopes, legal holds, retention, and the notice that messages are recorded.
+//! Compliance: cases, auditors' scopes, legal holds, retention, and the notice that messages are recorded.
 //!
-//! Every look at the record is authorized here, by a command that makes an entry. So nothing is shown without a trace.
+//! Every audited access is authorised here, by a command that writes an entry. So no data is shown without a trace.
 
 mod action;
 pub(in crate::meta) mod bots;
@@ -55,9 +55,9 @@ use crate::limits::MAX_REASON_BYTES;
 use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::ReadFailed;
 
-/// Changes the state, or not at all.
+/// Applies a compliance action. A refused action changes nothing.
 pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
-    // Whoever has a role needs no scope for what it shows.
+    // A user needs no scope to access data that their role shows.
     let by_role = matches!(action, AuditAction::Look { .. }) && cx.rule != RuleId::AuditorsLook.number();
     let looks = !by_role
         && matches!(
@@ -107,13 +107,14 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
     Ok(done)
 }
 
-/// Whether the actor answers for the record: an operator by the permit, or a records officer by the account.
+/// Whether the actor may manage compliance: as an operator, according to the permit, or as a records officer, according
+/// to the account.
 pub(super) fn keeps_records(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     let operates = [RuleId::OperatorsOperate, RuleId::ClusterKeepsItself].iter().any(|rule| rule.number() == cx.rule);
     Ok(operates || account(cx.stage, cx.actor)?.attributes.has(Attribute::Officer))
 }
 
-/// Whether a deed can be asked for.
+/// Checks that the actor may request approval for this compliance change.
 pub(super) fn check(cx: &mut Cx<'_, '_>, deed: &Deed) -> Checked {
     if !keeps_records(cx)? {
         return Ok(Err(Refusal::NotOfficer));
@@ -121,12 +122,12 @@ pub(super) fn check(cx: &mut Cx<'_, '_>, deed: &Deed) -> Checked {
     match deed {
         Deed::LiftHold(hold) if cx.level >= SECOND_PEOPLE && holds_of_actor(cx, *hold)? => Ok(Err(Refusal::AboutYou)),
         Deed::LiftHold(hold) => keeping::check_lift(cx, *hold),
-        // Scopes and shorter retention are asked for by actions of their own, which have looked.
+        // Scopes and shorter retention are requested through their own actions, which validate them.
         _ => Ok(Err(Refusal::InvalidAction)),
     }
 }
 
-/// The second person says yes, or somebody no.
+/// Applies the approval or rejection of a compliance change.
 pub(super) fn settle(cx: &mut Cx<'_, '_>, deed: &Deed, yes: bool) -> Checked {
     if !keeps_records(cx)? {
         return Ok(Err(Refusal::NotOfficer));

@@ -1,4 +1,4 @@
-//! Finds the scopes that are about a given person, who must not erase what they cover.
+//! Finds the scopes that cover a given user, who must not erase the content of those scopes.
 
 use super::read::reach;
 use super::rows::{Scope, ScopeState, decode};
@@ -9,16 +9,15 @@ use crate::meta::accounts::voice_of;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// What scopes show that are asked for or in force.
+/// The extents of the pending and active scopes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LookedFor {
-    /// Those that name the person, alone or in a group.
+    /// The scopes that name the user, directly or through a group.
     pub own: Vec<Reach>,
-    /// All.
     pub all: Vec<Reach>,
 }
 
-/// What is looked for now, and what of it is about a person.
+/// Returns the extents of all pending and active scopes, and separately those that cover `person`.
 pub fn looked_for<R: Rows>(rows: &R, person: PersonId, now_us: i64) -> Result<LookedFor, R::Error> {
     let (own, mut found, mut after) = (voice_of(rows, person)?, LookedFor::default(), Vec::new());
     loop {
@@ -34,7 +33,7 @@ pub fn looked_for<R: Rows>(rows: &R, person: PersonId, now_us: i64) -> Result<Lo
             for group in &scope.extent.groups {
                 about |= rows.get(Table::GroupMember, &keys::pair(group.as_bytes(), own.as_bytes()))?.is_some();
             }
-            // Of more people than can be looked for, all that they see.
+            // If the groups have too many members to resolve, assume that the scope covers everything.
             let shown = reach(rows, &scope)?.unwrap_or_else(|| Reach { until_us: i64::MAX, ..Reach::default() });
             found.own.extend(about.then(|| shown.clone()));
             found.all.push(shown);

@@ -21,12 +21,12 @@ use crate::model::field::Field;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Rows that one page looks at: it ends in milliseconds, whatever is wanted.
+/// The maximum number of rows scanned for one page, so that a page takes only milliseconds with any filter.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// What can be listed.
+/// The compliance lists that [`list`] can return.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Listed {
@@ -36,24 +36,23 @@ pub enum Listed {
     Scopes = 2,
     /// [`Hold`]s, by id.
     Holds = 3,
-    /// Seconds for which contents are kept, by [`RetentionTarget`].
+    /// Retention periods in seconds, by [`RetentionTarget`].
     Retention = 4,
     /// [`Notice`]s, the newest first.
     Notices = 5,
-    /// [`Acceptance`]s, by person.
+    /// [`Acceptance`]s, by user.
     Acceptances = 6,
-    /// What was done with the record, the newest first: [`RecordDeed`]s.
+    /// [`AuditEvent`]s, the newest first.
     Deeds = 7,
     /// [`Collection`]s, by id.
     Collections = 8,
-    /// What is in the collection with the id that is wanted, by room and seq: [`Collected`](super::Collected)s.
+    /// The [`Collected`](super::Collected) messages of the collection with the filter's id, by room and seq.
     Collected = 9,
-    /// For how long contents must be kept: [`LeastTime`](super::LeastTime)s, by [`RetentionTarget`].
+    /// [`MinRetention`](super::MinRetention) rules, by [`RetentionTarget`].
     LeastTimes = 10,
 }
 
 impl Listed {
-    /// The one with this number.
     pub const fn from_number(number: u8) -> Option<Self> {
         Some(match number {
             1 => Self::Cases,
@@ -70,7 +69,7 @@ impl Listed {
         })
     }
 
-    /// Its table, what its keys begin with, and whether the last ones come first.
+    /// Returns the list's table, its start and end keys, and whether it is scanned in reverse.
     const fn place(self) -> (Table, &'static [u8], &'static [u8], bool) {
         match self {
             Self::Cases => (Table::Case, &[], &[0xff], false),
@@ -86,7 +85,7 @@ impl Listed {
         }
     }
 
-    /// What the keys begin with of what has this id, or is in it.
+    /// Returns the key prefix of the row with this id, or of the messages of the collection with this id.
     fn begin_with(self, id: &[u8]) -> Vec<u8> {
         match (self, CollectionId::from_slice(id)) {
             (Self::Collections, Ok(id)) => collection_key(id).to_vec(),
@@ -96,25 +95,25 @@ impl Listed {
     }
 }
 
-/// Which of them. What is not said is any.
+/// A filter for compliance lists. An unset field matches every row.
 #[derive(Clone, Debug, Default)]
 pub struct RecordFilter {
-    /// Of the case with this number.
+    /// The case number.
     pub case: String,
-    /// Of this person: the auditor, who works on a case, who did it.
+    /// Matches a scope's auditor, an auditor of a case, or the actor of an audit event.
     pub person: Option<PersonId>,
-    /// Collections only of cases in which the person has a scope in force at this time, microseconds UTC.
+    /// Limits collections to cases in which `person` has an active scope at this time, in microseconds UTC.
     pub in_force_us: Option<i64>,
-    /// Entries of this kind.
+    /// The entry kind of an audit event.
     pub kind: Option<Kind>,
-    /// The one with this key.
+    /// The key of a single row, or the id of a collection.
     pub id: Vec<u8>,
 }
 
-/// Rows by key, and where the next page goes on; empty after the last.
+/// A page of key-value pairs, and the cursor for the next page. The cursor is empty after the last page.
 pub type Listing = (Vec<(Vec<u8>, Vec<u8>)>, Vec<u8>);
 
-/// A page of rows. `after`: the last key that the page before has looked at.
+/// Returns a page of rows. `after` is the last key that the previous page scanned.
 pub fn list<R: Rows>(
     rows: &R,
     listed: Listed,
@@ -125,7 +124,7 @@ pub fn list<R: Rows>(
     let (table, first, end, newest_first) = listed.place();
     let (from, to) = match (after.is_empty(), newest_first) {
         (true, _) => (first.to_vec(), end.to_vec()),
-        // Whatever a client says, it is shown nothing but this list.
+        // Clamp the client's cursor, so that it cannot reach rows of another list.
         (false, false) => (keys::after(after).max(first.to_vec()), end.to_vec()),
         (false, true) => (first.to_vec(), after.to_vec()),
     };
@@ -157,7 +156,7 @@ pub fn list<R: Rows>(
     Ok((found, if more { last } else { Vec::new() }))
 }
 
-/// The row as it is told, if it is wanted.
+/// Returns the row in its response encoding, or `None` if it does not match the filter.
 fn fitting<R: Rows>(
     rows: &R,
     listed: Listed,
@@ -199,34 +198,29 @@ fn fitting<R: Rows>(
     Ok(fits.then_some(value))
 }
 
-/// Whether a person is a records officer.
 pub fn is_officer<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
     let row = rows.get(Table::Account, person.as_bytes())?;
     Ok(row.is_some_and(|row| expect_intact(Account::decode(&row), Table::Account).attributes.has(Attribute::Officer)))
 }
 
-/// The case with this number.
 pub fn case_of<R: Rows>(rows: &R, number: &str) -> Result<Option<Case>, R::Error> {
     let Some(key) = key(number) else { return Ok(None) };
     Ok(rows.get(Table::Case, &key)?.map(|row| expect_intact(decode(&row), Table::Case)))
 }
 
-/// The collection with this id.
 pub fn collection<R: Rows>(rows: &R, id: CollectionId) -> Result<Option<Collection>, R::Error> {
     Ok(rows.get(Table::Keeping, &collection_key(id))?.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-/// The scope with this id.
 pub fn scope<R: Rows>(rows: &R, id: ScopeId) -> Result<Option<Scope>, R::Error> {
     Ok(rows.get(Table::Scope, id.as_bytes())?.map(|row| expect_intact(decode(&row), Table::Scope)))
 }
 
-/// The hold with this id.
 pub(super) fn hold<R: Rows>(rows: &R, id: HoldId) -> Result<Option<Hold>, R::Error> {
     Ok(rows.get(Table::Hold, id.as_bytes())?.map(|row| expect_intact(decode(&row), Table::Hold)))
 }
 
-/// An auditor's scopes in a case that are in force, and good for what is `wanted`.
+/// Returns an auditor's active scopes in a case that include the `required` grant.
 pub fn scopes<R: Rows>(
     rows: &R,
     auditor: PersonId,
@@ -242,8 +236,8 @@ pub fn scopes<R: Rows>(
     Ok(found)
 }
 
-/// Whether two people have let it be counted, for a case, how much was said within this time. Days begin where people
-/// are: one more or less is let pass.
+/// Whether the case has an active statistics scope that covers this period. A day of tolerance at each end allows for
+/// time zones.
 pub fn may_count<R: Rows>(rows: &R, case: &str, time_us: Range<i64>, now_us: i64) -> Result<bool, R::Error> {
     for id in case_of(rows, case)?.map_or_else(Vec::new, |case| case.scopes) {
         let lets = |scope: Scope| {
@@ -258,7 +252,7 @@ pub fn may_count<R: Rows>(rows: &R, case: &str, time_us: Range<i64>, now_us: i64
     Ok(false)
 }
 
-/// Whether an auditor has a scope in force that names a person, and by which one reads.
+/// Whether an auditor has an active scope that names the user and allows reading.
 pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_us: i64) -> Result<bool, R::Error> {
     let own = RecordFilter { person: Some(auditor), ..RecordFilter::default() };
     let (ids, mut after) = (with_owners(rows, person)?, Vec::new());
@@ -274,8 +268,8 @@ pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_u
     }
 }
 
-/// What a scope shows, with the members of its groups; none if they are more than can be looked for. Whom its auditor
-/// has brought into a group since the scope was asked for is not among them: nobody widens their own scope.
+/// Resolves a scope's extent, or returns `None` if its groups have too many members. Members whom the auditor added
+/// after the scope was requested are excluded, so that auditors cannot widen their own scope.
 pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error> {
     let (extent, auditor) = (&scope.extent, voice_of(rows, scope.auditor)?);
     let own = |group: &GroupId, member: &PersonId| -> Result<bool, R::Error> {
@@ -306,27 +300,27 @@ pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error
     with_bots(rows, Reach::new(extent, members)).map(Some)
 }
 
-/// The revision of the holds that a shard heeds; in meta: of those that are in force.
+/// Returns the revision of the holds that a room shard enforces. In `meta`, returns the current revision.
 pub(crate) fn heeded<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &keeping::key(what::HOLDS, &[0; 16]))?;
     Ok(row.map_or(0, |row| expect_intact(decode::<(u64, u64)>(&row), Table::Keeping).0))
 }
 
-/// The row of a shard of rooms that counts what was erased there.
+/// Returns the row in which a room shard counts its erasures.
 pub(crate) fn erasures<R: Rows>(rows: &R) -> Result<Option<Bytes>, R::Error> {
     rows.get(Table::Keeping, &keeping::key(what::ERASURES, &[0; 16]))
 }
 
-/// Up to which seq of a room nothing is left whose time could end.
+/// Returns the seq up to which retention has nothing left to erase in a room.
 pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId, with_labels: bool) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &keeping::expired_key(room, with_labels))?;
     Ok(row.map_or(0, |row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-/// All holds that are in force, and their revision.
+/// Returns the revision of the holds, and all active holds.
 pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
-    // Before the holds: `rows` may go on meanwhile, and what is judged without a hold must not bear a revision that has
-    // it.
+    // Read the revision first, because `rows` may advance meanwhile. A decision made without a hold must not carry a
+    // revision that includes that hold.
     let revision = heeded(rows)?;
     let mut found = Vec::new();
     rows.scan(Table::Hold, &[], &[0xff; 17], false, &mut |_, value| {
@@ -339,7 +333,7 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
     Ok((revision, found.into_iter().map(|hold| with_bots(rows, hold)).collect::<Result<_, _>>()?))
 }
 
-/// For how long contents are kept, seconds; 0: for ever.
+/// Returns all retention periods in seconds, where 0 means forever.
 pub fn retention<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, u64)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Keeping, &[what::EVERYTHING], &[what::NOTICE], false, &mut |key, value| {
@@ -359,13 +353,13 @@ fn kept_of(key: &[u8]) -> RetentionTarget {
 }
 
 impl RetentionTarget {
-    /// What a row of [`Listed::Retention`] is for, by its key, and for how many seconds.
+    /// Decodes a row of [`ListKind::Retention`] into its target and its period in seconds.
     pub fn read(key: &[u8], row: &[u8]) -> Option<(Self, u64)> {
         (key.len() == 17).then(|| kept_of(key)).zip(decode(row).ok())
     }
 }
 
-/// The notice that is in force, and its version.
+/// Returns the current notice and its version.
 pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Error> {
     let mut found = None;
     rows.scan(Table::Keeping, &notice_key(0), &[what::ACCEPTANCE], true, &mut |key, value| {
@@ -376,17 +370,17 @@ pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Erro
     Ok(found)
 }
 
-/// The newest notice that a person has accepted; 0 if none.
+/// Returns the version of the newest notice that a user has accepted, or 0 if there is none.
 pub(in crate::meta) fn accepted<R: Rows>(rows: &R, person: PersonId) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &acceptance_key(person))?;
     Ok(row.map_or(0, |row| expect_intact(decode::<Acceptance>(&row), Table::Keeping).version))
 }
 
 impl AuditAction {
-    /// Reads what the record keeps of one.
+    /// Decodes an action from the content of its audit log entry.
     ///
     /// # Errors
-    /// When it is none.
+    /// Fails if the content is not a valid compliance action.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, crate::base::wire::CodecError> {
         let mut r = crate::base::wire::Reader::new(content, "compliance entry");
         let action = Self::read(kind, &mut r)?;

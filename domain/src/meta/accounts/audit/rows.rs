@@ -1,4 +1,4 @@
-//! The rows of cases, scopes, holds and notices. As in all rows, readable text is sealed.
+//! The rows of cases, scopes, holds and notices. As in all rows, readable text is wrapped in a `Sealed` envelope.
 
 use bytes::Bytes;
 
@@ -13,100 +13,88 @@ use crate::store::rows::Table;
 const VERSION: u8 = 1;
 
 coded! {
-    /// A case. Its number is its key.
+    /// An investigation or legal matter, keyed by its number.
     struct Case {
-        /// The company's own number of it.
+        /// The case number, assigned by the company.
         number: String,
-        /// What it is about.
         title: String,
-        /// Who opened it.
         opened_by: PersonId,
-        /// When, microseconds UTC.
+        /// When the case was opened, in microseconds UTC.
         opened_us: i64,
-        /// When it was closed; 0 while it is open.
+        /// When the case was closed, in microseconds UTC, or 0 while it is open.
         closed_us: i64,
-        /// All scopes that were asked for.
+        /// All scopes that were ever requested for the case.
         scopes: Vec<ScopeId>,
-        /// Who works on it: the auditors to whom one was given.
+        /// The auditors who were granted a scope in the case.
         people: Vec<PersonId>,
     }
 
-    /// What an auditor may read.
+    /// An auditor's permission to read a selection of messages.
     struct Scope {
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// Who may.
         auditor: PersonId,
-        /// What.
         extent: Extent,
-        /// Until when, microseconds UTC.
+        /// When the scope expires, in microseconds UTC.
         ends_us: i64,
-        /// What it is good for.
         grant: Grant,
-        /// How it stands.
         state: ScopeState,
-        /// Who asked for it.
         asked_by: PersonId,
-        /// When, microseconds UTC.
+        /// When the scope was requested, in microseconds UTC.
         asked_us: i64,
     }
 
-    /// What must be kept.
+    /// A legal hold, which protects content from erasure.
     struct Hold {
-        /// The number of the case.
+        /// The case number.
         case: String,
-        /// Why.
         reason: String,
-        /// What.
         extent: Extent,
-        /// Who placed it.
         placed_by: PersonId,
-        /// When, microseconds UTC.
+        /// When the hold was placed, in microseconds UTC.
         placed_us: i64,
-        /// When it was lifted; 0 while it is in force.
+        /// When the hold was lifted, in microseconds UTC, or 0 while it is active.
         lifted_us: i64,
     }
 
-    /// A notice that talks are recorded.
+    /// A notice that conversations are recorded.
     struct Notice {
-        /// What it says.
         text: String,
-        /// Where people accept it.
+        /// The URL at which users accept the notice.
         address: String,
-        /// Who published it.
         published_by: PersonId,
-        /// When, microseconds UTC.
+        /// When the notice was published, in microseconds UTC.
         published_us: i64,
-        /// Until then tokens of before are good without it, microseconds UTC.
+        /// Until this time, in microseconds UTC, older tokens work without accepting the notice.
         programs_until_us: i64,
     }
 
-    /// Somebody has accepted a notice.
+    /// A user's acceptance of a notice.
     struct Acceptance {
-        /// Which.
+        /// The version of the notice.
         version: u64,
-        /// When, microseconds UTC.
+        /// When the user accepted, in microseconds UTC.
         time_us: i64,
     }
 }
 
-/// What a scope is good for.
+/// The kind of access that a scope grants.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[repr(u8)]
 pub enum Grant {
-    /// To read and to review what it shows.
+    /// Allows reading and reviewing the messages in the scope.
     #[default]
     Reading = 0,
-    /// To export direct talks, too.
+    /// Like `Reading`, and also allows exporting direct messages.
     DirectExports = 1,
-    /// To decide about what waits for review, and to read nothing else.
+    /// Allows deciding on messages that await review, but no other reading.
     Reviews = 2,
-    /// To be told how much is said, without names, and to read nothing.
+    /// Allows anonymous usage statistics, but no reading.
     Figures = 3,
 }
 
 impl Grant {
-    /// Whether whoever has this has the other as well.
+    /// Whether this grant implies `other`.
     pub const fn includes(self, other: Self) -> bool {
         match other {
             Self::Reading => matches!(self, Self::Reading | Self::DirectExports),
@@ -134,16 +122,16 @@ impl Field for Grant {
     }
 }
 
-/// How a scope stands; the numbers are those of `hansard.v1.ScopeState`.
+/// The state of a scope. The numbers match `hansard.v1.ScopeState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[repr(u8)]
 pub enum ScopeState {
-    /// It waits for a second person's yes.
+    /// The scope awaits a second user's approval.
     #[default]
     Asked = 1,
-    /// It is in force until its end.
+    /// The scope is approved, and is active until it expires.
     Given = 2,
-    /// It was refused, or somebody ended it.
+    /// The scope was rejected or ended early.
     Ended = 3,
 }
 
@@ -164,14 +152,12 @@ impl Field for ScopeState {
     }
 }
 
-/// A row's bytes.
 pub(in crate::meta::accounts) fn encode<T: Field>(value: &T) -> Vec<u8> {
     let mut content = Vec::new();
     value.put(&mut content);
     seal(content.into())
 }
 
-/// Reads what `encode` wrote.
 pub(in crate::meta::accounts) fn decode<T: Field>(bytes: &[u8]) -> Result<T, CodecError> {
     let content = unsealed(bytes)?;
     let mut r = Reader::new(&content, "compliance row");
@@ -191,23 +177,22 @@ fn unsealed(bytes: &[u8]) -> Result<Bytes, CodecError> {
     r.version(VERSION)?;
     let sealed = Sealed::decode_bounded(&mut r, MAX_META_BYTES)?;
     r.end()?;
-    // Without its key it is not taken for something that is empty.
+    // Without the key, an encrypted row must fail to decode instead of appearing empty.
     Some(sealed).filter(|sealed| sealed.scheme == 0).map(|sealed| sealed.bytes).ok_or(r.malformed())
 }
 
-/// Their public forms, as nodes tell them to routers.
+/// Implements the public encoding in which nodes send these rows to routers.
 macro_rules! public {
     ($($name:ident)*) => {
         $(impl $name {
-            /// The row's bytes.
             pub fn encode(&self) -> Vec<u8> {
                 encode(self)
             }
 
-            /// Reads what `encode` wrote.
+            /// Decodes the output of `encode`.
             ///
             /// # Errors
-            /// When it is something else.
+            /// Fails if the bytes are malformed.
             pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
                 decode(bytes)
             }
@@ -217,13 +202,13 @@ macro_rules! public {
 
 public! { Case Scope Hold Notice Acceptance Collection Collected }
 
-/// Reads a row of these tables and writes it again; see [`crate::fuzzing`]. `None`: it is none of them.
+/// Decodes and re-encodes a row for [`crate::fuzzing`]. Returns `None` if the table is not a compliance table.
 pub(in crate::meta::accounts) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
     Some(match table {
         Table::Case => Case::decode(bytes).map(|row| row.encode()),
         Table::Scope => Scope::decode(bytes).map(|row| row.encode()),
         Table::Hold => Hold::decode(bytes).map(|row| row.encode()),
-        // What it says depends on its key.
+        // The payload's type depends on the key, so only the envelope is checked.
         Table::Keeping => unsealed(bytes).map(seal),
         Table::Audited => Ok(bytes.to_vec()),
         _ => return None,

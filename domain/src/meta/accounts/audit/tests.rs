@@ -1,5 +1,4 @@
-//! Auditors see what they were given by two people, for a case and with a reason; records officers keep what must be
-//! kept.
+//! Tests auditors' scopes, which need approval, a case and a reason, and records officers' holds and retention rules.
 
 mod owned_content;
 mod single_operator;
@@ -23,7 +22,7 @@ fn audit(action: AuditAction) -> AccountAction {
     AccountAction::Audit(action)
 }
 
-/// A bot, and how it is made.
+/// Returns a bot's id and the action that creates the bot.
 fn bot_of(owner: PersonId) -> (PersonId, AccountAction) {
     let bot = PersonId::from_bytes([0xb0; 16]);
     let mut attributes = Attributes::default().with(Attribute::Name, "robot").with(Attribute::Owner, owner.as_bytes());
@@ -50,7 +49,7 @@ fn ask_scope(world: &World, auditor: PersonId, extent: Extent) -> AccountAction 
     audit(AuditAction::AskScope { scope: SCOPE, case, auditor, extent, ends_us, grant: Grant::Reading })
 }
 
-/// Ann is a records officer, and has opened a case.
+/// Returns a world in which Ann is a records officer and has opened a case.
 fn office() -> World {
     let mut world = World::with_operator();
     let officer = AccountAction::AskAct(Deed::SetOfficer { person: ANN, officer: true });
@@ -77,15 +76,15 @@ fn listed(world: &World, what: Listed, filter: &RecordFilter) -> Vec<Vec<u8>> {
 
 // Promise audits-are-scoped.
 #[test]
-fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
+fn audited_access_needs_approved_scope_case_and_reason() {
     let mut world = office();
     let own = ask_scope(&world, ANN, of_room());
     assert_eq!(world.refused(ANN, OFFICER, own), Refusal::OwnScope);
     let everything = ask_scope(&world, BEN, Extent::default());
-    assert_eq!(world.refused(ANN, OFFICER, everything), Refusal::InvalidContent, "a scope says what it shows");
+    assert_eq!(world.refused(ANN, OFFICER, everything), Refusal::InvalidContent, "a scope needs a criterion");
     let asked = ask_scope(&world, BEN, of_room());
     world.ok(ANN, OFFICER, asked);
-    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "mail of March")), Refusal::CaseUnknown, "it waits");
+    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "mail of March")), Refusal::CaseUnknown, "pending");
     assert_eq!(world.refused(ANN, OFFICER, AccountAction::ConfirmAct(2)), Refusal::OwnAct);
     assert_eq!(world.refused(BEN, OPERATOR, AccountAction::ConfirmAct(2)), Refusal::OwnScope, "not by its auditor");
     assert_eq!(world.refused(CID, OFFICER, AccountAction::ConfirmAct(2)), Refusal::NotOperator);
@@ -101,7 +100,7 @@ fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
     assert_eq!(
         world.refused(OLGA, LOOKS, look("2026-17", "why")),
         Refusal::CaseUnknown,
-        "no operator reads by the role"
+        "the operator role does not grant reading"
     );
     let (case, reason, what) = ("2026-17".into(), "court".into(), String::new());
     let direct = audit(AuditAction::Export { case, reason, room: None, what, direct: true });
@@ -110,7 +109,7 @@ fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
     let looks = RecordFilter { person: Some(BEN), ..RecordFilter::default() };
     let entries = listed(&world, Listed::Deeds, &looks);
     let entry = RecordDeed::decode(&entries[0].clone().into()).expect("an audit event").entry;
-    let content = entry.content().expect("in the clear");
+    let content = entry.content().expect("the content is readable");
     assert_eq!((entries.len(), entry.header.kind), (1, Kind::AuditorRead));
     assert_eq!(AuditAction::from_content(Kind::AuditorRead, &content).map(audit), Ok(look("2026-17", "mail of March")));
     assert_eq!(listed(&world, Listed::Scopes, &RecordFilter { person: Some(CID), ..looks }).len(), 0);
@@ -124,23 +123,23 @@ fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
     assert_eq!(world.refused(ANN, OFFICER, end), Refusal::ScopeUnknown);
 }
 
-// Promise audits-are-scoped: What operators and records officers look at by their role is on record first.
+// Promise audits-are-scoped: An operator's or records officer's access by role is logged first.
 #[test]
-fn who_has_a_role_looks_at_what_it_shows_for_no_case_and_nobody_else_does() {
+fn only_operators_and_officers_access_data_without_a_case() {
     let mut world = office();
     for (actor, rule) in [(OLGA, OPERATOR), (ANN, OFFICER)] {
         world.ok(actor, rule, look("", ""));
     }
     assert_eq!(world.refused(CID, OFFICER, look("", "")), Refusal::NotOfficer);
     assert_eq!(world.refused(OLGA, OPERATOR, look("", &"x".repeat(2_000))), Refusal::TextTooLong);
-    assert_eq!(world.refused(OLGA, LOOKS, look("", "why")), Refusal::LookUnexplained, "not by a scope");
+    assert_eq!(world.refused(OLGA, LOOKS, look("", "why")), Refusal::LookUnexplained, "a scope needs a case");
     let looks = RecordFilter { kind: Some(Kind::AuditorRead), ..RecordFilter::default() };
     assert_eq!(listed(&world, Listed::Deeds, &looks).len(), 2);
 }
 
 // Promise all-is-recorded.
 #[test]
-fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
+fn audit_events_list_approvals_and_rejections_by_case() {
     let mut world = office();
     let asked = ask_scope(&world, BEN, of_room());
     world.ok(ANN, OFFICER, asked);
@@ -181,7 +180,7 @@ fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
 
 // Promise audits-are-scoped.
 #[test]
-fn who_works_on_a_case_collects_messages_in_it_and_others_see_none_of_it() {
+fn collections_are_visible_only_to_auditors_of_the_case() {
     let mut world = office();
     let save = |note: &str| {
         let (case, name, note) = ("2026-17".into(), "The offer".into(), note.into());
@@ -193,7 +192,7 @@ fn who_works_on_a_case_collects_messages_in_it_and_others_see_none_of_it() {
         let tags = tags.iter().map(|tag| (*tag).to_owned()).collect();
         audit(AuditAction::Collect { case, name, messages, out, note, tags })
     };
-    assert_eq!(world.refused(ANN, LOOKS, save("")), Refusal::CaseUnknown, "an officer has no scope by the role");
+    assert_eq!(world.refused(ANN, LOOKS, save("")), Refusal::CaseUnknown, "the officer role grants no scope");
     let asked = ask_scope(&world, BEN, of_room());
     world.ok(ANN, OFFICER, asked);
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
@@ -204,7 +203,7 @@ fn who_works_on_a_case_collects_messages_in_it_and_others_see_none_of_it() {
     assert_eq!(world.refused(BEN, LOOKS, collect("The offer", &[3], false, &["a\nb"])), Refusal::InvalidContent);
 
     let id = CollectionId::derive("2026-17", "The offer");
-    let Ok(Some(found)) = collection(&world.rows, id) else { panic!("it is there") };
+    let Ok(Some(found)) = collection(&world.rows, id) else { panic!("the row is missing") };
     assert_eq!((found.messages, &*found.note, found.made_by), (2, "for the judge", BEN));
     let of = |person| RecordFilter { person: Some(person), ..RecordFilter::default() };
     assert_eq!([BEN, CID].map(|person| listed(&world, Listed::Collections, &of(person)).len()), [1, 0]);
@@ -222,10 +221,10 @@ fn who_works_on_a_case_collects_messages_in_it_and_others_see_none_of_it() {
     assert_eq!(listed(&world, Listed::Deeds, &deeds).len(), 2);
 }
 
-// Promise two-person-rule: No operator alone comes in as another one, as a records officer or as an auditor, by letting
-// them choose a new password.
+// Promise two-person-rule: A single operator cannot take over the account of another operator, a records officer or an
+// auditor by resetting its password.
 #[test]
-fn nobody_is_two_people_by_a_bot_or_by_an_officers_password() {
+fn operator_cannot_self_approve_through_bot_or_password_reset() {
     let mut world = office();
     let (bot, robot) = bot_of(OLGA);
     world.ok(OLGA, RuleId::PeopleKeepAccounts, robot);
@@ -241,7 +240,7 @@ fn nobody_is_two_people_by_a_bot_or_by_an_officers_password() {
     assert_eq!(world.refused(OLGA, OPERATOR, password), Refusal::IsOperator);
 }
 
-/// Olga lets somebody choose another password.
+/// Returns the action by which Olga creates a password reset link for `guest`.
 fn reset(world: &World, secret: [u8; 32], guest: PersonId) -> AccountAction {
     let mut attributes =
         Attributes::default().with(Attribute::SecretHash, secret).with(Attribute::Guest, guest.as_bytes());
@@ -252,7 +251,7 @@ fn reset(world: &World, secret: [u8; 32], guest: PersonId) -> AccountAction {
 
 // Promise two-person-rule.
 #[test]
-fn no_operator_alone_comes_in_as_an_auditor() {
+fn operator_cannot_reset_an_auditors_password() {
     let mut world = office();
     let (bot, robot) = bot_of(BEN);
     world.ok(BEN, RuleId::PeopleKeepAccounts, robot);
@@ -279,13 +278,13 @@ fn no_operator_alone_comes_in_as_an_auditor() {
     }
     let others = reset(&world, [7; 32], CID);
     world.ok(OLGA, OPERATOR, others);
-    // Once there is nothing to see, Ben gets another password.
+    // Once Ben's scope has ended, the password reset succeeds.
     world.ok(ANN, OFFICER, audit(AuditAction::EndScope { scope: SCOPE }));
     world.ok(BEN, enter, accept([5; 32]));
 }
 
 #[test]
-fn nobody_looks_for_a_closed_case() {
+fn closing_a_case_permanently_ends_its_scopes() {
     let mut world = office();
     let asked = ask_scope(&world, BEN, of_room());
     world.ok(ANN, OFFICER, asked);
@@ -294,12 +293,12 @@ fn nobody_looks_for_a_closed_case() {
     assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "why")), Refusal::CaseUnknown);
     world.ok(ANN, OFFICER, case(false));
     assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "why")), Refusal::ScopeEnded, "the scope ended with the case");
-    let Ok(Some(found)) = case_of(&world.rows, "2026-17") else { panic!("it is there") };
+    let Ok(Some(found)) = case_of(&world.rows, "2026-17") else { panic!("the row is missing") };
     assert_eq!((found.people, found.closed_us), (vec![BEN], 0));
 }
 
 #[test]
-fn a_hold_counts_at_once_and_two_people_lift_it() {
+fn hold_applies_immediately_but_lifting_needs_approval() {
     let mut world = office();
     let place = |hold, extent| {
         audit(AuditAction::PlaceHold { hold, case: "2026-17".into(), reason: "court order".into(), extent })
@@ -321,16 +320,16 @@ fn a_hold_counts_at_once_and_two_people_lift_it() {
 }
 
 #[test]
-fn contents_are_kept_longer_by_one_person_and_less_long_by_two() {
+fn shortening_retention_needs_approval_but_extending_does_not() {
     let mut world = office();
     let set = |rule| audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule });
     let rules = |world: &World| retention(&world.rows).unwrap_or_default();
     world.ok(ANN, OFFICER, set(Some(100)));
-    assert_eq!(rules(&world), [], "until now it was for ever");
+    assert_eq!(rules(&world), [], "shortening the default needs approval");
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 100)]);
     world.ok(ANN, OFFICER, set(Some(200)));
-    assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)], "at once");
+    assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)], "applies immediately");
     world.ok(ANN, OFFICER, set(Some(150)));
     assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)]);
     world.ok(OLGA, OPERATOR, AccountAction::RefuseAct(3));
@@ -343,7 +342,7 @@ fn contents_are_kept_longer_by_one_person_and_less_long_by_two() {
 }
 
 #[test]
-fn a_notice_is_accepted_in_the_version_that_is_in_force_and_for_ones_bots() {
+fn accepting_current_notice_also_covers_the_users_bots() {
     let mut world = office();
     let publish = |text: &str, address: &str| {
         audit(AuditAction::PublishNotice { text: text.into(), address: address.into(), programs_until_us: 0 })
@@ -355,20 +354,20 @@ fn a_notice_is_accepted_in_the_version_that_is_in_force_and_for_ones_bots() {
     for bad in ["", "javascript:alert(1)", "https://a b"] {
         assert_eq!(world.refused(ANN, OFFICER, publish("recorded", bad)), Refusal::InvalidContent, "{bad}");
     }
-    world.ok(ANN, OFFICER, publish("Talks are recorded.", "https://chat.example.com"));
+    world.ok(ANN, OFFICER, publish("Chats are recorded.", "https://chat.example.com"));
     world.ok(BEN, RuleId::PeopleAccept, accept(1));
     let (bot, robot) = bot_of(BEN);
     world.ok(BEN, RuleId::PeopleKeepAccounts, robot);
     assert_eq!([BEN, CID, bot].map(|id| accepted(&world, id)), [Ok(Some(1)), Ok(Some(0)), Ok(Some(1))]);
-    world.ok(ANN, OFFICER, publish("All talks are recorded.", "https://chat.example.com"));
+    world.ok(ANN, OFFICER, publish("All chats are recorded.", "https://chat.example.com"));
     assert_eq!(world.meta.view().notice.as_ref().map(|notice| notice.version), Some(2));
     assert_eq!(world.refused(CID, RuleId::PeopleAccept, accept(1)), Refusal::NoticeChanged);
     assert_eq!(listed(&world, Listed::Notices, &RecordFilter::default()).len(), 2);
-    assert_eq!(listed(&world, Listed::Acceptances, &RecordFilter::default()).len(), 2, "Ben, and who published it");
+    assert_eq!(listed(&world, Listed::Acceptances, &RecordFilter::default()).len(), 2, "Ben and the publisher");
 }
 
 #[test]
-fn all_actions_and_rows_come_back_from_their_bytes() {
+fn audit_actions_and_rows_round_trip() {
     for action in AuditAction::EXAMPLES {
         let action = audit(action.clone());
         assert_eq!(AccountAction::from_content(action.kind(), &action.content()), Ok(action));
@@ -378,9 +377,9 @@ fn all_actions_and_rows_come_back_from_their_bytes() {
     assert!(Hold::decode(&scope.encode()).is_err());
 }
 
-// Promise holds-keep: What must be kept for a time is erased earlier only by two people, or by nobody.
+// Promise holds-keep: Erasing content before its minimum retention ends needs approval, or is impossible.
 #[test]
-fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
+fn erasure_before_minimum_retention_needs_approval() {
     let mut world = office();
     let least = |seconds: Option<u64>, strict| {
         let least = seconds.map(|seconds| LeastTime { seconds, strict });
@@ -392,14 +391,14 @@ fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
     assert_eq!(world.refused(ANN, OFFICER, audit(everything)), Refusal::InvalidAction);
     let revision = heeded(&world.rows);
     world.ok(ANN, OFFICER, least(Some(100), false));
-    assert_eq!(rules(&world), rule(100, false), "at once");
-    assert_ne!(heeded(&world.rows), revision, "nothing is erased by what was judged before");
+    assert_eq!(rules(&world), rule(100, false), "applies immediately");
+    assert_ne!(heeded(&world.rows), revision, "earlier erasure decisions are invalidated");
     world.ok(ANN, OFFICER, least(None, false));
     assert_eq!(rules(&world), rule(100, false));
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
     assert_eq!(rules(&world), []);
     world.ok(ANN, OFFICER, least(Some(100), true));
-    assert_eq!(rules(&world), [], "it is permanent");
+    assert_eq!(rules(&world), [], "a strict rule needs approval");
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(3));
     for less in [least(None, false), least(Some(200), false), least(Some(99), true)] {
         assert_eq!(world.refused(ANN, OFFICER, less), Refusal::KeptByLaw);
@@ -418,12 +417,12 @@ fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
     assert_eq!(let_go(&world, "3,4"), Ok(0));
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(4));
     assert_eq!((let_go(&world, "3,4"), let_go(&world, "3,5")), (Ok(asked_us), Ok(0)));
-    assert_eq!(world.refused(OLGA, OPERATOR, AccountAction::ConfirmAct(5)), Refusal::ActUnknown, "it waited already");
+    assert_eq!(world.refused(OLGA, OPERATOR, AccountAction::ConfirmAct(5)), Refusal::ActUnknown, "no duplicate request");
 }
 
 // Promise holds-keep.
 #[test]
-fn what_somebody_wrote_in_a_group_is_kept_when_they_have_left_it() {
+fn group_minimum_retention_still_applies_after_member_leaves() {
     let mut world = office();
     let group = GroupId::from_bytes([0x77; 16]);
     let attributes = Attributes::default().with(Attribute::Name, "Traders");
@@ -440,7 +439,7 @@ fn what_somebody_wrote_in_a_group_is_kept_when_they_have_left_it() {
 
 // Promise holds-keep.
 #[test]
-fn nothing_is_forgotten_by_a_time_that_the_cluster_does_not_believe() {
+fn expired_credentials_are_purged_only_by_trusted_time() {
     let mut world = office();
     world.level = 3;
     let believed_us = world.now_us;
@@ -450,7 +449,7 @@ fn nothing_is_forgotten_by_a_time_that_the_cluster_does_not_believe() {
     let refused = |outcome| matches!(outcome, MetaOutcome::Refused(_));
     assert!(refused(world.run(ANN, OPERATOR.number(), note(1, believed_us))));
     assert!(!refused(world.run(PersonId::SYSTEM, 0, note(1, believed_us))));
-    assert!(refused(world.run(PersonId::SYSTEM, 0, note(1, i64::MAX))), "another one was noted meanwhile");
+    assert!(refused(world.run(PersonId::SYSTEM, 0, note(1, i64::MAX))), "the revision is stale");
     let token = |secret: u8, ends_s| {
         let mut attributes = Attributes::default().with(Attribute::SecretHash, [secret; 32]);
         attributes.set_number(Attribute::ExpiresS, Some(ends_s));
@@ -460,7 +459,7 @@ fn nothing_is_forgotten_by_a_time_that_the_cluster_does_not_believe() {
     let kept = |world: &World| crate::meta::accounts::credential(&world.rows, id_of_hash(&[1; 32]));
     let hour_s = 3_600;
     world.ok(BEN, RuleId::PeopleKeepAccounts, token(1, believed_us / 1_000_000 + hour_s));
-    // The clock of whoever leads is a year ahead.
+    // The leader's clock is a year ahead.
     world.now_us += 365 * 24 * HOUR_US;
     let later_s = world.now_us / 1_000_000 + hour_s;
     world.ok(BEN, RuleId::PeopleKeepAccounts, token(2, later_s));
@@ -472,7 +471,7 @@ fn nothing_is_forgotten_by_a_time_that_the_cluster_does_not_believe() {
 }
 
 #[test]
-fn an_act_has_all_of_its_day_though_the_clock_that_dated_it_was_behind() {
+fn slow_clock_does_not_shorten_auto_approval_delay() {
     let mut world = World::with_operator();
     world.level = 3;
     let believed_us = world.now_us + 72 * HOUR_US;

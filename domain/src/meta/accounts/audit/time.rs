@@ -1,6 +1,6 @@
-//! The time that the cluster trusts. Irreversible steps go by it: the end of retention, acts that take effect by
-//! themselves, and forgetting credentials. The times of entries would not do, since one node's clock sets them and all
-//! clocks may be wrong together. Nodes determine it (see `hansard-node`); it is stored here to outlive them.
+//! The trusted cluster time. It governs irreversible steps: the end of retention, automatic approvals, and purging
+//! expired credentials. Entry timestamps are unsuitable, because one node's clock sets them and all clocks may be wrong
+//! together. Nodes compute the trusted time (see `hansard-node`), and it is stored here so that it outlives them.
 
 use super::cases::get;
 use super::keeping::what;
@@ -17,16 +17,16 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
-    /// The time that the cluster trusts, and what its clocks said when that was noted.
+    /// The trusted cluster time, and the clock reading at which it was recorded.
     struct BelievedTime {
-        /// How often it was noted, this time included.
+        /// The number of updates so far, including this one.
         revision: u64,
-        /// The time that is believed, microseconds UTC.
+        /// The trusted time, in microseconds UTC.
         believed_us: i64,
-        /// The time that the clocks of most nodes said then, microseconds UTC. If it is far ahead, it waits until it is
-        /// believed.
+        /// The time on the clocks of a majority of nodes, in microseconds UTC. If it is far ahead, it is not trusted
+        /// yet.
         said_us: i64,
-        /// For how long they had agreed on that, while nodes ran, microseconds.
+        /// How long the clocks had agreed on `clock_us` while the nodes were running, in microseconds.
         said_for_us: i64,
     }
 }
@@ -35,7 +35,7 @@ impl Copy for BelievedTime {}
 
 const KEY: [u8; 17] = [what::TIME; 17];
 
-/// The time that is believed; none before it was noted for the first time.
+/// Returns the trusted cluster time, or `None` if it has never been recorded.
 pub fn believed<R: Rows>(rows: &R) -> Result<Option<BelievedTime>, R::Error> {
     Ok(rows.get(Table::Keeping, &KEY)?.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
@@ -48,7 +48,7 @@ fn put(stage: &mut Stage<'_>, time: &BelievedTime) {
     stage.put(Table::Keeping, &KEY, Some(encode(time)));
 }
 
-/// A node that leads notes the time. Somebody else may have noted another one meanwhile, which then counts.
+/// Applies a leader's update of the trusted time. Refuses the update if another one was recorded in the meantime.
 pub(in crate::meta) fn note(
     stage: &mut Stage<'_>,
     view: &MetaView,
@@ -69,7 +69,7 @@ pub(in crate::meta) fn note(
     Ok(MetaOutcome::Committed { revision: view.revision, time_us, repeated: false })
 }
 
-/// Two people say that it is this time. It may have been believed without them by now.
+/// Advances the trusted time to `time_us` after an approval. Does nothing if the trusted time has already passed it.
 pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) -> Result<(), ReadFailed> {
     let before = noted(stage)?.unwrap_or_default();
     if before.believed_us < time_us {
@@ -79,13 +79,13 @@ pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) ->
     Ok(())
 }
 
-/// The time by which an entry of `time_us` may forget what is over: at most the one that is believed.
+/// Returns the earlier of `time_us` and the trusted time. Use it to decide what has expired, since a clock may be fast.
 pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.min(noted.believed_us)))
 }
 
-/// The time from which an entry of `time_us` counts a wait: at least the one that is believed, or a clock that is
-/// behind would shorten it.
+/// Returns the later of `time_us` and the trusted time. Use it to start a waiting period, which a slow clock would
+/// otherwise shorten.
 pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.max(noted.believed_us)))
 }

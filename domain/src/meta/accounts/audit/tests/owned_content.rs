@@ -52,7 +52,7 @@ fn holds_and_scopes_cover_old_new_and_transferred_bots() {
 }
 
 #[test]
-fn the_period_of_an_emoji_ends_with_its_removal() {
+fn emoji_availability_period_ends_on_removal() {
     for level in [SOCIAL, GOVERNED_CONTENT] {
         let (mut world, picture) = (World::with_operator(), Picture::new(vec![1]));
         let digest = picture.digest.to_string();

@@ -1,11 +1,11 @@
-//! Scopes that grant no reading, and what an operator can do alone.
+//! Tests scopes that grant no reading, and the auditing of changes that a single operator can make.
 
 use super::*;
 use crate::level::{OPERATORS_TOLD, REVIEWS_ALONE};
 use crate::meta::book::{Book, Chapters, ContentAction, ContentRule, unreviewed};
 
 #[test]
-fn how_much_is_said_is_counted_once_two_people_let_it_and_by_that_nobody_reads() {
+fn statistics_scope_needs_approval_and_grants_no_reading() {
     let mut world = office();
     let (day_us, grant) = (24 * HOUR_US, Grant::Figures);
     let ask = |scope, extent, ends_us| {
@@ -13,7 +13,7 @@ fn how_much_is_said_is_counted_once_two_people_let_it_and_by_that_nobody_reads()
         audit(AuditAction::AskScope { scope, case, auditor: BEN, extent, ends_us, grant })
     };
     let ends_us = world.now_us + HOUR_US;
-    assert_eq!(world.refused(ANN, OFFICER, ask(SCOPE, of_room(), ends_us)), Refusal::InvalidContent, "of a few");
+    assert_eq!(world.refused(ANN, OFFICER, ask(SCOPE, of_room(), ends_us)), Refusal::InvalidContent, "too narrow");
     let whenever = Extent { from_us: 10 * day_us, ..Extent::default() };
     world.ok(ANN, OFFICER, ask(SCOPE, whenever, ends_us));
     let may = |world: &World, from_us, now_us| {
@@ -24,11 +24,11 @@ fn how_much_is_said_is_counted_once_two_people_let_it_and_by_that_nobody_reads()
     assert!(!may(&world, 10 * day_us, now_us), "statistics need a second approval");
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
     assert!(may(&world, 10 * day_us, now_us) && !may(&world, 8 * day_us, now_us) && !may(&world, 10 * day_us, ends_us));
-    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "who talks")), Refusal::OutOfScope);
+    assert_eq!(world.refused(BEN, LOOKS, look("2026-17", "who writes")), Refusal::OutOfScope);
 }
 
 #[test]
-fn what_an_operator_does_alone_to_others_is_told_with_all_that_is_done_with_the_record() {
+fn deactivation_by_an_operator_is_an_audit_event() {
     let mut world = office();
     world.level = OPERATORS_TOLD;
     let told = |world: &World| listed(world, Listed::Deeds, &RecordFilter::default()).len();
@@ -39,11 +39,11 @@ fn what_an_operator_does_alone_to_others_is_told_with_all_that_is_done_with_the_
     assert_eq!(told(&world), before + 1);
     let changes = Attributes::default().with(Attribute::Title, "Engineer");
     world.ok(OLGA, OPERATOR, AccountAction::ChangeAccount { person: CID, revision: 0, changes });
-    assert_eq!(told(&world), before + 1, "that is no business of theirs");
+    assert_eq!(told(&world), before + 1, "a title change is not an audit event");
 }
 
 #[test]
-fn who_has_a_scope_for_reviews_alone_reads_nothing_else() {
+fn review_scope_grants_no_other_reading() {
     let mut world = office();
     let (case, ends_us, grant) = ("2026-17".to_owned(), world.now_us + HOUR_US, Grant::Reviews);
     let ask = AuditAction::AskScope { scope: SCOPE, case, auditor: BEN, extent: of_room(), ends_us, grant };
