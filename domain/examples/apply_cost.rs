@@ -1,9 +1,11 @@
-//! What sends cost in a shard's state machine: `cargo run --release -p hansard-domain --example apply_cost [commands [batches]]`.
+//! Measures the cost of sending messages in a shard's state machine: `cargo run --release -p hansard-domain --example
+//! apply_cost [commands [batches]]`.
 //!
-//! The work is the same in every run, so that instructions can be counted instead of time: all batches are made first, then decoded,
-//! then decoded and applied, each step in a function of its own (`decode_all`, `apply_all`) for a profiler to look at:
-//! `valgrind --tool=callgrind --toggle-collect='apply_cost::apply_all*' target/release/examples/apply_cost 64 200`. Valgrind
-//! knows no SHA instructions: what it counts in `sha2` is another implementation's, and to be left out.
+//! The workload is deterministic, so instructions can be counted instead of time. All batches are built first, then
+//! decoded, then decoded and applied. Each step has its own function (`decode_all`, `apply_all`) for profiling:
+//! `valgrind --tool=callgrind --toggle-collect='apply_cost::apply_all*' target/release/examples/apply_cost 64 200`.
+//! Valgrind does not support SHA instructions, so ignore its counts in `sha2`: they come from a fallback
+//! implementation.
 
 use std::hint::black_box;
 use std::time::{Duration, Instant};
@@ -13,18 +15,18 @@ use hansard_domain::{
     Action, Batch, Command, Content, MemRows, PersonId, RequestId, RoomId, Salt, Sealed, Shard, ShardId, Visibility,
 };
 
-/// Commands to a batch where nobody says: what a shard takes at once under a moderate and a high load.
+/// The default batch sizes, which are typical for a shard under moderate and high load.
 const COMMANDS: [usize; 2] = [64, 180];
-/// Sends to measure where nobody says how many batches.
+/// The number of messages to measure if the number of batches is not given.
 const SENDS: usize = 64 * 1_024;
-/// Batches before that: rooms, members and their requests get known.
+/// The number of warm-up batches, which fill the caches of rooms, members and requests.
 const WARM_UP: usize = 32;
 const ROOMS: u64 = 16;
-/// Each of them speaks in all rooms, with a client of its own.
+/// The number of users. Each has one client and posts in all rooms.
 const PEOPLE: u64 = 64;
 const TEXT_BYTES: usize = 200;
 
-/// SplitMix64: dice that fall the same way each time.
+/// SplitMix64, a deterministic random number generator.
 struct Dice(u64);
 
 impl Dice {
@@ -47,12 +49,12 @@ impl Dice {
     }
 }
 
-/// People in rooms, and what they will say.
+/// Generates the commands of users who post in rooms.
 struct Talk {
     dice: Dice,
     rooms: Vec<RoomId>,
     people: Vec<PersonId>,
-    /// As the SDK draws them: the first half at random for each client, the second counts up.
+    /// Each client's request id, built as the SDK does: a random first half and a counter.
     requests: Vec<(u64, u64)>,
     stamp_us: i64,
 }
@@ -86,7 +88,7 @@ impl Talk {
         }
     }
 
-    /// Rooms, each with all the people.
+    /// Returns the batches that create the rooms and add every user to each room.
     fn rooms(&mut self) -> Vec<Bytes> {
         let name = Content { name: Some("room".into()), ..Content::default() };
         let mut batches = Vec::new();
@@ -101,7 +103,7 @@ impl Talk {
         batches
     }
 
-    /// A batch of sends by anybody to any room, as it stands in the log.
+    /// Returns an encoded batch of messages from random users to random rooms.
     fn sends(&mut self, commands: usize) -> Bytes {
         let mut send = || {
             let (person, room) = (self.dice.next() % PEOPLE, self.dice.next() % ROOMS);
@@ -113,7 +115,7 @@ impl Talk {
     }
 }
 
-/// Says how many commands there are.
+/// Decodes the batches and returns the number of commands.
 #[inline(never)]
 fn decode_all(payloads: &[Bytes]) -> usize {
     payloads.iter().map(|payload| black_box(decode(payload)).commands.len()).sum()
@@ -123,8 +125,8 @@ fn decode(payload: &Bytes) -> Batch {
     Batch::decode(payload).expect("an encoded batch decodes")
 }
 
-/// Decodes and applies; says how many rows of how many bytes came of it. Nothing is committed: all that sends ask for is remembered
-/// by the shard.
+/// Decodes and applies the batches, and returns the number of changed rows and their size in bytes. The changes are not
+/// committed, because the shard's caches have everything that sending reads.
 #[inline(never)]
 fn apply_all(shard: &mut Shard, payloads: &[Bytes]) -> (usize, usize) {
     let (rows, mut changes, mut bytes) = (MemRows::default(), 0, 0);
@@ -136,7 +138,8 @@ fn apply_all(shard: &mut Shard, payloads: &[Bytes]) -> (usize, usize) {
     (changes, bytes)
 }
 
-/// How long this thread has run, on a machine where others run too: the kernel's count, and elsewhere the clock's.
+/// Returns this thread's CPU time, which other processes do not distort. Falls back to the time elapsed since `since`
+/// if the kernel does not report it.
 fn ran(since: Instant) -> Duration {
     let counted = std::fs::read_to_string("/proc/thread-self/schedstat").ok();
     let nanoseconds = counted.and_then(|text| text.split(' ').next()?.parse().ok());

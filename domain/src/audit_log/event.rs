@@ -1,4 +1,4 @@
-//! An entry of a room as it is stored: the header's fields, the salt, the content, and the content's state.
+//! The stored form of a room's entry: the header fields, the salt, the content, and the content's state.
 
 use bytes::Bytes;
 
@@ -15,16 +15,16 @@ use crate::model::room::{Role, Visibility};
 use crate::proposal::command::Command;
 use crate::rules::authorize::Target;
 
-/// Of an encoded entry, at most: kind, bits, state, time, actor, request.
+/// The maximum size of an encoded entry's fixed fields: kind, flags, state, time, actor and request id.
 const FIXED_BYTES: usize = 2 + 1 + 1 + 8 + 16 + 16;
-/// The bits that say what of [`Common`] an entry does not have.
+/// Flags for an entry whose time or actor differs from the block's [`Common`] fields.
 const OWN_TIME: u8 = 1 << 5;
 const OWN_ACTOR: u8 = 1 << 6;
-/// Something is known of its files.
+/// The flag for an entry that stores the scan states of its files.
 const FILES: u8 = 1 << 7;
 
-/// What a block's entries mostly have in common, so that it is stored once: a batch has one time, and often one speaker
-/// in a room.
+/// The fields that a block stores once, because most of its entries share them. A batch has one timestamp, and often
+/// only one author in a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Common {
     time_us: i64,
@@ -32,7 +32,7 @@ pub(crate) struct Common {
 }
 
 impl Common {
-    /// Bytes of it.
+    /// The encoded size.
     pub(crate) const BYTES: usize = 8 + 16;
 
     pub(crate) fn of(row: &EventRow) -> Self {
@@ -49,23 +49,23 @@ impl Common {
     }
 }
 
-/// What became of an entry's content.
+/// Whether an entry's content has been edited, deleted or erased.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ContentState {
-    /// It is shown as it was said.
+    /// The content is shown as written.
     Shown,
-    /// An edit changed it; the row keeps the old text.
+    /// The content was edited. The row keeps the original text.
     Edited,
-    /// A redaction hides it and its edits; the rows keep the texts.
+    /// The message was deleted, which hides it and its edits. The rows keep the texts.
     Redacted,
-    /// It was erased on a legal ground.
+    /// The content was erased for a legal reason.
     Erased,
-    /// It was erased as its time was over.
+    /// The content was erased because its retention period ended.
     Expired,
 }
 
 impl ContentState {
-    /// The state with this number in every format.
+    /// Returns the state with this stored number.
     pub(crate) const fn from_number(number: u8) -> Option<Self> {
         match number {
             0 => Some(Self::Shown),
@@ -77,12 +77,12 @@ impl ContentState {
         }
     }
 
-    /// Whether members see nothing of it any more, nor of its edits.
+    /// Whether the content and its edits are hidden from members.
     pub const fn is_hidden(self) -> bool {
         matches!(self, Self::Redacted | Self::Erased | Self::Expired)
     }
 
-    /// Why its seq is a gap, if it is one.
+    /// Returns the reason if members see a gap instead of the entry.
     pub const fn gap(self) -> Option<GapReason> {
         match self {
             Self::Erased => Some(GapReason::Erased),
@@ -92,51 +92,47 @@ impl ContentState {
     }
 }
 
-/// One entry; a row of [`crate::Table::Event`] holds several.
+/// One entry of a room. A row of [`crate::Table::Event`] holds several entries.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct EventRow {
-    /// Its place in the shard's record.
+    /// The entry's index in the shard's audit log.
     pub index: u64,
-    /// Microseconds UTC.
+    /// The entry's time, in microseconds UTC.
     pub time_us: i64,
-    /// What happened.
     pub kind: Kind,
-    /// Who did it.
     pub actor: PersonId,
-    /// The client's name for the intent.
     pub request: RequestId,
-    /// The feature level that it was proposed at.
+    /// The feature level at which the command was proposed.
     pub level: u64,
-    /// The rule that allowed it.
+    /// The id of the rule that allowed the command.
     pub rule: u16,
-    /// Whom it is about.
+    /// The user that the entry refers to.
     pub person: Option<PersonId>,
-    /// The seq that it is about.
+    /// The seq that the entry refers to.
     pub target: Option<u64>,
-    /// The role that it gives.
+    /// The role that the entry assigns.
     pub role: Option<Role>,
-    /// The visibility that it gives.
+    /// The room visibility that the entry sets.
     pub visibility: Option<Visibility>,
-    /// Messages in the room up to here, this one included: unread counts are differences.
+    /// The number of messages in the room up to and including this entry. An unread count is the difference between two
+    /// such numbers.
     pub messages: u64,
-    /// The newest edit or redaction of it; 0 if there is none.
+    /// The seq of the entry's latest edit or deletion, or 0 if there is none.
     pub changed_by: u64,
-    /// What became of its content.
     pub state: ContentState,
-    /// What is known of its files.
+    /// The scan states of the attached files.
     pub files: FileStates,
-    /// The content.
     pub body: Body,
 }
 
 impl EventRow {
-    /// The commitment that its leaf holds.
+    /// Returns the content commitment in the entry's Merkle leaf.
     pub fn commitment(&self) -> Commitment {
         self.body.commitment()
     }
 
-    /// Whether the command brings the same content, if that can still be known: after an erasure, its salt being gone,
-    /// the request id alone decides.
+    /// Whether the command has the same content as this entry. Always true after an erasure, since the salt is gone and
+    /// only the request id can be compared.
     pub(crate) fn has_content(&self, command: &Command) -> bool {
         match &self.body {
             Body::Kept { salt, .. } => salt.commit(&command.content.bytes) == self.commitment(),
@@ -144,13 +140,13 @@ impl EventRow {
         }
     }
 
-    /// Whether its text was recovered after a failover.
+    /// Whether the entry's text was recovered after a failover.
     pub(crate) fn is_recovered(&self) -> bool {
         let Body::Kept { content, .. } = &self.body else { return false };
         Content::decode(&content.open()).is_ok_and(|content| content.recovered.is_some())
     }
 
-    /// Its header in the record of `shard`.
+    /// Builds the entry's header in the audit log of `shard`.
     pub fn header(&self, shard: ShardId, room: RoomId, seq: u64) -> Header {
         Header {
             level: self.level,
@@ -169,12 +165,12 @@ impl EventRow {
         self.state.is_hidden() && !bug::is(Bug::RedactedStillShown)
     }
 
-    /// The entry as members see it; `hidden`: without its content.
+    /// Returns the entry as members see it. If `hidden` is set, the content is left out.
     pub fn entry(&self, seq: u64, hidden: bool) -> Entry {
         self.unconcealed(seq, hidden).for_members()
     }
 
-    /// The same for those from whom no kind of entry is concealed: auditors, and the author.
+    /// Like [`Self::entry`], but conceals no kind of entry. For auditors and the author.
     pub(crate) fn unconcealed(&self, seq: u64, hidden: bool) -> Entry {
         let content = match &self.body {
             Body::Kept { content, .. } if !hidden && !self.is_redacted() => content.open(),
@@ -195,7 +191,7 @@ impl EventRow {
         }
     }
 
-    /// A bound on the bytes that it takes.
+    /// Returns an upper bound on the encoded size.
     pub(crate) fn most_bytes(&self) -> usize {
         let body = match &self.body {
             Body::Kept { content, .. } => content.encoded_len(),
@@ -204,7 +200,7 @@ impl EventRow {
         FIXED_BYTES + 5 * 10 + 5 + 16 + 10 + 1 + 1 + 32 + body
     }
 
-    /// Appends what it has besides `common`.
+    /// Appends the encoded entry, without the fields that equal those in `common`.
     pub(crate) fn encode_to(&self, common: &Common, out: &mut Vec<u8>) {
         let own_time = if self.time_us == common.time_us { 0 } else { OWN_TIME };
         let own_actor = if self.actor == common.actor { 0 } else { OWN_ACTOR };
@@ -253,7 +249,7 @@ impl EventRow {
             | u8::from(matches!(self.body, Body::Erased(_))) << 4
     }
 
-    /// Reads an entry of a block; the content shares `bytes`.
+    /// Decodes one entry of a block. The content shares the `bytes` buffer.
     pub(crate) fn decode(common: &Common, bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "entry");
         let row = Self::read(common, &mut r, |r, is_erased| {
@@ -266,7 +262,8 @@ impl EventRow {
         Ok(row)
     }
 
-    /// Where in an entry of a block its salt begins, after which there is only its content; none if that was erased.
+    /// Returns the offset of the salt in an encoded entry, or `None` if the entry was erased. Only the content follows
+    /// the salt.
     pub(crate) fn place_of_salt(common: &Common, bytes: &[u8]) -> Result<Option<usize>, CodecError> {
         let mut place = None;
         Self::read(common, &mut Reader::new(bytes, "entry"), |r, is_erased| {
@@ -276,7 +273,8 @@ impl EventRow {
         Ok(place)
     }
 
-    /// Reads all that stands before the body, and has that read by `body`, which is told whether it was erased.
+    /// Reads the fields before the body, then calls `body` to read the rest. Its second argument is true if the body
+    /// was erased.
     #[inline]
     fn read(
         common: &Common,
@@ -326,7 +324,7 @@ impl EventRow {
     }
 }
 
-/// What authorization needs to know of the entry that an action is about.
+/// Returns the facts that authorisation needs about the entry that an action targets.
 pub(crate) fn target_of(row: &EventRow) -> Target {
     Target { author: row.actor, kind: row.kind, redacted: row.state.is_hidden() }
 }

@@ -1,9 +1,9 @@
-//! The entries that one batch added to a room, stored in one row, because the storage engine's cost is per row and
-//! history is read in runs.
+//! A block holds the entries that one batch added to a room. It is stored as one row, because the storage engine's cost
+//! is per row and history is read in ranges.
 //!
-//! Key: room, seq of the last entry, so that one seek finds the block that holds a seq. Value, version 3 (1 was a
-//! single entry, 2 had nothing in common): version u8, number of entries u16, time and actor of the first entry as
-//! [`Common`], and of each entry the length u32 and the bytes of its [`EventRow`].
+//! The key is the room and the seq of the last entry, so one seek finds the block that contains a seq. The value
+//! (version 3) is: version u8, number of entries u16, the first entry's time and actor as [`Common`], then each entry's
+//! length u32 and encoded [`EventRow`]. Version 1 held a single entry, and version 2 had no common fields.
 
 use std::ops::Range;
 
@@ -14,9 +14,10 @@ use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 3;
 const WHAT: &str = "entry block";
-/// Version and number.
+/// The size of the version and the entry count.
 const HEAD: usize = 3;
-/// A block that reached so many bytes takes no more: an edit writes its block again, and a page reads whole blocks.
+/// A block is full at this size. Blocks are kept small because an edit rewrites its block, and a history page reads
+/// entire blocks.
 const FULL_BYTES: usize = 32 * 1_024;
 
 /// Consecutive entries of a room, encoded.
@@ -28,19 +29,19 @@ pub(crate) struct EventBlock {
 }
 
 impl EventBlock {
-    /// A block whose first entry will be `first`.
+    /// Creates an empty block whose first entry will have the seq `first`.
     pub(crate) fn new(first: u64) -> Self {
         Self::new_in(Vec::new(), first)
     }
 
-    /// The same, in memory that was used before.
+    /// Like [`Self::new`], but reuses the allocation of `bytes`.
     pub(crate) fn new_in(mut bytes: Vec<u8>, first: u64) -> Self {
         bytes.clear();
         bytes.put_array(&[VERSION, 0, 0]);
         Self { first, count: 0, bytes }
     }
 
-    /// A stored block of which `last` is the last seq.
+    /// Decodes a stored block whose last entry has the seq `last`.
     pub(crate) fn decode(last: u64, bytes: &[u8]) -> Result<Self, CodecError> {
         let count = ranges(bytes)?.len();
         let count = u16::try_from(count).map_err(|_| CodecError::Malformed(WHAT))?;
@@ -52,17 +53,16 @@ impl EventBlock {
         self.first + u64::from(self.count) - 1
     }
 
-    /// Whether the entry with this seq is here.
+    /// Whether the block contains the entry with this seq.
     pub(crate) fn holds(&self, seq: u64) -> bool {
         seq >= self.first && seq - self.first < u64::from(self.count)
     }
 
-    /// Whether it should take no more.
     pub(crate) fn is_full(&self) -> bool {
         self.bytes.len() >= FULL_BYTES
     }
 
-    /// Adds the next entry.
+    /// Appends the entry with the next seq.
     pub(crate) fn push(&mut self, row: &EventRow) {
         self.bytes.reserve(Common::BYTES + 4 + row.most_bytes());
         if self.count == 0 {
@@ -78,17 +78,17 @@ impl EventBlock {
         self.bytes[1..HEAD].copy_from_slice(&self.count.to_be_bytes());
     }
 
-    /// The entry with this seq, which must be here.
+    /// Returns the entry with this seq. Panics if the block does not contain it.
     pub(crate) fn get(&self, seq: u64) -> Result<EventRow, CodecError> {
         EventRow::decode(&self.common()?, &Bytes::copy_from_slice(&self.bytes[self.place(seq)?]))
     }
 
-    /// All entries, ascending.
+    /// Returns all entries in ascending order of seq.
     pub(crate) fn entries(&self) -> Result<Vec<(u64, EventRow)>, CodecError> {
         decode_events(self.last(), &Bytes::copy_from_slice(&self.bytes))
     }
 
-    /// Puts another row in the place of the entry with this seq, which must be here.
+    /// Replaces the entry with this seq. Panics if the block does not contain it.
     pub(crate) fn replace(&mut self, seq: u64, row: &EventRow) -> Result<(), CodecError> {
         let place = self.place(seq)?;
         let mut item = Vec::with_capacity(place.len() + 16);
@@ -99,7 +99,7 @@ impl EventBlock {
         Ok(())
     }
 
-    /// The row's value.
+    /// Returns the value to store.
     pub(crate) fn into_bytes(self) -> Vec<u8> {
         self.bytes
     }
@@ -114,7 +114,8 @@ impl EventBlock {
     }
 }
 
-/// The entries of a stored block of which `last` is the last seq, ascending; their contents share `bytes`.
+/// Decodes the entries of a stored block whose last seq is `last`, in ascending order. Their contents share the `bytes`
+/// buffer.
 pub fn decode_events(last: u64, bytes: &Bytes) -> Result<Vec<(u64, EventRow)>, CodecError> {
     let ranges = ranges(bytes)?;
     let common = Common::decode(&mut Reader::new(&bytes[HEAD..], WHAT))?;
@@ -122,20 +123,21 @@ pub fn decode_events(last: u64, bytes: &Bytes) -> Result<Vec<(u64, EventRow)>, C
     seqs.zip(ranges).map(|(seq, range)| Ok((seq, EventRow::decode(&common, &bytes.slice(range))?))).collect()
 }
 
-/// An entry of a stored block, as a store sees it that keeps its salt and content apart from the rest.
+/// The location of an entry and its salt in a stored block, for a store that keeps salts and contents separate from the
+/// other fields.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Secret {
-    /// Its bytes. Their number, u32, stands before them.
+    /// The entry's byte range. Its length precedes it as a u32.
     pub entry: Range<usize>,
-    /// Where the salt begins, 32 bytes; the content's envelope is all that follows. None if both were erased.
+    /// The offset of the 32-byte salt, which is followed only by the content's envelope. `None` if both were erased.
     pub salt: Option<usize>,
 }
 
-/// The entries of a stored block, ascending. It is read up to each salt, so the contents may have another form and
-/// length.
+/// Locates the entries of a stored block, in ascending order. Each entry is parsed only up to its salt, so the contents
+/// may have a different form and length.
 ///
 /// # Errors
-/// It is no block.
+/// Fails if `bytes` is not a valid block.
 pub fn secrets(bytes: &[u8]) -> Result<Vec<Secret>, CodecError> {
     let ranges = ranges(bytes)?;
     let common = Common::decode(&mut Reader::new(&bytes[HEAD..], WHAT))?;
@@ -150,7 +152,7 @@ fn first(last: u64, count: usize) -> Result<u64, CodecError> {
     last.checked_sub(count as u64 - 1).filter(|first| *first > 0).ok_or(CodecError::Malformed(WHAT))
 }
 
-/// Where the bytes of each entry are; at least one.
+/// Returns the byte range of each entry. A valid block has at least one.
 fn ranges(bytes: &[u8]) -> Result<Vec<Range<usize>>, CodecError> {
     let mut r = Reader::new(bytes, WHAT);
     r.version(VERSION)?;
@@ -198,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn what_entries_have_in_common_is_stored_once_and_what_differs_is_kept() {
+    fn common_fields_are_stored_once_per_block() {
         let first = row(&Content::text("a"));
         let (later, other) = (EventRow { time_us: 3, ..first.clone() }, EventRow { actor: BOB, ..first.clone() });
         let mut block = EventBlock::new(1);
@@ -212,14 +214,14 @@ mod tests {
     }
 
     #[test]
-    fn salt_and_content_are_all_that_follows_an_entrys_head() {
+    fn secrets_locates_salt_and_content_at_entry_end() {
         let kept = row(&Content::text("bb"));
         let gone = EventRow { body: Body::Erased(kept.commitment()), ..kept.clone() };
         let mut block = EventBlock::new(1);
         [&kept, &gone].into_iter().for_each(|row| block.push(row));
         let bytes = block.into_bytes();
         let found = secrets(&bytes).unwrap();
-        let Body::Kept { salt, content } = kept.body else { panic!("it is kept") };
+        let Body::Kept { salt, content } = kept.body else { panic!("the body is not erased") };
         let mut secret = salt.0.to_vec();
         content.encode(&mut secret);
         assert_eq!(bytes[found[0].salt.unwrap()..found[0].entry.end], secret);
@@ -227,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_an_error() {
+    fn corrupt_block_fails_to_decode() {
         let bytes = block().into_bytes();
         assert!(EventBlock::decode(2, &bytes).is_err(), "there is no seq 0");
         assert!(EventBlock::decode(9, &bytes[..bytes.len() - 1]).is_err());

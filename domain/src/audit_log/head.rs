@@ -1,4 +1,4 @@
-//! The head of a shard: what apply carries from one batch to the next.
+//! The head of a shard: the state that `apply` carries from one batch to the next.
 
 use crate::base::bug::{self, Bug};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -6,21 +6,20 @@ use crate::crypto::tree::Frontier;
 
 const VERSION: u8 = 1;
 
-/// A shard's head.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Head {
-    /// The newest entry's time, microseconds UTC.
+    /// The newest entry's time, in microseconds UTC.
     pub(crate) last_us: i64,
-    /// The highest feature level that anything here was proposed at.
+    /// The highest feature level at which a command was proposed to this shard.
     pub(crate) level: u64,
     /// The next entry's index.
     pub(crate) size: u64,
-    /// The record's tree, without what the batch under way has added.
+    /// The audit log's Merkle tree, without the entries of the current batch.
     pub(crate) frontier: Frontier,
 }
 
 impl Head {
-    /// The time of the next entry: never before the leader's stamp, always after the entry before.
+    /// Returns the time for the next entry: not before the leader's timestamp, and always after the previous entry.
     pub(crate) fn next_time(&self, stamp_us: i64) -> i64 {
         if self.size == 0 || bug::is(Bug::TimeRunsBack) {
             stamp_us

@@ -1,4 +1,4 @@
-//! The stored form of the record and of the entries of rooms: headers, rows, and the blocks that hold them.
+//! The stored form of the audit log and of room entries: headers, rows, and the blocks that hold them.
 
 pub(crate) mod event;
 pub(crate) mod event_block;

@@ -1,4 +1,4 @@
-//! Entries of the audit record: a canonical header of opaque ids, and a commitment to the content.
+//! An audit log entry consists of a canonical header of opaque ids, and a commitment to the content.
 //!
 //! A leaf's preimage is `header ‖ commitment`. Header, version 1: version u8, kind u16, presence bits u16, shard 16,
 //! index u64, time i64 (microseconds UTC), actor 16, request 16, feature level u64, rule u16, and then, each only if
@@ -15,62 +15,56 @@ use crate::crypto::tree::{Hash, LEAF, leaf_hash};
 use crate::model::room::{Role, Visibility};
 
 const VERSION: u8 = 1;
-/// Of an encoded header: all that is always there.
+/// The size of an encoded header without its optional fields.
 const FIXED_BYTES: usize = 1 + 2 + 2 + 16 + 8 + 8 + 16 + 16 + 8 + 2;
 
-/// Refusals that one entry stands for.
+/// A summary of the refusals that one entry records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RefusedCount {
-    /// The action's number; 0 if the entry stands for several.
+    /// The number of the refused action, or 0 if the entry covers different actions.
     pub action: u16,
-    /// The refusal's number.
+    /// The number of the `Refusal`.
     pub reason: u16,
-    /// How many.
     pub count: u64,
-    /// The first, microseconds UTC.
+    /// The time of the first refusal, in microseconds UTC.
     pub first_us: i64,
-    /// The last, microseconds UTC.
+    /// The time of the last refusal, in microseconds UTC.
     pub last_us: i64,
 }
 
-/// All that is said of an entry besides its content. Opaque ids only: it can never be erased.
+/// An entry's metadata. It contains only opaque ids, because it can never be erased.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header {
-    /// The shard whose record it is in.
+    /// The shard whose audit log contains the entry.
     pub shard: ShardId,
-    /// Its place in the record, from 0, without holes.
+    /// The entry's position in the audit log, counted from 0 without holes.
     pub index: u64,
-    /// Its time, microseconds UTC; strictly increasing in a record.
+    /// The entry's time, in microseconds UTC. Strictly increasing within an audit log.
     pub time_us: i64,
-    /// What happened.
     pub kind: Kind,
-    /// Who did it.
     pub actor: PersonId,
-    /// The client's name for the intent.
     pub request: RequestId,
-    /// The feature level that it was proposed at.
+    /// The feature level at which the command was proposed.
     pub level: u64,
-    /// The rule that allowed it; 0 if it was refused.
+    /// The id of the rule that allowed the command, or 0 if it was refused.
     pub rule: u16,
-    /// Where.
     pub room: Option<RoomId>,
-    /// The room's seq that it has.
+    /// The entry's seq in its room.
     pub seq: Option<u64>,
-    /// Whom it is about.
+    /// The user that the entry refers to.
     pub person: Option<PersonId>,
-    /// The seq that it is about; claimed: what the request id is used for.
+    /// The seq that the entry refers to. In a claim, the purpose for which the request id is reserved.
     pub target: Option<u64>,
-    /// The role that it gives.
+    /// The role that the entry assigns.
     pub role: Option<Role>,
-    /// The visibility that it gives.
+    /// The room visibility that the entry sets.
     pub visibility: Option<Visibility>,
-    /// What was refused, how often.
     pub refused: Option<RefusedCount>,
-    /// meta: the node that it is about.
+    /// In `meta`, the node that the entry refers to.
     pub node: Option<NodeId>,
-    /// meta: the shard that it is about.
+    /// In `meta`, the shard that the entry refers to.
     pub subject_shard: Option<ShardId>,
-    /// meta: the epoch that it makes, or the feature level.
+    /// In `meta`, the new epoch or feature level.
     pub epoch: Option<u64>,
 }
 
@@ -99,14 +93,14 @@ impl Header {
         }
     }
 
-    /// Whether it can follow the entry at this seq of its room: it is the next one, or says that those between were
-    /// lost by a restore.
+    /// Whether this entry can directly follow `seq` in its room. It must have the next seq, or state that the seqs in
+    /// between were lost in a restore.
     pub fn follows(&self, seq: u64) -> bool {
         let restored = self.kind == Kind::RoomRestored && self.target == Some(seq);
         self.seq.is_some_and(|own| own == seq + 1 || restored && own > seq)
     }
 
-    /// The canonical bytes, at most 256.
+    /// Returns the canonical encoding, which has at most 256 bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(160);
         self.encode_to(&mut out);
@@ -178,7 +172,7 @@ impl Header {
         bits.iter().enumerate().map(|(bit, set)| u16::from(*set) << bit).sum()
     }
 
-    /// Reads the canonical bytes.
+    /// Decodes the canonical encoding.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "record header");
         r.version(VERSION)?;
@@ -229,7 +223,7 @@ impl Header {
     }
 }
 
-/// The leaf hashes of entries, together: many at once cost a fraction of one after the other.
+/// Computes the leaf hashes of many entries in bulk, which is several times faster than hashing them one by one.
 pub fn leaf_hashes<'a>(entries: impl Iterator<Item = (Header, &'a Body)>) -> Vec<Hash> {
     let entries: Vec<(Header, &Body)> = entries.collect();
     let kept = entries.iter().filter_map(|(_, body)| match body {

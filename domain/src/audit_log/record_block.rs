@@ -1,9 +1,12 @@
-//! The record entries of one batch, stored in one row. Each is either a pointer into a room or the whole entry.
+//! A block holds the audit log entries of one batch, stored as one row. Each is either a pointer to a room's entry, or
+//! stored inline.
 //!
-//! Key: index of the last entry, u64. Value, version 2 (1 was a single entry): version u8, number of rooms varint,
-//! their ids, number of entries varint, and for each: 0 and all of it (header blob, salt 32, content), or the room's
-//! place in the list, from 1, and the seq, as varints. Since the second feature level, of an entry whose content was
-//! not kept: 0, header blob, commitment 32, and [`WITHHELD`].
+//! The key is the last entry's index, u64. The value (version 2) is: version u8, number of rooms varint, the room ids,
+//! number of entries varint, then the entries. Version 1 held a single entry. An entry has one of these forms:
+//!
+//! - Pointer: the room's position in the list, counted from 1, and the seq, both as varints.
+//! - Inline: 0, header blob, salt 32, content.
+//! - Inline without content, since feature level 2: 0, header blob, commitment 32, [`WITHHELD`].
 
 use bytes::Bytes;
 
@@ -14,32 +17,30 @@ use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES};
 
 const VERSION: u8 = 2;
-/// Entries of one batch at most; beyond what a batch can hold, each of its commands making at most one.
+/// The maximum number of entries in a block. A batch cannot reach it, since each command adds at most one entry.
 const MAX_ENTRIES: usize = 1 << 16;
-/// Where a content's scheme would stand: there is none, and before it stands the commitment instead of a salt.
+/// Stored instead of the envelope's scheme if there is no content. The preceding 32 bytes are then the commitment, not
+/// a salt.
 const WITHHELD: u8 = 0xff;
 
-/// Where an entry of the record is.
+/// The location of an audit log entry.
 #[allow(clippy::large_enum_variant, reason = "the large variant is rare and short-lived")]
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Recorded {
-    /// It is an entry of a room: header, salt and content are there.
+    /// The entry belongs to a room, whose rows store its header, salt and content.
     InRoom {
-        /// The room.
         room: RoomId,
-        /// The seq.
         seq: u64,
     },
-    /// It is in no room: all of it is here.
+    /// The entry belongs to no room, and is stored inline.
     Whole {
-        /// The header.
         header: Header,
-        /// The content, or its commitment alone.
+        /// The content, or only its commitment.
         body: Body,
     },
 }
 
-/// Consecutive entries of a record, on their way into a row.
+/// Collects consecutive audit log entries to be written as one row.
 #[derive(Default)]
 pub(crate) struct RecordBlock {
     rooms: Vec<RoomId>,
@@ -48,27 +49,27 @@ pub(crate) struct RecordBlock {
 }
 
 impl RecordBlock {
-    /// Gives a room its place in the list.
+    /// Adds a room to the block's list, and returns its position, counted from 1.
     pub(crate) fn add_room(&mut self, room: RoomId) -> u64 {
         self.rooms.push(room);
         self.rooms.len() as u64
     }
 
-    /// Adds the next entry: one of the room at this place in the list.
+    /// Appends a pointer to an entry of the room at `position` in the list.
     pub(crate) fn push_in_room(&mut self, place: u64, seq: u64) {
         self.count += 1;
         self.entries.put_varint(place);
         self.entries.put_varint(seq);
     }
 
-    /// Adds the next entry, which is in no room.
+    /// Appends an entry that belongs to no room.
     pub(crate) fn push_whole(&mut self, header: &Header, salt: &Salt, content: &Sealed) {
         self.push_header(header);
         self.entries.put_array(&salt.0);
         content.encode(&mut self.entries);
     }
 
-    /// Adds the next entry, which is in no room, and whose content is not kept.
+    /// Appends an entry that belongs to no room, with a commitment instead of its content.
     pub(crate) fn push_withheld(&mut self, header: &Header, commitment: &Commitment) {
         self.push_header(header);
         self.entries.put_array(&commitment.0);
@@ -81,12 +82,11 @@ impl RecordBlock {
         self.entries.put_blob(&header.encode());
     }
 
-    /// Whether it has no entries.
     pub(crate) fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// Writes the row's value. The block is empty afterwards.
+    /// Writes the row's value to `out` and clears the block.
     pub(crate) fn take(&mut self, out: &mut Vec<u8>) {
         out.put_u8(VERSION);
         out.put_varint(self.rooms.len() as u64);
@@ -99,7 +99,7 @@ impl RecordBlock {
     }
 }
 
-/// Reads a row: its entries, ascending; at least one.
+/// Decodes a row into its entries, in ascending order. A valid row has at least one.
 pub(crate) fn decode_record(bytes: &Bytes) -> Result<Vec<Recorded>, CodecError> {
     let mut r = Reader::sharing(bytes, "audit log block");
     r.version(VERSION)?;

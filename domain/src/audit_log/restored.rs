@@ -1,24 +1,24 @@
-//! The first entry after a restore. It names the record that it continues, and admits that any later entries of that
-//! record are lost.
+//! The statement in the first entry after a restore. It identifies the audit log that is continued, and admits that any
+//! later entries of that log are lost.
 //!
-//! It is plain text, so that people can read it directly in the record:
+//! It is plain text, so that people can read it directly in the audit log:
 //!
 //! ```text
 //! hansard restored record 1
-//! cluster 00112233445566778899aabbccddeeff     the cluster that it was a record of
-//! size 1234                                    its entries that are left, and the tree's root over them
+//! cluster 00112233445566778899aabbccddeeff     the original cluster
+//! size 1234                                    the number of surviving entries, then their Merkle root
 //! root 6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b
-//! until 1766272800123456                       all that was acknowledged until then is there, microseconds UTC
+//! until 1766272800123456                       nothing acked up to this time is lost, microseconds UTC
 //! source backup 20261220T232000.000Z-5f3a9c01      or: nodes node-1, node-2
 //! by Ann Smith                                 two operators
 //! by Bob Jones
 //! ```
 //!
-//! Whoever holds a checkpoint of the old record that is longer than `size` can prove what is gone, and that this entry
-//! admits it.
+//! A checkpoint of the old log that is longer than `size` proves which entries are lost, and that this entry admits the
+//! loss.
 //!
-//! A shard that is rescued from a lost office says the same. The cluster keeps its id then, and the source is
-//! `rescue without nodes [17 42] of bangalore, said to be gone`.
+//! A shard writes the same statement after a forced failover. The cluster then keeps its id, and the source is `rescue
+//! without nodes [17 42] of bangalore, said to be gone`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -30,37 +30,38 @@ use crate::limits::{MAX_OFFICE_BYTES, MAX_REASON_BYTES, MAX_VOTERS};
 
 const TITLE: &str = "hansard restored record 1";
 
-/// Bytes of a name or a source.
+/// The maximum size of an operator's name or of the source.
 pub const MAX_STATEMENT_TEXT_BYTES: usize = 200;
 
 /// The content of the first entry after a restore.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Statement {
-    /// The cluster that it was a record of. The restored one has another id.
+    /// The cluster that the audit log belonged to. The restored cluster has a different id.
     pub cluster: ClusterId,
-    /// Entries that are left.
+    /// The number of surviving entries.
     pub size: u64,
-    /// The RFC 6962 root over them.
+    /// The RFC 6962 root of the surviving entries.
     pub root: Hash,
-    /// Until when nothing is missing that was acknowledged, microseconds UTC, by the clocks of those days.
+    /// Every change acknowledged up to this time has survived. In microseconds UTC, by the original cluster's clocks.
     pub until_us: i64,
-    /// Where it comes from.
+    /// The backup or nodes from which the data was restored.
     pub source: String,
-    /// The two operators who had it done, by their own word: a cluster that is down can't check it.
+    /// The two operators who ordered the restore. The names are self-declared, since a cluster that is down cannot
+    /// verify them.
     pub by: [String; 2],
 }
 
-/// Why a text is no statement.
+/// The text is not a valid [`Statement`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("invalid restore statement")]
 pub struct StatementError;
 
-/// Whether a text can be a name or a source: one line, not empty, not too long.
+/// Whether `text` is valid as a name or a source: one line, not blank, and not too long.
 pub fn fits(text: &str) -> bool {
     !text.trim().is_empty() && text.len() <= MAX_STATEMENT_TEXT_BYTES && !text.chars().any(char::is_control)
 }
 
-/// The source of a shard that goes on without these voters, which were lost with an office.
+/// Returns the statement's source for a shard that fails over without the `lost` voters of `office`.
 pub fn rescue_source(office: &str, gone: bool, lost: &[NodeId]) -> String {
     let lost: Vec<String> = lost.iter().map(NodeId::to_string).collect();
     let when = if gone { FAILOVER_IMMEDIATE } else { FAILOVER_AFTER_LEASE };
@@ -73,8 +74,8 @@ impl Statement {
         Some(self.source.strip_prefix(FAILOVER_SOURCE)?.split_once("] of ")?.1.rsplit_once(", ")?.0)
     }
 
-    /// The voters that were lost, if this is the statement of a rescue. Both branches of the record are of one cluster
-    /// then, and only their signatures tell a checkpoint of what was given up from a later one.
+    /// The voters that were lost, if this is the statement of a failover. Both branches of the audit log then have the
+    /// same cluster id, so only the signatures distinguish a checkpoint of the abandoned branch from a later one.
     pub fn lost_voters(&self) -> Option<Vec<NodeId>> {
         let (lost, _) = self.source.strip_prefix(FAILOVER_SOURCE)?.split_once(']')?;
         lost.split_whitespace().map(|node| node.parse().ok()).collect()
@@ -112,7 +113,7 @@ impl FromStr for Statement {
                 by: [of("by")?, of("by")?],
             })
         };
-        // One text for each statement.
+        // Accept only the canonical text of the statement.
         read().filter(|statement| statement.to_string() == text).ok_or(StatementError)
     }
 }
@@ -128,9 +129,9 @@ fn hash(hex: &str) -> Option<Hash> {
     Some(hash)
 }
 
-/// Title, keys and numbers take less than 300 bytes beside the three texts.
+/// The title, keys and numbers take less than 300 bytes, in addition to the three free texts.
 const _: () = assert!(300 + 3 * MAX_STATEMENT_TEXT_BYTES <= MAX_REASON_BYTES);
-/// A rescue's names two people by ids of 32 digits, and nodes by up to 20.
+/// A failover statement names two users by 32-digit ids, and nodes by ids of up to 20 digits.
 const _: () = assert!(300 + 2 * 32 + 50 + 21 * MAX_VOTERS + MAX_OFFICE_BYTES <= MAX_REASON_BYTES);
 
 #[cfg(test)]
@@ -138,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_statement_comes_back_and_nothing_else_is_one() {
+    fn statement_round_trips_and_rejects_non_canonical_text() {
         let statement = Statement {
             cluster: ClusterId::from_bytes([0x22; 16]),
             size: 1234,

@@ -1,9 +1,9 @@
-//! Which hashes of the record's tree are stored in [`crate::Table::Subtree`], and under which keys.
+//! Defines which hashes of the audit log's Merkle tree are stored in [`crate::Table::Subtree`], and their keys.
 
-/// Heights whose subtrees are stored: as far apart as the levels of C2SP tiles.
+/// Subtree hashes are stored at heights that are multiples of this, like the levels of C2SP tiles.
 pub(crate) const STORED_EVERY: u32 = 8;
 
-/// The key of a subtree that is stored.
+/// Returns the key of a stored subtree hash.
 pub(crate) fn key(height: u32, index: u64) -> [u8; 9] {
     let mut key = [0; 9];
     key[0] = height as u8;

@@ -3,12 +3,12 @@
 //! Without the feature `seeded-bugs`, which only the simulation enables, [`is`] is constantly false and none of them is
 //! compiled. With it, one build contains all of them, and [`choose`] selects the active one.
 
-/// Whether this build has the bugs. What ships asserts that it has not.
+/// Whether this build contains the planted bugs. The release binary asserts that it does not.
 pub const PLANTED: bool = cfg!(feature = "seeded-bugs");
 
 macro_rules! bugs {
     ($($(#[$doc:meta])* $bug:ident = $name:literal;)*) => {
-        /// A bug that can be planted. It is in one place of the product, where it says `bug::is(Bug::…)`.
+        /// A bug that can be planted. Each is in one place in the product, guarded by `bug::is(Bug::…)`.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         #[repr(u8)]
         pub enum Bug {
@@ -16,10 +16,9 @@ macro_rules! bugs {
         }
 
         impl Bug {
-            /// All of them.
             pub const ALL: &'static [Self] = &[$(Self::$bug,)*];
 
-            /// What people call it.
+            /// The name by which the bug is selected.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$bug => $name,)*
@@ -30,93 +29,93 @@ macro_rules! bugs {
 }
 
 bugs! {
-    /// The log's writer tells that a batch is durable without a sync.
+    /// The log writer reports a batch as durable without syncing it.
     AckBeforeFsync = "ack-before-fsync";
-    /// Consensus is told that entries are durable when they are queued.
+    /// Entries are reported to Raft as durable as soon as they are queued.
     AckOnAppend = "ack-on-append";
     /// A vote is kept in memory only.
     VoteUnsynced = "vote-unsynced";
-    /// A failed sync is tried again, as if its second answer meant anything.
+    /// A failed fsync is retried, and the result of the retry is trusted.
     RetryFailedFsync = "retry-failed-fsync";
-    /// A node whose log failed goes on instead of ending.
+    /// A node whose log has failed keeps running instead of exiting.
     GoOnAfterDiskError = "go-on-after-disk-error";
-    /// A damaged log is cut where the damage is.
+    /// A damaged log is truncated at the point of damage.
     DamageCutsLog = "damage-cuts-log";
     /// The log is purged before the rows that replace it are durable.
     PurgeBeforeFlush = "purge-before-flush";
-    /// A snapshot leaves out the memory of requests.
+    /// A snapshot omits the deduplication rows.
     DedupNotInSnapshot = "dedup-not-in-snapshot";
-    /// A snapshot says that it holds one entry more than it does.
+    /// A snapshot claims to cover one more entry than it does.
     SnapshotMissesLastEntry = "snapshot-misses-last-entry";
-    /// Rows that a replica has count as those of a snapshot without being compared.
+    /// A replica's existing rows are accepted as a snapshot's rows without being compared.
     OwnRowsUnchecked = "own-rows-unchecked";
-    /// The log that follows a snapshot is kept for a while, however long it is under way.
+    /// The log after a snapshot is retained for a fixed time, even if the snapshot transfer takes longer.
     LogLeavesCopy = "log-leaves-copy";
-    /// A scan that a damaged block ended counts as complete.
+    /// A scan that stopped at a damaged block is treated as complete.
     IteratorStatusIgnored = "iterator-status-ignored";
-    /// An empty data directory gets an id that was in use before.
+    /// A node with an empty data directory reuses an earlier node id.
     NodeIdReused = "node-id-reused";
     /// Each replica stamps entries with its own clock.
     ApplyReadsClock = "apply-reads-clock";
-    /// An entry's time is its leader's clock, whatever came before.
+    /// An entry gets the leader's clock time, even if the previous entry has a later time.
     TimeRunsBack = "time-runs-back";
     /// The rooms of a shard share one sequence.
     RoomsShareSequence = "rooms-share-sequence";
-    /// A request id is remembered for each router on its own.
+    /// Requests are deduplicated separately for each router.
     DedupPerRouter = "dedup-per-router";
-    /// A request id that was used with another content gets the first answer.
+    /// A request id that is reused with different content gets the first outcome.
     DedupIgnoresContent = "dedup-ignores-content";
-    /// An edit is acknowledged, and no entry says so.
+    /// An edit is acknowledged without an audit log entry.
     EditWithoutEntry = "edit-without-entry";
-    /// A redacted text is still handed out.
+    /// The text of a deleted message is still served.
     RedactedStillShown = "redacted-still-shown";
-    /// Reads are served without asking whether this replica still leads.
+    /// Reads are served without confirming that the replica is still the leader.
     StaleReads = "stale-reads";
-    /// A router that subscribes anew goes on from now, and skips what came between.
+    /// A router that resubscribes resumes at the newest entry, and skips those it missed.
     ResubscribeSkips = "resubscribe-skips";
-    /// Who was removed from a room goes on hearing it.
+    /// A user who was removed from a room still receives its messages.
     RemovedStillServed = "removed-still-served";
-    /// A replica that comes back to a node does not know how the one before it voted.
+    /// A replica that is re-created on a node forgets the vote of the node's former replica.
     FormerVoteForgotten = "former-vote-forgotten";
-    /// A node that goes on from an older copy of its data is let in.
+    /// A node that restarts from an older copy of its data is admitted.
     OlderCopyLetIn = "older-copy-let-in";
-    /// A node that was decommissioned takes part in consensus.
+    /// A decommissioned node takes part in consensus.
     RetiredStillHeard = "retired-still-heard";
-    /// A node dates entries by its clock, whatever the others say of it.
+    /// A node stamps entries with its clock, even if other nodes show that the clock is wrong.
     WrongClockStamps = "wrong-clock-stamps";
-    /// Contents expire by the clock of the node that leads.
+    /// Content expires by the leader's clock instead of the trusted cluster time.
     ExpiryByOneClock = "expiry-by-one-clock";
-    /// Contents expire though a hold keeps them.
+    /// Content expires despite a legal hold.
     ExpiryIgnoresHolds = "expiry-ignores-holds";
-    /// A file is deleted because its store notes it as unsent, and the record is not asked.
+    /// A file is deleted because the file store lists it as unsent, without checking the audit log.
     NoteDeletesFile = "note-deletes-file";
-    /// A recovery finds nothing of a shard whose rows were never flushed.
+    /// Recovery finds no data for a shard whose rows were never flushed.
     RecoveryNeedsFlush = "recovery-needs-flush";
-    /// A recovery takes the voters of the last flush for the newest.
+    /// Recovery uses the voters as of the last flush, and ignores later membership changes.
     RecoveryByOldVoters = "recovery-by-old-voters";
-    /// A shard at home acks what no member outside its office has.
+    /// A shard with a home office acks a change that no off-site replica has.
     AckNotBeyond = "ack-not-beyond";
-    /// A repeated request is acked before a member outside the office has the first.
+    /// A retry is acked before an off-site replica has the original request.
     RepeatNotBeyond = "repeat-not-beyond";
-    /// Each try to create a room draws a slot of its own.
+    /// Each attempt to create a room picks a new slot.
     RetryDrawsSlot = "retry-draws-slot";
-    /// A rescued room goes on at the next seq, which the burnt office may have given out.
+    /// After a failover, a room continues with the next seq, which the destroyed office may already have assigned.
     RescueSkipsNoSeqs = "rescue-skips-no-seqs";
-    /// Anybody may join a branch, member of its room or not.
+    /// Any user can join a branch, without being a member of its origin.
     StrangerJoinsBranch = "stranger-joins-branch";
-    /// Contents expire in an office that is alone, and can't hear of holds.
+    /// Content expires in an isolated office, which cannot learn of new legal holds.
     RetentionGoesOnAlone = "retention-goes-on-alone";
-    /// A router that is alone refuses a request for good, though an earlier try may have reached its shard.
+    /// An isolated router returns a final refusal, although an earlier attempt may have reached the shard.
     AloneRefusesTaken = "alone-refuses-taken";
-    /// An office counts its lease by the time of day alone.
+    /// An office measures its lease only by the wall clock.
     LeaseByWallClock = "lease-by-wall-clock";
-    /// A node that starts counts the lease from its start.
+    /// A restarted node measures the lease from its own start.
     RestartRenewsLease = "restart-renews-lease";
-    /// A rescue begins though the office's lease may still run.
+    /// A failover begins while the office's lease may still be valid.
     RescueDoesNotWait = "rescue-does-not-wait";
-    /// A room that a rescue has given up is made again under its id.
+    /// A room that was lost in a failover is re-created with the same id.
     RescueKeepsIds = "rescue-keeps-ids";
-    /// A rescued shard acks while its heir is its only voter.
+    /// A failed-over shard acks while the surviving replica is its only voter.
     HeirAcksAlone = "heir-acks-alone";
     /// Acks skip the off-site copy until the audit log says `office_back`, although the link is up.
     FlappingSkipsCopy = "flapping-skips-copy";
@@ -126,7 +125,7 @@ bugs! {
     StrictIgnored = "strict-ignored";
 }
 
-/// Whether this bug is planted.
+/// Whether this bug is active.
 #[cfg(not(feature = "seeded-bugs"))]
 pub const fn is(_: Bug) -> bool {
     false
@@ -143,18 +142,18 @@ mod planted {
 
     static CHOSEN: OnceLock<Option<Bug>> = OnceLock::new();
 
-    /// The bug that a build has by this variable, for tests that don't choose one.
+    /// The bug selected at build time, for tests that do not call [`choose`].
     const BUILT: Option<&str> = option_env!("HANSARD_BUG");
 
-    /// Plants a bug, for as long as the process lives.
+    /// Activates a bug for the rest of the process's life.
     ///
     /// # Panics
-    /// If one is planted already.
+    /// Panics if the selection has already been made.
     pub fn choose(bug: Bug) {
         assert!(CHOSEN.set(Some(bug)).is_ok(), "one bug at a time");
     }
 
-    /// Whether this bug is planted.
+    /// Whether this bug is active.
     pub fn is(bug: Bug) -> bool {
         let built = || BUILT.map(|name| *Bug::ALL.iter().find(|bug| bug.name() == name).expect("a bug of this name"));
         *CHOSEN.get_or_init(built) == Some(bug)

@@ -8,10 +8,10 @@ use sha2::{Digest, Sha256};
 use crate::base::stored_text::{FAILOVER_MARK_DOMAIN, FAILOVER_ROOM_DOMAIN};
 use crate::limits::SLOTS;
 
-/// A node: drawn at random when its disk was empty, never used again.
+/// A node's id. It is chosen at random when the node starts with an empty disk, and is never reused.
 pub type NodeId = u64;
 
-/// Text that is not an id.
+/// The input is not a valid id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a valid id: expected 32 hexadecimal digits or a UUID")]
 pub struct IdError;
@@ -23,17 +23,15 @@ macro_rules! id {
         pub struct $name([u8; 16]);
 
         impl $name {
-            /// The id with these bytes.
             pub const fn from_bytes(bytes: [u8; 16]) -> Self {
                 Self(bytes)
             }
 
-            /// Its bytes.
             pub const fn as_bytes(&self) -> &[u8; 16] {
                 &self.0
             }
 
-            /// The id in a slice, which must have 16 bytes.
+            /// Converts a slice to an id. Fails unless it has exactly 16 bytes.
             pub fn from_slice(bytes: &[u8]) -> Result<Self, IdError> {
                 bytes.try_into().map(Self).map_err(|_| IdError)
             }
@@ -62,19 +60,18 @@ macro_rules! id {
 }
 
 id!(
-    /// A person: `meta`'s opaque id for an issuer and a subject.
+    /// A user: `meta`'s opaque id for an issuer and a subject.
     PersonId
 );
 id!(
-    /// A room.
     RoomId
 );
 id!(
-    /// A shard: one Raft group, one record.
+    /// A shard, which is one Raft group with its own audit log.
     ShardId
 );
 id!(
-    /// A client's name for one intent; the same name again is the same intent.
+    /// A client's idempotency key. Requests with the same id are retries of the same request.
     RequestId
 );
 id!(
@@ -82,29 +79,28 @@ id!(
     TokenHash
 );
 id!(
-    /// A cluster.
     ClusterId
 );
 id!(
-    /// By what somebody comes in: the first half of its secret's SHA-256. Its text is the id by which its tokens are
-    /// revoked.
+    /// A credential that a user signs in with: the first half of the SHA-256 of its secret. The text form is the id by
+    /// which the credential's tokens are revoked.
     CredentialId
 );
 id!(
-    /// A group of people.
+    /// A group of users.
     GroupId
 );
 
 id!(
-    /// A file in the store of files, drawn at random.
+    /// The random id of a file in the file store.
     FileId
 );
 id!(
-    /// What an auditor may read.
+    /// An audit scope, which defines the messages that an auditor may read.
     ScopeId
 );
 id!(
-    /// A hold on contents.
+    /// A legal hold.
     HoldId
 );
 id!(
@@ -112,23 +108,23 @@ id!(
     CollectionId
 );
 id!(
-    /// An erasure before its time.
+    /// A request to erase content before its retention period ends.
     ErasureId
 );
 
-/// How the id of a person ends whose slot was chosen. A random id ends so once in 2^48 times.
+/// The suffix of a user id that was generated for a chosen slot. A random id has it with a probability of 2^-48.
 const PLACED: [u8; 6] = *b"\x0f\xf1\xce\x5b\x07\xa3";
 
 impl PersonId {
-    /// Who acts when nobody does: the cluster itself.
+    /// The actor of changes that the cluster makes by itself.
     pub const SYSTEM: Self = Self([0; 16]);
 
-    /// The id of whom `actor` makes by `request`, so that a retry makes the same one.
+    /// Derives the id of the user that `actor` creates with `request`, so that a retry creates the same user.
     pub fn derive(actor: PersonId, request: RequestId) -> Self {
         Self(digest(b"hansard person", &[&actor.0, &request.0]))
     }
 
-    /// Who acts when a worker says how far it has come.
+    /// Returns the actor id under which a worker reports its progress.
     pub fn of_worker(name: &str) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hansard worker ");
@@ -137,15 +133,15 @@ impl PersonId {
         Self(*full.first_chunk().expect("a hash has 32 bytes"))
     }
 
-    /// The slot whose shard is the person's home: claims and refusals of the person are recorded there.
+    /// Returns the slot of the user's home shard, which records the user's claims and refusals.
     pub fn slot(&self) -> u16 {
         first_12_bits(&digest(b"hansard person slot", &[&self.0]))
     }
 
-    /// Another id for a new person, whose slot is `wanted` and which says that its slot was chosen. The same arguments
-    /// give the same id.
+    /// Derives an id for a new user whose slot satisfies `wanted`, marked with the `PLACED` suffix. The result is
+    /// deterministic.
     pub(crate) fn placed(self, wanted: impl Fn(u16) -> bool) -> Self {
-        // One slot of all is missed by so many tries once in ten million times.
+        // This many tries miss a single wanted slot about once in ten million times.
         const TRIES: u128 = 16 * SLOTS as u128;
         let draw = |n: u128| {
             let mut id = digest(b"hansard placed person", &[&self.0, &n.to_be_bytes()]);
@@ -155,15 +151,15 @@ impl PersonId {
         (0..TRIES).map(draw).find(|id| wanted(id.slot())).unwrap_or(self)
     }
 
-    /// The slot of two people's direct room, if either one's slot was chosen: that of the lower such id. It follows
-    /// from the ids alone, and such a person has had no room in any other slot, so a pair never has two.
+    /// Returns the slot for two users' DM if either id has a chosen slot: the slot of the lower such id. The result
+    /// depends only on the ids, and such a user never had a DM under another rule, so a pair never gets two DMs.
     pub fn direct_slot(self, other: Self) -> Option<u16> {
         [self, other].into_iter().filter(|person| person.0.ends_with(&PLACED)).min().map(|person| person.slot())
     }
 }
 
 impl RequestId {
-    /// The id by which something that was held is said, once a reviewer has decided so by this request.
+    /// Derives the request id that posts a held message, from the request of the reviewer's decision.
     pub fn derive_release(decision: Self) -> Self {
         Self(digest(b"hansard release", &[&decision.0]))
     }
@@ -174,7 +170,7 @@ impl RequestId {
         Self(digest(b"hansard replay", &[&self.0]))
     }
 
-    /// The id of the answer that somebody gives during an absence, which these parts tell from others.
+    /// Derives a request id from `parts`, for a request that a server makes by itself, such as an out-of-office reply.
     pub fn derive_answer(absence: &[&[u8]]) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hansard automatic answer");
@@ -186,7 +182,8 @@ impl RequestId {
         Self(*hash.first_chunk().expect("a hash has 32 bytes"))
     }
 
-    /// The id of something that is noted once a minute, however often it is asked for.
+    /// Derives a request id from `what` and the current minute, so that repeated requests are logged only once a
+    /// minute.
     pub fn derive_minute(now_us: i64, what: &[u8]) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hansard minute");
@@ -198,7 +195,7 @@ impl RequestId {
 }
 
 impl CollectionId {
-    /// The id of the collection of this name in a case: a name means one of them there.
+    /// Derives the id of the collection with this name in a case, which makes names unique within the case.
     pub fn derive(case: &str, name: &str) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hansard collection");
@@ -212,7 +209,8 @@ impl CollectionId {
 }
 
 impl ErasureId {
-    /// The id of the erasure of these messages, or of a person's: whoever asks for it again finds what was said to it.
+    /// Derives the id of an erasure of the given messages, or of a user's messages. A repeated request thus finds the
+    /// earlier decision.
     pub fn derive(room: RoomId, person: Option<PersonId>, what: &str) -> Self {
         let mut hash = Sha256::new();
         hash.update(b"hansard erasure");
@@ -225,24 +223,26 @@ impl ErasureId {
 }
 
 impl ShardId {
-    /// The group that knows the cluster: people, nodes, placement.
+    /// The Raft group for cluster-wide state: users, nodes and placement.
     pub const META: Self = Self([0; 16]);
 }
 
 impl GroupId {
-    /// The id of the custom group that `actor` makes by `request`. No group of the company has such an id.
+    /// Derives the id of the custom group that `actor` creates with `request`. It never equals the id of a company
+    /// group.
     pub fn derive_custom(actor: PersonId, request: RequestId) -> Self {
         Self(digest(b"hansard custom group", &[&actor.0, &request.0]))
     }
 
-    /// The id of the group that `actor` makes by `request`, so that a retry makes the same one.
+    /// Derives the id of the group that `actor` creates with `request`, so that a retry creates the same group.
     pub fn derive(actor: PersonId, request: RequestId) -> Self {
         Self(digest(b"hansard group", &[&actor.0, &request.0]))
     }
 }
 
 impl RoomId {
-    /// The id of the room that `creator` makes by `request`: a retry, through any router, means the same room.
+    /// Derives the id of the room that `creator` creates with `request`, so that a retry through any router refers to
+    /// the same room.
     pub fn derive_room(cluster: ClusterId, creator: PersonId, request: RequestId) -> Self {
         Self(digest(b"hansard room", &[&cluster.0, &creator.0, &request.0]))
     }
@@ -257,13 +257,13 @@ impl RoomId {
         Self(digest(b"hansard first level", &[&person.0])).in_slot(slot)
     }
 
-    /// The id of the direct room of two people, whoever asks first.
+    /// Derives the id of two users' DM. The order of the users does not matter.
     pub fn derive_direct(cluster: ClusterId, a: PersonId, b: PersonId) -> Self {
         let room = Self(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0]));
         a.direct_slot(b).map_or(room, |slot| room.in_slot(slot))
     }
 
-    /// The same id with this slot in its first 12 bits.
+    /// Returns this id with `slot` in its first 12 bits.
     #[must_use]
     pub fn in_slot(mut self, slot: u16) -> Self {
         let [high, low] = (slot << 4).to_be_bytes();
@@ -271,16 +271,18 @@ impl RoomId {
         self
     }
 
-    /// The id of the branch in which an office talks on while it can't reach `origin`, whoever asks first. `since` is
-    /// the origin's newest seq that the office has. The id is yet to be put into a slot of that office.
+    /// Derives the id of the branch that `office` uses while `origin` is unreachable. All users get the same id.
+    /// `since` is the newest seq of the origin that the office has. The caller must still move the id into one of the
+    /// office's slots.
     pub fn derive_branch(cluster: ClusterId, origin: Self, office: &str, since: u64) -> Self {
         let office: [u8; 32] = Sha256::digest(office).into();
         let office = office.first_chunk().expect("a hash has 32 bytes");
         Self(digest(b"hansard branch room", &[&cluster.0, &origin.0, office, &u128::from(since).to_be_bytes()]))
     }
 
-    /// The id that this one becomes in a shard that was rescued so often. A rescue gives up rooms of which nobody
-    /// outside knows, and whose seqs clients may hold, so their ids are never used again. The slot stays.
+    /// Maps this id to the id to use in a shard that has had this many forced failovers. The slot is unchanged. A
+    /// failover loses rooms that no off-site replica knew of. Clients may still hold seqs of those rooms, so their ids
+    /// must never be reused.
     #[must_use]
     pub fn after_rescues(self, rescues: u64) -> Self {
         if rescues == 0 {
@@ -291,18 +293,19 @@ impl RoomId {
         Self(id).in_slot(self.slot())
     }
 
-    /// Whether [`Self::after_rescues`] can have made this id, whatever it was derived from.
+    /// Whether this id could be a result of [`Self::after_failovers`] with this count.
     pub fn is_after_rescues(&self, rescues: u64) -> bool {
         rescues == 0 || self.0.ends_with(&rescue_mark(rescues))
     }
 
-    /// The room's place in the slot table, 0 to 4,095: its birth shard, unless `meta` says that it moved.
+    /// Returns the room's slot, 0 to 4,095. The slot determines the room's shard, unless `meta` records that the room
+    /// has moved.
     pub fn slot(&self) -> u16 {
         first_12_bits(&self.0)
     }
 }
 
-/// How the ids of rooms end that begin in a shard after so many rescues.
+/// Returns the suffix of the ids of rooms that are created in a shard after this many failovers.
 fn rescue_mark(rescues: u64) -> [u8; 4] {
     *digest(FAILOVER_MARK_DOMAIN, &[&u128::from(rescues).to_be_bytes()]).first_chunk().expect("a digest has 16 bytes")
 }
@@ -356,8 +359,8 @@ fn parse_hex(text: &str) -> Result<[u8; 16], IdError> {
     Ok(out)
 }
 
-/// How the request id of a scheduled message begins. It is low, since clients' ids ascend with the time, and are known
-/// to be new without a read only while none is above them.
+/// The prefix of a scheduled message's request id. It sorts low on purpose: client ids ascend with time, and
+/// deduplication can skip its read only for an id above all earlier ones.
 const SCHEDULED_PREFIX: &[u8; 8] = b"\0\0\0later";
 
 /// The prefix of the request id with which a router ends a browser session at sign-out.
@@ -383,7 +386,8 @@ impl RequestId {
         self.0.starts_with(SIGN_OUT_PREFIX)
     }
 
-    /// The id by which every leader sends the message that this entry has scheduled, so that it is sent once.
+    /// Returns the request id for sending the message that was scheduled at `seq`. Every leader uses the same id, so
+    /// the message is sent only once.
     pub fn of_scheduled(seq: u64) -> Self {
         let mut id = [0; 16];
         id[..8].copy_from_slice(SCHEDULED_PREFIX);
@@ -391,8 +395,8 @@ impl RequestId {
         Self::from_bytes(id)
     }
 
-    /// The entry that has scheduled the message with this id. A client can use such an id too, so a proof needs that
-    /// entry as well.
+    /// Returns the seq of the entry that scheduled the message with this id. A client can also use such an id, so a
+    /// proof needs that entry as well.
     pub fn scheduled_seq(&self) -> Option<u64> {
         self.as_bytes().strip_prefix(SCHEDULED_PREFIX)?.first_chunk().copied().map(u64::from_be_bytes)
     }
@@ -403,7 +407,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_comes_back() {
+    fn id_round_trips_through_text() {
         let id = RoomId::from_bytes(*b"0123456789abcdef");
         assert_eq!(id.to_string().parse(), Ok(id));
         assert_eq!("30313233-3435-3637-3839-616263646566".parse(), Ok(id));
@@ -413,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn derived_rooms_are_stable() {
+    fn derived_room_ids_are_stable() {
         let (cluster, request) = (ClusterId::from_bytes([1; 16]), RequestId::from_bytes([2; 16]));
         let (a, b) = (PersonId::from_bytes([3; 16]), PersonId::from_bytes([4; 16]));
         assert_eq!(RoomId::derive_direct(cluster, a, b), RoomId::derive_direct(cluster, b, a));
@@ -426,7 +430,7 @@ mod tests {
 
     // Promise rescue-gives-up-little.
     #[test]
-    fn each_rescue_gives_a_room_another_id_in_its_slot() {
+    fn each_failover_changes_room_id_but_not_slot() {
         let first = RoomId::from_bytes([0xab; 16]);
         assert_eq!(first.after_rescues(0), first);
         assert_eq!(first.after_rescues(1).to_string(), "aba7a9467ef947854079dc12079dbee2");

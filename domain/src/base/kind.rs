@@ -1,8 +1,9 @@
-//! Kinds of record entries. Their numbers are part of the formats: they never change and are never reused.
+//! The kinds of audit log entries. Their numbers are part of the stored formats, so they never change and are never
+//! reused.
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $text:literal;)*) => {
-        /// What a record entry is about.
+        /// The kind of an audit log entry.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[repr(u16)]
         pub enum Kind {
@@ -10,10 +11,9 @@ macro_rules! kinds {
         }
 
         impl Kind {
-            /// All kinds, the reserved ones included.
+            /// All kinds, including the reserved ones.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
-            /// The kind with this number.
             pub const fn from_number(number: u16) -> Option<Self> {
                 match number {
                     $($number => Some(Self::$name),)*
@@ -32,231 +32,222 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// A room came to be; always its seq 1.
+    /// A room was created. This entry always has seq 1.
     RoomCreated = 1, "room_created";
-    /// Something was said.
+    /// A message was sent.
     Message = 2, "message";
-    /// A message has a new text.
+    /// A message was edited.
     Edit = 3, "edit";
-    /// A message is hidden.
+    /// A message was deleted, which hides it from members.
     Redaction = 4, "redaction";
-    /// Somebody came in.
+    /// A user joined the room.
     Joined = 5, "joined";
-    /// Somebody left.
+    /// A user left the room.
     Left = 6, "left";
-    /// Somebody was made a member.
+    /// A user was added to the room.
     Invited = 7, "invited";
-    /// Somebody was removed.
+    /// A user was removed from the room.
     Removed = 8, "removed";
-    /// A member has a new role.
+    /// A member's role changed.
     Role = 9, "role";
-    /// The room has a new topic.
+    /// The room's topic changed.
     Topic = 10, "topic";
-    /// Reserved: the room takes nothing more here, as it moves.
+    /// Reserved: the room is moving, and accepts no more changes in this shard.
     RoomClosed = 11, "room_closed";
-    /// Reserved: the room goes on here.
+    /// Reserved: a moved room continues in this shard.
     RoomOpened = 12, "room_opened";
-    /// Content must be kept.
+    /// A legal hold was placed.
     HoldPlaced = 13, "hold_placed";
-    /// Reserved: a hold has ended. That is an act of two people.
+    /// Reserved: a legal hold was lifted. Lifting a hold is recorded as an approval request instead.
     HoldLifted = 14, "hold_lifted";
-    /// Somebody accepted the notice that talks are recorded.
+    /// A user accepted the notice that conversations are recorded.
     NoticeAccepted = 15, "notice_accepted";
-    /// Reserved: a file of its own. Files come with messages.
+    /// Reserved: a standalone file. Files are attached to messages instead.
     File = 16, "file";
-    /// Somebody reacted to a message.
+    /// A user reacted to a message.
     Reaction = 17, "reaction";
     /// Reserved: a message starts a thread.
     ThreadParent = 18, "thread_parent";
-    /// Content was erased, on this legal ground.
+    /// Content was erased for the stated legal reason.
     Erased = 19, "erased";
-    /// How long content is kept.
+    /// A retention period was set.
     RetentionSet = 20, "retention_set";
-    /// Somebody took a reaction away.
+    /// A user removed a reaction.
     ReactionEnded = 21, "reaction_ended";
-    /// An operator closed the room, for good.
+    /// An operator permanently closed the room.
     Closed = 22, "closed";
     /// An operator made a member an owner.
     OwnerNamed = 23, "owner_named";
-    /// Something was said in reply to a message; for clients it is a message like any other.
+    /// A reply to a message was sent. Clients see it as an ordinary message.
     Reply = 24, "message";
     /// A message was pinned to the room.
     Pinned = 25, "pinned";
-    /// A pin was taken away.
+    /// A message was unpinned.
     Unpinned = 26, "unpinned";
-    /// A room has another name. A group talk is a private room from then on, which the actor owns.
+    /// A room was renamed. A group DM thereby becomes a private room that the actor owns.
     Renamed = 170, "renamed";
-    /// A room takes no more messages.
+    /// A room was archived, and accepts no more messages.
     Archived = 171, "archived";
-    /// It does again.
+    /// An archived room accepts messages again.
     Unarchived = 172, "unarchived";
-    /// A public room is private from now on.
+    /// A public room was made private.
     MadePrivate = 173, "made_private";
-    /// New members of a private room read it from the target on.
+    /// New members of a private room can read its history from the target seq onwards.
     HistoryShared = 174, "history_shared";
-    /// They no longer do.
+    /// New members can no longer read the earlier history.
     HistoryUnshared = 175, "history_unshared";
-    /// A message asks its readers to confirm it.
+    /// A read confirmation was requested for a message.
     AcknowledgementAsked = 176, "acknowledgement_asked";
-    /// Somebody confirms that they have read it.
+    /// A user confirmed that they have read a message.
     Acknowledged = 177, "acknowledged";
-    /// Those who have not were reminded.
+    /// The users who have not confirmed a message were reminded.
     AcknowledgementReminded = 178, "acknowledgement_reminded";
-    /// A message was written that is to be sent later.
+    /// A message was scheduled to be sent later.
     Scheduled = 179, "scheduled";
-    /// Its author has taken it back.
+    /// The author cancelled a scheduled message.
     ScheduleCancelled = 180, "schedule_cancelled";
-    /// It was refused when its time came.
+    /// A scheduled message was refused when it was due.
     ScheduleFailed = 181, "schedule_failed";
-    /// Only a room's owners post from now on.
+    /// Only the room's owners may post from now on.
     PostingRestricted = 182, "posting_restricted";
-    /// All its members do again.
+    /// All members of the room may post again.
     PostingOpened = 183, "posting_opened";
-    /// Somebody was given the link of the call that the target has started.
+    /// A user was given the link to the call that the target message started.
     CallJoined = 184, "call_joined";
-    /// Of no entry: somebody opens a branch of a room that is out of reach. Its entry is `room_created`.
+    /// An action only: a user creates a branch of an unreachable room. Its entry is `room_created`.
     BranchCreated = 160, "branch_created";
-    /// Of no entry: a member of its origin enters a branch. Its entry is `joined`.
+    /// An action only: a member of the origin joins a branch. Its entry is `joined`.
     BranchJoined = 161, "branch_joined";
-    /// An office that could not reach the room has talked on in this branch.
+    /// Links a room to a branch that an office used while it could not reach the room.
     BranchLinked = 162, "branch_linked";
-    /// The origin of this branch can be reached again.
+    /// The origin of this branch is reachable again.
     BranchRejoined = 163, "branch_rejoined";
-    /// A request id was taken in a person's own scope.
+    /// A request id was reserved in a user's own request scope.
     Claimed = 32, "claimed";
-    /// Something was refused, once or many times.
+    /// One or more requests were refused.
     Refused = 33, "refused";
-    /// Reserved: somebody logged in. A browser's session is a credential, and its entry is that one's.
+    /// Reserved: a user signed in. A browser session is recorded as a credential instead.
     SessionOpened = 34, "session_opened";
     /// Reserved: a session ended.
     SessionClosed = 35, "session_closed";
-    /// An auditor looked at something.
+    /// An auditor accessed data.
     AuditorRead = 36, "auditor_read";
-    /// An auditor exported something.
+    /// An auditor exported data.
     Export = 37, "export";
-    /// Content rules have found something in what somebody wrote.
+    /// A content rule matched a user's text.
     ContentFound = 40, "content_found";
-    /// Something was drawn for a reviewer to look at.
+    /// A message was sampled for review.
     ReviewDrawn = 41, "review_drawn";
-    /// A reviewer has let something pass, rejected it, or seen it.
+    /// A reviewer released or rejected an item, or marked it as seen.
     Reviewed = 42, "reviewed";
-    /// A scanner has said something of a file.
+    /// A virus scanner gave its verdict on a file.
     FileJudged = 47, "file_judged";
-    /// A records officer has released a file that no scanner can look into.
+    /// A records officer released a file that cannot be scanned.
     FileReleased = 50, "file_released";
-    /// The cluster was founded.
+    /// The cluster was bootstrapped.
     ClusterFounded = 64, "cluster_founded";
-    /// A person got an id.
+    /// A user was assigned an id.
     PersonEnrolled = 65, "person_enrolled";
-    /// A token was revoked.
     TokenRevoked = 66, "token_revoked";
-    /// All tokens of a person were revoked.
+    /// All tokens of a user were revoked.
     PersonRevoked = 67, "person_revoked";
     /// A node was seen for the first time, or has a new address.
     NodeRegistered = 68, "node_registered";
-    /// A node takes its share of the shards.
+    /// A node became active, and gets its share of the shards.
     NodeActivated = 69, "node_activated";
-    /// A node gives up its shards.
+    /// A node began to hand over its shards.
     NodeDecommissioning = 70, "node_decommissioning";
-    /// A node is gone for good.
+    /// A node was permanently removed.
     NodeRetired = 71, "node_retired";
     /// A shard has new voters.
     PlacementSet = 72, "placement_set";
-    /// A room has another shard.
+    /// A room moved to another shard.
     RoomMoved = 73, "room_moved";
     /// A new feature level is in force.
     LevelRaised = 74, "level_raised";
-    /// Somebody got an account.
     AccountCreated = 75, "account_created";
-    /// More or less is known of a person.
+    /// An account's attributes were set or removed.
     AccountChanged = 76, "account_changed";
-    /// A subject is a person who was known before.
+    /// An identity provider's subject was linked to an existing user.
     SubjectLinked = 77, "subject_linked";
-    /// A text is kept with an account.
+    /// A note was stored with an account.
     NotesKept = 78, "notes_kept";
-    /// There is a new way for somebody to come in.
     CredentialCreated = 79, "credential_created";
-    /// A credential is good for nothing any more.
+    /// A credential is no longer valid.
     CredentialEnded = 80, "credential_ended";
-    /// Somebody came in by a credential, for the first time on a day.
+    /// A credential was used to sign in, for the first time that day.
     CredentialUsed = 81, "credential_used";
-    /// Somebody came by an invitation.
     InvitationAccepted = 82, "invitation_accepted";
-    /// There is a new group.
     GroupCreated = 83, "group_created";
-    /// More or less is known of a group.
+    /// A group's attributes were set or removed.
     GroupChanged = 84, "group_changed";
-    /// A group has other members.
     GroupMembersChanged = 85, "group_members_changed";
-    /// A group is no more.
+    /// A group was deleted.
     GroupEnded = 86, "group_ended";
-    /// An act of two people was asked for.
+    /// An approval request was created.
     ActAsked = 87, "act_asked";
-    /// The second person said yes, or a day had passed without one.
+    /// An approval request was approved by a second user, or took effect after a day without one.
     ActConfirmed = 88, "act_confirmed";
-    /// Somebody said no.
+    /// An approval request was rejected.
     ActRefused = 89, "act_refused";
-    /// A rule book was proposed.
+    /// A policy was proposed.
     BookProposed = 90, "book_proposed";
-    /// The shard goes by another version of the rule book.
+    /// The shard switched to another version of the policy.
     BookTaken = 91, "book_taken";
-    /// Somebody asked for a contact.
+    /// A user requested a contact.
     ContactAsked = 92, "contact_asked";
     /// A contact was approved.
     ContactAllowed = 93, "contact_allowed";
-    /// Somebody said no to a question for a contact.
+    /// A contact request was rejected.
     ContactRefused = 94, "contact_refused";
     /// A contact ended.
     ContactEnded = 95, "contact_ended";
-    /// A worker follows a record from now on.
+    /// A worker started to follow an audit log.
     CursorBegun = 96, "cursor_begun";
-    /// A worker follows a record no more.
+    /// A worker stopped following an audit log.
     CursorEnded = 97, "cursor_ended";
-    /// A case was opened, named anew or closed.
+    /// A case was opened, renamed or closed.
     CaseSaved = 100, "case_saved";
-    /// An auditor is to get a scope.
+    /// A scope was requested for an auditor.
     ScopeAsked = 101, "scope_asked";
     /// A scope was ended.
     ScopeEnded = 102, "scope_ended";
-    /// A notice that talks are recorded is in force.
+    /// A notice that conversations are recorded came into force.
     NoticePublished = 103, "notice_published";
-    /// Contents are gone whose time was over.
+    /// Content was erased because its retention period ended.
     Expired = 104, "expired";
-    /// A shard heeds these holds from now on.
+    /// The shard enforces the given legal holds from now on.
     HoldsFollowed = 105, "holds_followed";
-    /// Texts are gone that were held and never said.
+    /// Texts were erased that had been held for review and never posted.
     UnsaidErased = 106, "unsaid_erased";
-    /// A node signs how records stand with another key, or for the first time.
+    /// A node registered its first or a new key for signing checkpoints.
     NodeKeySet = 111, "node_key_set";
-    /// The record goes on here after a restore; what it had beyond the entry before is gone.
+    /// The audit log continues here after a restore. Any entries that originally followed the previous entry are lost.
     Restored = 113, "restored";
-    /// The same of a room: what was said between the entry before and this one is gone.
+    /// A room continues here after a restore. Any entries between the previous seq and this one are lost.
     RoomRestored = 114, "room_restored";
-    /// What somebody suddenly sends to many goes no further.
+    /// The spam throttle blocked content that a user suddenly sent to many conversations.
     SendingStopped = 116, "sending_stopped";
-    /// An operator lets it go on.
+    /// An operator released a user from the spam throttle.
     SendingReleased = 117, "sending_released";
-    /// Contacts of before are found by their people from now on.
+    /// Existing contacts were indexed by user.
     ContactsIndexed = 118, "contacts_indexed";
-    /// A link for another password went to the person's own e-mail address.
+    /// A password reset link was sent to the user's own e-mail address.
     ResetMailed = 131, "reset_mailed";
-    /// Somebody has a new picture.
+    /// A user set an avatar.
     FaceSet = 190, "face_set";
-    /// A person or an operator removes the picture.
+    /// The user or an operator removed an avatar.
     FaceRemoved = 191, "face_removed";
-    /// A records officer erases a person's picture, if there is one.
+    /// A records officer erased a user's avatar, if there was one.
     FaceErased = 192, "face_erased";
-    /// There is a new custom group.
     CustomGroupCreated = 193, "custom_group_created";
-    /// A custom group has another name.
     CustomGroupRenamed = 194, "custom_group_renamed";
-    /// A custom group has other members.
     CustomGroupMembersChanged = 195, "custom_group_members_changed";
-    /// A custom group is no more.
+    /// A custom group was deleted.
     CustomGroupEnded = 196, "custom_group_ended";
-    /// There is a new custom emoji.
+    /// A custom emoji was added.
     EmojiAdded = 197, "emoji_added";
-    /// A custom emoji is no more.
+    /// A custom emoji was removed.
     EmojiRemoved = 198, "emoji_removed";
     /// A user's profile history begins. Its entry is `room_created`.
     ProfileOpened = 210, "profile_opened";
@@ -271,67 +262,67 @@ kinds! {
     EntryErased = 214, "entry_erased";
     /// A message is scheduled with a token that can be revoked. Its entry is `scheduled`.
     ScheduledWithToken = 230, "scheduled_with_token";
-    /// The push worker has another key, or posts to other push services.
+    /// The push worker's key or its list of push services changed.
     PushSenderSet = 200, "push_sender_set";
-    /// A browser gets pushes from now on.
+    /// A browser subscribed to push notifications.
     PushSubscribed = 201, "push_subscribed";
-    /// A person has ended the pushes to a browser.
+    /// A user unsubscribed a browser from push notifications.
     PushUnsubscribed = 202, "push_unsubscribed";
-    /// A push service has given a subscription up.
+    /// A push service reported a subscription as expired.
     PushExpired = 203, "push_expired";
-    /// A person has asked for a test of their pushes.
+    /// A user requested a test push notification.
     PushTested = 204, "push_tested";
-    /// Somebody was approved for a room, whoever is there.
+    /// A user was approved for a room, regardless of its other members.
     RoomAllowed = 130, "room_allowed";
-    /// An office that is cut off has taken a revocation or a browser's session, which waits for `meta`.
+    /// An isolated office accepted a revocation or a browser session, and queued it for `meta`.
     Deferred = 150, "deferred";
-    /// `meta` has answered such a command.
+    /// `meta` has responded to a deferred command.
     PassedOn = 151, "passed_on";
-    /// Somebody was revoked while the office was cut off, and spoke here in that time.
+    /// A user who was revoked while the office was isolated posted in this shard during that time.
     RevokedSpoke = 152, "revoked_spoke";
-    /// An auditor made a collection of messages, or said anew what it is for.
+    /// An auditor created a collection of messages, or changed its description.
     CollectionSaved = 120, "collection_saved";
-    /// An auditor put messages into a collection, or took them out.
+    /// An auditor added messages to a collection, or removed them.
     Collected = 121, "collected";
-    /// Of no entry: the cluster has noted what time it believes that it is.
+    /// An action only, without an entry: the cluster recorded its trusted time.
     TimeNoted = 122, "time_noted";
-    /// For how long content must be kept at least.
+    /// A minimum retention period was set.
     LeastSet = 123, "least_set";
-    /// Content is to be erased that must still be kept.
+    /// An erasure was requested for content that must still be retained.
     ErasureAsked = 124, "erasure_asked";
-    /// The wait of an office's rescue is over.
+    /// The waiting period of an office's forced failover ended.
     RescueBegun = 155, "rescue_begun";
-    /// A shard of a lost office goes on from a copy outside.
+    /// A shard of a lost office resumed from an off-site replica.
     ShardRescued = 156, "shard_rescued";
-    /// An operator has said where a shard is led or votes.
+    /// An operator specified where a shard's leader or voters must be.
     PlacementOrdered = 125, "placement_ordered";
     /// A shard has new voters or new observers.
     ReplicasSet = 140, "replicas_set";
-    /// A request id was taken for a new room, which begins in a slot that was chosen for it.
+    /// A request id was reserved for a new room, together with the slot chosen for the room.
     SlotClaimed = 141, "slot_claimed";
-    /// The shard's home office is cut off, and goes on alone.
+    /// The shard's home office became isolated, and continues by itself.
     OfficeAlone = 145, "office_alone";
-    /// It is not alone any more.
+    /// The shard's home office is no longer isolated.
     OfficeBack = 146, "office_back";
 }
 
 impl Kind {
-    /// Its number in every format.
+    /// Returns the number used in all formats.
     pub const fn number(self) -> u16 {
         self as u16
     }
 
-    /// Whether it is something that was said.
+    /// Whether this is a sent message, including a reply.
     pub const fn is_message(self) -> bool {
         matches!(self, Self::Message | Self::Reply)
     }
 
-    /// Whether it is a message, be it sent or only scheduled.
+    /// Whether this is a sent or scheduled message.
     pub const fn is_written(self) -> bool {
         self.is_message() || matches!(self, Self::Scheduled)
     }
 
-    /// Whether an entry of this kind is for the record alone: the room's members get a gap.
+    /// Whether entries of this kind appear only in the audit log. The room's members see a gap.
     pub const fn is_concealed(self) -> bool {
         matches!(self, Self::Scheduled | Self::ScheduleCancelled | Self::ScheduleFailed)
     }
@@ -357,7 +348,8 @@ impl Kind {
             )
     }
 
-    /// Whether an entry of this kind tells anew of the message that it is about: then it is for those who may see that.
+    /// Whether an entry of this kind reveals something about its target message. Only users who may see the target may
+    /// see such an entry.
     pub const fn tells_of_target(self) -> bool {
         matches!(
             self,
@@ -380,7 +372,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_come_back() {
+    fn kind_round_trips_through_number() {
         for kind in Kind::ALL {
             assert_eq!(Kind::from_number(kind.number()), Some(*kind));
         }

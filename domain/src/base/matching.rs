@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_form_is_what_a_reader_sees() {
+    fn forms_include_the_text_as_displayed() {
         for (typed, seen) in [
             ("project  heron", "project heron"),
             ("project\u{a0}heron", "project heron"),

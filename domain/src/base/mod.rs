@@ -1,4 +1,4 @@
-//! The vocabulary that every other module uses: ids, kinds of entries, refusals, and the primitives of all formats.
+//! The basic types that every other module uses: ids, entry kinds, refusals, and encoding primitives.
 
 pub mod bug;
 pub mod ids;

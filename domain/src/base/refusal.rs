@@ -1,27 +1,25 @@
 //! Reasons for refusing a request: stable numbers and names, and the class that decides a client's error code.
 
-/// The class of a refusal; the edges map it to a status code.
+/// The class of a refusal, which the API layers map to a status code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RefusalKind {
-    /// There is no such thing, as far as the caller may know.
+    /// The item does not exist, or the caller may not know that it does.
     NotFound,
-    /// The caller may not.
     PermissionDenied,
-    /// Not in this state.
+    /// The request is not possible in the current state.
     FailedPrecondition,
-    /// Never, in this form.
+    /// The request is invalid in any state.
     InvalidArgument,
-    /// It is there already.
     AlreadyExists,
-    /// A bound is reached.
+    /// A limit has been reached.
     ResourceExhausted,
-    /// Nothing was done; ask again.
+    /// The request had no effect, and should be retried.
     Aborted,
 }
 
 macro_rules! refusals {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $reason:literal, $kind:ident, $say:literal;)*) => {
-        /// Why a command has no effect.
+        /// The reason why a command had no effect.
         #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, thiserror::Error)]
         #[repr(u16)]
         pub enum Refusal {
@@ -29,10 +27,8 @@ macro_rules! refusals {
         }
 
         impl Refusal {
-            /// All refusals.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
-            /// The refusal with this number.
             pub const fn from_number(number: u16) -> Option<Self> {
                 match number {
                     $($number => Some(Self::$name),)*
@@ -47,7 +43,6 @@ macro_rules! refusals {
                 }
             }
 
-            /// Its class.
             pub const fn kind(self) -> RefusalKind {
                 match self {
                     $(Self::$name => RefusalKind::$kind,)*
@@ -58,287 +53,169 @@ macro_rules! refusals {
 }
 
 refusals! {
-    /// No such room, or none that the caller may know of: one answer for both, so that nothing can be probed.
+    /// Missing and inaccessible rooms get the same refusal, so that a caller cannot probe for rooms.
     RoomUnknown = 1, "ROOM_UNKNOWN", NotFound, "the room does not exist, or you do not have access to it";
-    /// The room is public, and the caller is not in it.
+    /// The room is public, but the caller is not a member.
     NotMember = 2, "NOT_MEMBER", PermissionDenied, "you are not a member of this room: join it first";
-    /// The caller's role does not allow it.
     NotAllowed = 3, "NOT_ALLOWED", PermissionDenied, "your role in this room does not allow this";
-    /// The room takes nothing at present.
+    /// The room temporarily accepts no changes.
     RoomClosed = 4, "ROOM_CLOSED", FailedPrecondition, "the room is closed";
-    /// The caller was removed from the room.
     Removed = 5, "REMOVED", PermissionDenied, "you were removed from this room: ask an owner to invite you again";
-    /// The person is a member already.
     AlreadyMember = 6, "ALREADY_MEMBER", AlreadyExists, "the user is already a member";
-    /// The request id was used for something else.
     RequestReused = 7, "REQUEST_REUSED", AlreadyExists, "this request id was already used for a different request: generate a new id";
-    /// No such message, or none that the caller sees.
     TargetUnknown = 8, "TARGET_UNKNOWN", NotFound, "the message does not exist, or you do not have access to it";
-    /// The message is redacted.
     TargetRedacted = 9, "TARGET_REDACTED", FailedPrecondition, "the message has been deleted";
-    /// The room would be left without an owner.
     LastOwner = 10, "LAST_OWNER", FailedPrecondition, "the room would have no owner: make another member an owner first";
-    /// The room is full.
     TooManyMembers = 11, "TOO_MANY_MEMBERS", ResourceExhausted, "the room has reached its member limit";
-    /// The person whom the action is about is not a member.
     PersonNotMember = 12, "PERSON_NOT_MEMBER", FailedPrecondition, "the user is not a member of this room";
-    /// There is a room with this id.
     RoomExists = 13, "ROOM_EXISTS", AlreadyExists, "a room with this id already exists";
-    /// Direct rooms have two people, for good.
     DirectRoom = 14, "DIRECT_ROOM", FailedPrecondition, "this is not possible in a direct message, which always has the same two members";
-    /// Fields that do not go together.
     InvalidAction = 15, "INVALID_ACTION", InvalidArgument, "the request has an invalid combination of fields";
-    /// Content that the action does not take, or not in this form.
     InvalidContent = 16, "INVALID_CONTENT", InvalidArgument, "the content is missing, empty, or not valid for this request";
-    /// Text over its bound.
     TextTooLong = 17, "TEXT_TOO_LONG", InvalidArgument, "the text is too long";
-    /// Reserved for rules that are data: they have changed since the permit; ask again.
+    /// The policy or other state changed after the command was authorised. The caller should retry.
     PolicyChanged = 18, "POLICY_CHANGED", Aborted, "the policy changed during the request: try again";
-    /// Only operators may.
     NotOperator = 19, "NOT_OPERATOR", PermissionDenied, "this requires a token with the operator role";
-    /// Bounds on refusals or requests of one person.
+    /// A user exceeded the rate limit on refusals or requests.
     RateLimited = 20, "RATE_LIMITED", ResourceExhausted, "too many requests: slow down";
-    /// The feature level in force does not have it.
+    /// The current feature level does not include the feature.
     LevelTooLow = 30, "LEVEL_TOO_LOW", FailedPrecondition, "this feature is unavailable until all nodes are upgraded: see `hansard cluster status`";
-    /// The person has reacted with this already.
     HasReacted = 31, "HAS_REACTED", AlreadyExists, "you have already added this reaction";
-    /// The person has not reacted with this.
     HasNotReacted = 32, "HAS_NOT_REACTED", FailedPrecondition, "you have not added this reaction";
-    /// The message has as many kinds of reactions as a message can have.
     TooManyReactions = 33, "TOO_MANY_REACTIONS", ResourceExhausted, "the message has reached its limit of different reactions: use an existing one";
-    /// The person left by their own wish, and is asked to come back.
     AlreadyInvited = 34, "ALREADY_INVITED", AlreadyExists, "the user left this room and has already been invited back: only they can choose to rejoin";
-    /// An operator closed the room.
     ClosedForGood = 35, "CLOSED_FOR_GOOD", FailedPrecondition, "an operator has permanently closed this room: it is read-only";
-    /// The person has made as many rooms, invitations or people today as one may.
     TooManyToday = 36, "TOO_MANY_TODAY", ResourceExhausted, "you have reached the daily limit on new rooms, invitations, new users or messages held for review: try again after midnight UTC";
-    /// The message is pinned.
     IsPinned = 37, "IS_PINNED", AlreadyExists, "the message is already pinned";
-    /// The message is not pinned.
     NotPinned = 38, "NOT_PINNED", FailedPrecondition, "the message is not pinned";
-    /// The room has as many pins as a room can have.
     TooManyPins = 39, "TOO_MANY_PINS", ResourceExhausted, "the room has reached its limit of 100 pinned messages: unpin one first";
-    /// The rule book keeps these people apart.
     KeptApart = 45, "KEPT_APART", PermissionDenied, "company policy does not allow you to message this user, or a member of this room: call PolicyService.ExplainPolicy for details";
-    /// The rule book asks for an approved contact.
     ContactNeeded = 46, "CONTACT_NEEDED", PermissionDenied, "company policy requires an approved contact: request one with PolicyService.AskContact";
-    /// People from outside sign in elsewhere.
     WrongZone = 47, "WRONG_ZONE", PermissionDenied, "this router is for internal users only: sign in at the address that you were given";
-    /// meta: the book names the group.
     GroupInBook = 48, "GROUP_IN_BOOK", FailedPrecondition, "the active policy refers to this group: remove the group from the policy first";
-    /// meta: without a book there is nothing to ask for.
     NoBook = 49, "NO_BOOK", FailedPrecondition, "no policy is active, so all users can message each other: propose one with `hansard policy propose`";
-    /// meta: no such contact or question.
     ContactUnknown = 50, "CONTACT_UNKNOWN", NotFound, "no such contact or pending contact request";
-    /// meta: others approve contacts.
     NotApprover = 51, "NOT_APPROVER", PermissionDenied, "only operators and the approvers named in the policy can do this";
-    /// meta: only records officers may.
     NotOfficer = 53, "NOT_RECORDS_OFFICER", PermissionDenied, "only records officers can do this: two operators can appoint one with `hansard audit officer add`";
-    /// meta: no such case, or none that the caller works on.
     CaseUnknown = 54, "CASE_UNKNOWN", NotFound, "you are not assigned to an open case with this number: see `hansard audit case list`";
-    /// meta: no scope of the auditor's shows it.
     OutOfScope = 55, "OUT_OF_SCOPE", PermissionDenied, "your scopes in this case do not cover this: ask a records officer for another scope";
-    /// meta: the auditor's scopes in the case are over.
     ScopeEnded = 56, "SCOPE_ENDED", PermissionDenied, "your scope in this case has ended: ask a records officer for a new scope";
-    /// meta: a look says for which case it is, and why.
     LookUnexplained = 57, "LOOK_UNEXPLAINED", InvalidArgument, "audited access requires a case number and a reason";
-    /// A hold keeps it.
     Held = 58, "HELD", FailedPrecondition, "this content is under a legal hold: lift the hold, with a second user's approval, before erasing it";
-    /// meta: no such hold, or it was lifted.
     HoldUnknown = 59, "HOLD_UNKNOWN", NotFound, "the legal hold does not exist or has been lifted: see `hansard audit hold list`";
-    /// meta: no such scope, or it has ended.
     ScopeUnknown = 60, "SCOPE_UNKNOWN", NotFound, "the scope does not exist or has ended: see `hansard audit scope list`";
-    /// meta: a least time that the law asks for.
     KeptByLaw = 61, "KEPT_BY_LAW", FailedPrecondition, "a legal minimum retention period applies: it can be extended, but not shortened or removed";
-    /// meta: there is a cluster already.
     AlreadyFounded = 64, "ALREADY_FOUNDED", FailedPrecondition, "the cluster is already bootstrapped";
-    /// meta: there is no cluster yet.
     NotFounded = 65, "NOT_FOUNDED", FailedPrecondition, "the cluster is not bootstrapped yet: wait for the initial nodes to connect to each other";
-    /// meta: no such node.
     NodeUnknown = 66, "NODE_UNKNOWN", NotFound, "no such node: see `hansard cluster status`";
-    /// meta: the node is gone for good.
     NodeRetired = 67, "NODE_RETIRED", FailedPrecondition, "the node was decommissioned, and its id cannot be reused: start it with an empty data directory";
-    /// meta: the node is not in a state for this.
     NodeState = 68, "NODE_STATE", FailedPrecondition, "the node's state does not allow this: see `hansard cluster status`";
-    /// meta: the node still has replicas.
     NodeInUse = 69, "NODE_IN_USE", FailedPrecondition, "the node still holds replicas";
-    /// meta: another node has this name.
     NodeNameTaken = 70, "NODE_NAME_TAKEN", AlreadyExists, "another node already has this name: choose a unique name";
-    /// meta: no such shard.
     ShardUnknown = 71, "SHARD_UNKNOWN", NotFound, "no such shard: see `hansard cluster status`";
-    /// meta: the placement has changed meanwhile.
     StaleEpoch = 72, "STALE_EPOCH", Aborted, "the shard placement has changed: reload it and try again";
-    /// meta: no such person.
     PersonUnknown = 73, "PERSON_UNKNOWN", NotFound, "no such user";
-    /// meta: a bound of the cluster's state is reached.
     TooMany = 74, "TOO_MANY", ResourceExhausted, "the cluster has reached its limit for items of this kind";
-    /// meta: the last active node.
     LastNode = 75, "LAST_NODE", FailedPrecondition, "this would leave the cluster without an active node";
-    /// meta: feature levels only rise.
     LevelOld = 76, "POLICY_OLD", FailedPrecondition, "the cluster is already at this feature level or a higher one";
-    /// meta: the person has left the company, or is locked out.
     PersonInactive = 80, "PERSON_INACTIVE", PermissionDenied, "the account is deactivated or suspended: an operator or the company directory can reactivate it";
-    /// meta: somebody else has changed it since it was read.
     RevisionStale = 81, "REVISION_STALE", FailedPrecondition, "this item has changed since you read it: reload it and try again";
-    /// meta: names and ids are unique.
     NameTaken = 82, "NAME_TAKEN", AlreadyExists, "this name or id is already in use";
-    /// meta: the person has an account.
     AccountExists = 83, "ACCOUNT_EXISTS", AlreadyExists, "the user already has an account";
-    /// meta: no such credential, or none that the caller may know of.
     CredentialUnknown = 84, "CREDENTIAL_UNKNOWN", NotFound, "the token, invitation or session does not exist or is no longer valid";
-    /// meta: a person's credentials are bounded.
     TooManyCredentials = 85, "TOO_MANY_CREDENTIALS", ResourceExhausted, "the limit of 100 tokens, passkeys and sessions per user has been reached: revoke unused ones";
-    /// meta: operators are protected from single operators.
     IsOperator = 86, "IS_OPERATOR", FailedPrecondition, "the user is an operator, a records officer or an auditor: first remove the role, which requires a second approval, or end the auditor's scopes";
-    /// meta: the company's directory keeps it.
     Managed = 87, "MANAGED", FailedPrecondition, "this is managed by the company directory: change it there";
-    /// meta: no such group.
     GroupUnknown = 88, "GROUP_UNKNOWN", NotFound, "no such group";
-    /// meta: a group still has members.
     GroupInUse = 89, "GROUP_IN_USE", FailedPrecondition, "the group still has members";
-    /// meta: no such act.
     ActUnknown = 90, "ACT_UNKNOWN", NotFound, "no such approval request";
-    /// meta: the act took effect, or was refused.
     ActEnded = 91, "ACT_ENDED", FailedPrecondition, "the approval request has already taken effect or been refused";
-    /// meta: nobody is the second person of their own act.
     OwnAct = 92, "OWN_ACT", FailedPrecondition, "you cannot approve your own request: ask another operator, or wait for its one-day delay if it has one";
-    /// meta: nobody gives themselves a scope.
     OwnScope = 97, "OWN_SCOPE", FailedPrecondition, "an auditor cannot request or approve their own scope";
-    /// meta: there is a newer notice.
     NoticeChanged = 98, "NOTICE_CHANGED", FailedPrecondition, "the notice has changed: read the current version";
-    /// The person has not accepted the notice.
     NoticeNotAccepted = 99, "NOTICE_NOT_ACCEPTED", PermissionDenied, "conversations here are recorded: read and accept the notice first";
-    /// meta: a node's next key must be signed with the one before.
     KeyNotSigned = 100, "KEY_NOT_SIGNED", FailedPrecondition, "the node's new signing key must be signed with its current key";
-    /// A content rule asks whether it is meant so.
     Confirm = 104, "CONFIRM", FailedPrecondition, "a content rule requires you to confirm this message: to send it anyway, set `confirmed` and use a new request id";
-    /// A content rule has it looked at first.
     HeldForReview = 105, "HELD_FOR_REVIEW", FailedPrecondition, "the message is held for review and will be posted if a reviewer releases it: do not send it again";
-    /// A content rule forbids it.
     ContentRefused = 106, "CONTENT_REFUSED", PermissionDenied, "company policy does not allow this content";
-    /// Nothing that waits for a reviewer, or nothing that the caller's scopes show.
     ReviewUnknown = 107, "REVIEW_UNKNOWN", NotFound, "the review item does not exist, or your scopes in this case do not cover it";
-    /// Somebody was first.
     ReviewDecided = 108, "REVIEW_DECIDED", FailedPrecondition, "this item has already been reviewed: list the decided items to see the reviewer";
-    /// One account has sent the same to many talks within minutes.
     SendingStopped = 118, "SENDING_STOPPED", PermissionDenied, "the spam throttle blocked this message because your account sent the same content to many users within minutes: if that was intended, ask an operator to release your account";
-    /// Something was stopped, and the account has spoken in as many talks since as it may.
     SendingSlowed = 119, "SENDING_SLOWED", PermissionDenied, "the spam throttle has limited your account to a few conversations: ask an operator to release your account";
-    /// meta: the brake holds nothing of this person's.
     NotStopped = 120, "NOT_STOPPED", FailedPrecondition, "the spam throttle is not blocking this user: see `hansard operator stopped`";
-    /// meta: the custom group or emoji is somebody else's.
     NotCreator = 190, "NOT_CREATOR", PermissionDenied, "only the creator or an operator can change this group or emoji";
-    /// meta: no custom emoji has this name.
     EmojiUnknown = 191, "EMOJI_UNKNOWN", NotFound, "no custom emoji has this name";
-    /// meta: people from outside have no custom groups or emoji.
     InsideOnly = 192, "INSIDE_ONLY", PermissionDenied, "custom groups and emoji are available to internal users only";
-    /// meta: the limit of custom groups is reached.
     TooManyGroups = 193, "TOO_MANY_GROUPS", ResourceExhausted, "the limit on custom groups (20 per user, 2,000 in total) has been reached: delete an unused group";
-    /// meta: the custom group has as many members as it can.
     GroupFull = 194, "GROUP_FULL", ResourceExhausted, "a custom group can have at most 256 members: use a group from the company directory instead";
-    /// meta: the limit of custom emoji is reached.
     TooManyEmoji = 195, "TOO_MANY_EMOJI", ResourceExhausted, "the limit on custom emoji (100 per user, 2,000 in total) has been reached: remove an unused emoji";
-    /// meta: the daily limit of changes to faces, custom groups and emoji is reached.
     TooManyChanges = 196, "TOO_MANY_CHANGES", ResourceExhausted, "you have reached the daily limit of 200 changes to avatars, groups and emoji: send a new request after midnight UTC";
-    /// meta: no push worker has published its key.
     NoPushWorker = 200, "NO_PUSH_WORKER", FailedPrecondition, "push notifications are not set up: ask an operator to run `hansard worker push`";
-    /// meta: a subscription belongs to a browser's sign-in.
     BrowsersOnly = 201, "BROWSERS_ONLY", FailedPrecondition, "push notifications require a browser session: sign in to the web client instead of using a token";
-    /// meta: the endpoint is not on the allow-list.
     PushServiceRefused = 202, "PUSH_SERVICE_REFUSED", FailedPrecondition, "the endpoint is not an https URL of an allowed push service: ask an operator to add its host to `push_hosts`";
-    /// meta: there is nowhere to send a test.
     NotSubscribed = 203, "NOT_SUBSCRIBED", FailedPrecondition, "none of your browsers is subscribed to push notifications: turn on notifications in one";
-    /// meta: no such collection in the case.
     CollectionUnknown = 122, "COLLECTION_UNKNOWN", NotFound, "no such collection in this case: see `hansard audit collection list`";
-    /// The room's shard can't be reached, and no replica nearby may answer for it.
+    /// The room's shard is unreachable, and no local replica may respond instead.
     OutOfReach = 160, "OUT_OF_REACH", FailedPrecondition, "the room's home office is unreachable, and this office has no usable replica: try again when the connection is restored";
-    /// Branches are for rooms that are out of reach.
     HomeReachable = 161, "HOME_REACHABLE", FailedPrecondition, "the room is reachable, so it does not need a branch: post in the room itself";
-    /// A branch lies in a shard of its office.
+    /// A branch must be stored in a shard whose home is the branch's office.
     NoHomeShard = 162, "NO_HOME_SHARD", FailedPrecondition, "this office cannot host a branch because it is not the home office of any shard: see `hansard cluster offices`";
-    /// A branch has the members and roles of its origin, and no branches.
+    /// A branch has the members and roles of its origin, and cannot have branches itself.
     BranchRoom = 163, "BRANCH_ROOM", FailedPrecondition, "a branch inherits its members and roles from the original room: make this change there";
-    /// An owner has archived the room.
     RoomArchived = 170, "ROOM_ARCHIVED", FailedPrecondition, "the room is archived and read-only: an owner can unarchive it";
-    /// A group talk has its seven people.
     GroupTalkFull = 171, "GROUP_TALK_FULL", FailedPrecondition, "a group DM can have at most seven members: convert it to a room by naming it";
-    /// The room is as the command would leave it.
     NothingToChange = 172, "NOTHING_TO_CHANGE", FailedPrecondition, "nothing to change: the room is already in this state";
-    /// No such message waits.
     NotScheduled = 173, "NOT_SCHEDULED", NotFound, "no such scheduled message: it may already have been sent";
-    /// The list of scheduled messages is full.
     TooManyScheduled = 174, "TOO_MANY_SCHEDULED", ResourceExhausted, "you have reached the limit of 50 scheduled messages in this room, including refused ones: cancel one first";
-    /// The message asks nothing of this person.
     NotAsked = 175, "NOT_ASKED", FailedPrecondition, "this message does not require your confirmation";
-    /// A message is confirmed once.
     HasAcknowledged = 176, "HAS_ACKNOWLEDGED", FailedPrecondition, "you have already confirmed this message";
-    /// What people confirm must stay as it is.
+    /// A message must not change once its readers are asked to confirm it.
     TextFixed = 177, "TEXT_FIXED", FailedPrecondition, "a message that requests confirmation cannot be edited: send a new message";
-    /// A scheduled text is gone.
     ScheduleErased = 178, "SCHEDULE_ERASED", FailedPrecondition, "the text was erased, or its retention period ended, before the scheduled time: write the message again";
-    /// Whoever had a revoked token may have scheduled it.
+    /// The message may have been scheduled by an attacker who held the revoked token.
     ScheduleRevoked = 179, "SCHEDULE_REVOKED", FailedPrecondition, "the session or token that scheduled this message was revoked: if you wrote it, schedule it again";
-    /// The lost office may have sent or cancelled it.
     ScheduleUnconfirmed = 204, "SCHEDULE_UNCONFIRMED", FailedPrecondition, "this message may have been sent or cancelled before the room's home office was lost: confirm it if you still want to send it";
-    /// Each request for confirmations leads to e-mails, so they are bounded.
+    /// Confirmation requests are limited because each one causes e-mails.
     TooManyAsked = 180, "TOO_MANY_ASKED", ResourceExhausted, "you have reached the daily limit of 50 confirmation requests: try again tomorrow";
-    /// An owner has restricted posting.
     OnlyOwnersPost = 181, "ONLY_OWNERS_POST", PermissionDenied, "only owners can post in this room: reply in a thread, or ask an owner";
-    /// Reminders lead to e-mails, so they are spaced.
+    /// Reminders are rate-limited because each one causes e-mails.
     RemindedLately = 182, "REMINDED_LATELY", FailedPrecondition, "a reminder for this message was sent within the last hour: try again later";
-    /// The message has started no call.
     NoCall = 183, "NO_CALL", FailedPrecondition, "this message is not a call";
-    /// The record must show where those went who joined.
+    /// A call cannot be edited, because the audit log must show which link its participants received.
     CallFixed = 184, "CALL_FIXED", FailedPrecondition, "a call cannot be edited: delete it and start a new call";
     /// The routers' settings forbid the call.
     CallBarred = 185, "CALL_BARRED", FailedPrecondition, "your company does not allow this call: contact an operator";
-    /// No such file, or none that the caller may know of.
     FileUnknown = 110, "FILE_UNKNOWN", NotFound, "the file does not exist, or you do not have access to it";
-    /// No scanner has said anything of the file yet.
     FileWaits = 111, "FILE_WAITS", FailedPrecondition, "the file is waiting for a virus scan: try again later";
-    /// Something was found in the file.
     FileInfected = 112, "FILE_INFECTED", FailedPrecondition, "the file is blocked because the virus scanner detected a threat";
-    /// No scanner can look at all of the file.
     FileUnscannable = 113, "FILE_UNSCANNABLE", FailedPrecondition, "the file is blocked because it cannot be scanned for viruses: send it without a password, or in smaller parts";
-    /// meta: nobody decides about themselves.
     AboutYou = 130, "ABOUT_YOU", PermissionDenied, "this request concerns you, so another operator or records officer must decide it";
-    /// meta: one operator alone can't do it.
     SecondPerson = 131, "SECOND_PERSON", FailedPrecondition, "approval by a second operator is required and has been requested (see `hansard operator acts`): try again after it is approved";
-    /// meta: who asked has no say any more.
     AskerGone = 132, "ASKER_GONE", FailedPrecondition, "the requester is no longer an operator or records officer: refuse the request, and submit a new one if it is still needed";
-    /// A bot reads nothing once its owner has left.
     OwnerGone = 133, "OWNER_GONE", PermissionDenied, "this bot's owner is deactivated, so the bot can post but not read: ask an operator to assign a new owner with `hansard people owner`";
-    /// What somebody has sent long ago is for auditors.
     LongAgo = 134, "LONG_AGO", PermissionDenied, "an operator can list a user's activity for the last day only: older activity requires a case and an approved scope that names the user (`hansard audit scope give`)";
-    /// meta: an office that lives is not rescued.
     OfficeAnswers = 155, "OFFICE_ANSWERS", FailedPrecondition, "most of this office's nodes are reachable, so it cannot be failed over: decommission the lost nodes instead";
-    /// meta: no such office, or not in this state.
     NothingToRescue = 156, "NOTHING_TO_RESCUE", FailedPrecondition, "this site has no nodes, or its failover is already in progress: see `hansard cluster status`";
-    /// meta: the cluster can't go on without the office.
     TooLittleOutside = 157, "TOO_LITTLE_OUTSIDE", FailedPrecondition, "cannot fail over because this office has most of meta's voters, or a shard has no off-site replica: recover the cluster, or restore a backup";
-    /// meta: no wait makes a rescue safe.
+    /// Waiting for the lease cannot make this failover safe.
     NoLease = 158, "NO_LEASE", FailedPrecondition, "no lease can stop a shard that has most of its voters, but not its home office, at this site: verify that the site is permanently down, then use --gone";
-    /// The person has saved as many messages of the room as anybody can.
     TooManySaved = 135, "TOO_MANY_SAVED", ResourceExhausted, "you have reached the limit of 200 saved messages in this room: remove one first";
-    /// meta: a site lacks the nodes for what is asked of it.
     TooFewNodes = 140, "TOO_FEW_NODES", FailedPrecondition, "too few active nodes: an office needs one (two for shards of the form `near`, three for `inside`), and its shards need one more at another site; see `hansard cluster status`";
-    /// meta: one shard is for the whole company.
     TooFewShards = 141, "TOO_FEW_SHARDS", FailedPrecondition, "at least one shard must remain company-wide, without a home office: request fewer shards, or take some from another office (`hansard cluster offices`)";
-    /// No office of this name has shards.
     OfficeUnknown = 142, "OFFICE_UNKNOWN", NotFound, "the office does not exist or has no shards: see `hansard cluster offices`";
-    /// A router of an earlier release has derived the id of a direct room.
+    /// A router of an earlier release derived the DM's id.
     RouterTooOld = 143, "ROUTER_TOO_OLD", FailedPrecondition, "this router's release does not support offices: use another router, and ask an operator to upgrade this one";
-    /// The rule book keeps such files out of the room.
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "company policy does not allow you to send this file to this room";
 }
 
 impl Refusal {
-    /// Its number in every format.
+    /// Returns the number used in all formats.
     pub const fn number(self) -> u16 {
         self as u16
     }
 
-    /// The answer to this request id for good; others are not remembered, so that the same request may be tried again.
+    /// Whether this refusal is the permanent outcome of its request id. Other refusals are not stored, so the same
+    /// request can be retried.
     pub const fn is_final(self) -> bool {
         !matches!(self.kind(), RefusalKind::Aborted)
             && !matches!(

@@ -1,43 +1,41 @@
-//! The primitives of every format: big-endian fixed integers and LEB128 varints, behind a leading version byte.
+//! The encoding primitives of all formats: big-endian fixed integers and LEB128 varints, after a leading version byte.
 
 use bytes::Bytes;
 
 use crate::level::{FIRST, NEWEST};
 
-/// Why bytes are not what they should be. Never a panic, whatever the bytes.
+/// A decoding error. Decoding never panics, whatever the input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
-    /// The bytes end too early.
     #[error("the {0} is truncated or in a different format")]
     Truncated(&'static str),
-    /// The format is newer than this program, or not of this kind.
+    /// The format is newer than this program, or the input is of a different type.
     #[error("the {what} has unsupported format version {found}: upgrade Hansard, or check the input")]
     Version {
-        /// What was read.
+        /// The name of the value being decoded.
         what: &'static str,
-        /// The version that it says it has.
+        /// The version in the input.
         found: u8,
     },
-    /// It is of a feature level that this program cannot serve.
+    /// The input requires a feature level that this program does not support.
     #[error(
         "the {what} requires feature level {found}, but this release supports levels up to {NEWEST}: start a newer \
          release"
     )]
     Level {
-        /// What was read.
+        /// The name of the value being decoded.
         what: &'static str,
-        /// Its level.
+        /// The feature level in the input.
         found: u64,
     },
-    /// A field holds what it cannot hold.
+    /// A field has an invalid value.
     #[error("the {0} is malformed")]
     Malformed(&'static str),
-    /// There are bytes after the end.
     #[error("the {0} has unexpected trailing bytes")]
     Trailing(&'static str),
 }
 
-/// Reads the primitives in order; `what` names the thing that is read, for errors.
+/// Reads primitives in sequence. `what` names the value being decoded, for error messages.
 pub(crate) struct Reader<'a> {
     rest: &'a [u8],
     owner: Option<&'a Bytes>,
@@ -50,7 +48,7 @@ impl<'a> Reader<'a> {
         Self { rest: bytes, owner: None, what }
     }
 
-    /// Content that is read will share `bytes` instead of being copied.
+    /// Creates a reader whose blobs share the `bytes` buffer instead of being copied.
     #[inline]
     pub(crate) fn sharing(bytes: &'a Bytes, what: &'static str) -> Self {
         Self { rest: bytes, owner: Some(bytes), what }
@@ -63,7 +61,7 @@ impl<'a> Reader<'a> {
         if found == known { Ok(()) } else { Err(CodecError::Version { what: self.what, found }) }
     }
 
-    /// Reads what [`Write::put_level`] wrote: the feature level, which must be one that this program can serve.
+    /// Reads the feature level written by [`Write::put_level`]. Fails if this program does not support the level.
     pub(crate) fn level(&mut self, first_version: u8) -> Result<u64, CodecError> {
         let version = self.u8()?;
         if version == first_version {
@@ -113,7 +111,7 @@ impl<'a> Reader<'a> {
         Ok(i64::from_be_bytes(self.array()?))
     }
 
-    /// A LEB128 varint, in its shortest form only, so that every value has one encoding.
+    /// Reads a LEB128 varint. Only the shortest form is accepted, so that every value has one encoding.
     #[inline]
     pub(crate) fn varint(&mut self) -> Result<u64, CodecError> {
         match self.rest.split_first() {
@@ -141,14 +139,14 @@ impl<'a> Reader<'a> {
         Err(self.malformed())
     }
 
-    /// A varint that counts things of which at most `max` are allowed.
+    /// Reads a count as a varint. Fails if it exceeds `max`.
     #[inline]
     pub(crate) fn count(&mut self, max: usize) -> Result<usize, CodecError> {
         let value = self.varint()?;
         usize::try_from(value).ok().filter(|v| *v <= max).ok_or(self.malformed())
     }
 
-    /// Items up to the end: one or more, at most so many.
+    /// Reads items until the input ends. Fails unless there are between 1 and `max`.
     pub(crate) fn items<T>(
         &mut self,
         max: usize,
@@ -162,7 +160,7 @@ impl<'a> Reader<'a> {
         if items.is_empty() { Err(self.malformed()) } else { Ok(items) }
     }
 
-    /// Bytes behind a varint of their length, at most `max`.
+    /// Reads at most `max` bytes, prefixed with their length as a varint.
     pub(crate) fn blob(&mut self, max: usize) -> Result<Bytes, CodecError> {
         let len = self.count(max)?;
         let slice = self.take(len)?;
@@ -172,7 +170,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// UTF-8 behind a varint of its length, at most `max` bytes.
+    /// Reads at most `max` bytes of UTF-8, prefixed with their length as a varint.
     pub(crate) fn text(&mut self, max: usize) -> Result<&'a str, CodecError> {
         let len = self.count(max)?;
         let slice = self.take(len)?;
@@ -194,7 +192,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Writes the primitives; the mirror of [`Reader`].
+/// Writes primitives. The counterpart of [`Reader`].
 pub(crate) trait Write {
     fn put_array(&mut self, bytes: &[u8]);
     fn put_u8(&mut self, value: u8);
@@ -223,8 +221,8 @@ pub(crate) trait Write {
         self.put_u8(value as u8);
     }
 
-    /// The leading version of a format that says its feature level. That of the first level is `first_version` alone,
-    /// and programs that know no other stop at the next: all later levels have that one, and say their number.
+    /// Writes the version of a format that carries a feature level. Level 1 is written as just `first_version`. Later
+    /// levels are written as `first_version + 1` followed by the level, so programs that know only level 1 reject them.
     fn put_level(&mut self, first_version: u8, level: u64) {
         if level <= FIRST {
             return self.put_u8(first_version);
@@ -258,7 +256,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn long_forms_are_refused() {
+    fn overlong_varints_are_rejected() {
         for bytes in [&[0x80, 0x00][..], &[0xff; 10][..], &[0x80; 11][..]] {
             assert!(Reader::new(bytes, "number").varint().is_err(), "{bytes:?}");
         }
@@ -266,7 +264,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn varints_come_back(value: u64) {
+        fn varints_round_trip(value: u64) {
             let mut bytes = Vec::new();
             bytes.put_varint(value);
             let mut reader = Reader::new(&bytes, "number");

@@ -1,5 +1,5 @@
-//! SHA-256 of one message, or of many at once, which costs a fraction of one after the other (see
-//! [`crate::crypto::lanes`]). This matters because apply hashes twelve blocks for each message.
+//! SHA-256 of one message, or of many in bulk, which is several times faster (see [`crate::crypto::lanes`]). This
+//! matters because `apply` hashes twelve blocks for each message.
 
 use sha2::{Digest, Sha256};
 
@@ -8,19 +8,18 @@ use crate::crypto::lanes::{BLOCK, Run, absorb_all};
 /// A SHA-256 hash.
 pub type Hash = [u8; 32];
 
-/// The state before the first block: FIPS 180-4, 5.3.3.
+/// The initial hash state: FIPS 180-4, 5.3.3.
 const START: [u32; 8] =
     [0x6a09_e667, 0xbb67_ae85, 0x3c6e_f372, 0xa54f_f53a, 0x510e_527f, 0x9b05_688c, 0x1f83_d9ab, 0x5be0_cd19];
 
-/// Messages are gathered until they are so many bytes: they stay in the processor's nearest cache.
+/// Messages are buffered up to this size before hashing, so that they stay in the L1 cache.
 const TOGETHER: usize = 16 << 10;
 
-/// SHA-256 of one message.
 pub(crate) fn sha256(message: &[u8]) -> Hash {
     Sha256::digest(message).into()
 }
 
-/// SHA-256 of each message, in order. `put` appends a message's bytes.
+/// Appends the SHA-256 of each message to `hashes`, in order. `put` appends a message's bytes to a buffer.
 pub(crate) fn sha256_all<M>(
     messages: impl IntoIterator<Item = M>,
     put: impl Fn(M, &mut Vec<u8>),
@@ -43,7 +42,7 @@ pub(crate) fn sha256_all<M>(
     hash_padded(&padded, &ends, hashes);
 }
 
-/// Fills the last block of the message that begins at `start`: a one, zeros, and the message's length in bits.
+/// Pads the message that begins at `start` with a one bit, zeros, and the message's length in bits.
 fn pad(padded: &mut Vec<u8>, start: usize) {
     let bits = (padded.len() - start) as u64 * 8;
     padded.push(0x80);
@@ -51,7 +50,7 @@ fn pad(padded: &mut Vec<u8>, start: usize) {
     padded.extend_from_slice(&bits.to_be_bytes());
 }
 
-/// Hashes messages that lie one behind the other, each ending with the block before one of `ends`.
+/// Hashes consecutive padded messages. `ends` holds the exclusive end of each message, in blocks.
 fn hash_padded(padded: &[u8], ends: &[usize], hashes: &mut Vec<Hash>) {
     let (blocks, mut start) = (padded.as_chunks().0, 0);
     let run = |end: &usize| Run { state: START, blocks: &blocks[std::mem::replace(&mut start, *end)..*end] };
@@ -79,9 +78,9 @@ mod tests {
         hashes
     }
 
-    /// All ways in which a message can end in a block.
+    /// Covers every position at which a message can end within a block.
     #[test]
-    fn each_length_is_hashed_as_if_alone() {
+    fn bulk_hash_matches_sha256_for_every_length() {
         let messages: Vec<Vec<u8>> = (0..=4 * BLOCK).map(|len| (0..len).map(|at| at as u8).collect()).collect();
         let alone: Vec<Hash> = messages.iter().map(|message| sha256(message)).collect();
         assert_eq!(all(&messages), alone);
@@ -90,7 +89,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn many_are_hashed_as_one_by_one(messages in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..900), 0..60)) {
+        fn bulk_hash_matches_sha256_for_random_messages(messages in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..900), 0..60)) {
             prop_assert_eq!(all(&messages), messages.iter().map(|message| sha256(message)).collect::<Vec<_>>());
         }
     }

@@ -1,4 +1,4 @@
-//! Hashing: SHA-256 in bulk, salted commitments to contents, and the Merkle tree of the record.
+//! Hashing: SHA-256 in bulk, salted commitments to content, and the audit log's Merkle tree.
 
 pub(crate) mod hash;
 mod lanes;

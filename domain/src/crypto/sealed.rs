@@ -1,4 +1,4 @@
-//! Content at rest: an envelope that encryption can fill later, and a salted commitment that outlives erasure.
+//! Stored content: an envelope with fields reserved for encryption, and a salted commitment that survives erasure.
 
 use std::fmt;
 
@@ -9,26 +9,26 @@ use crate::crypto::hash::{Hash, sha256_all};
 use crate::crypto::lanes::BLOCK;
 use crate::limits::{MAX_NONCE_BYTES, MAX_SEALED_BYTES};
 
-/// The envelope around content in log, state and snapshots. Scheme 0 is clear text; others are reserved for ciphers.
+/// The envelope around content in the log, the state and snapshots. Scheme 0 is plaintext. Other schemes are reserved
+/// for ciphers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Sealed {
-    /// How `bytes` are sealed; 0: not at all.
+    /// The encryption scheme of `bytes`, or 0 for plaintext.
     pub scheme: u8,
-    /// The key that opens them; none in the clear.
+    /// The id of the decryption key. `None` for plaintext.
     pub key_id: Option<[u8; 16]>,
-    /// The cipher's nonce, at most 24 bytes; empty in the clear.
+    /// The cipher's nonce, at most 24 bytes. Empty for plaintext.
     pub nonce: Bytes,
-    /// The content, sealed.
     pub bytes: Bytes,
 }
 
 impl Sealed {
-    /// Content in the clear.
+    /// Wraps unencrypted content.
     pub fn clear(bytes: Bytes) -> Self {
         Self { scheme: 0, key_id: None, nonce: Bytes::new(), bytes }
     }
 
-    /// The content, if it is in the clear; empty if a key is needed that nobody here has.
+    /// Returns the content if it is plaintext. Returns empty bytes if it is encrypted, since no key is available here.
     pub fn open(&self) -> Bytes {
         if self.scheme == 0 { self.bytes.clone() } else { Bytes::new() }
     }
@@ -70,7 +70,8 @@ impl Sealed {
     }
 }
 
-/// 32 random bytes, drawn by the proposer; destroyed together with the content, so that nothing can be guessed later.
+/// 32 random bytes that the proposer generates. The salt is destroyed with the content, so that erased content cannot
+/// be guessed from its commitment.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub struct Salt(pub [u8; 32]);
 
@@ -82,12 +83,12 @@ impl Salt {
         one[0]
     }
 
-    /// Another salt, by which this one can't be found: for an entry that a command makes besides its own.
+    /// Derives the salt for an additional entry that a command creates. The derived salt does not reveal this one.
     pub(crate) fn derive(&self) -> Self {
         Self(self.commit(b"hansard entry besides").0)
     }
 
-    /// The block that a message begins with under HMAC.
+    /// Returns the HMAC key block: the salt XORed with `pad`.
     fn padded(&self, pad: u8) -> [u8; BLOCK] {
         let mut block = [pad; BLOCK];
         block.iter_mut().zip(self.0).for_each(|(byte, salt)| *byte ^= salt);
@@ -95,7 +96,7 @@ impl Salt {
     }
 }
 
-/// Commitments to contents, each under its salt.
+/// Computes the commitments for pairs of salt and content in bulk, and appends them to `into`.
 pub(crate) fn commit_all<'a>(all: impl Iterator<Item = (&'a Salt, &'a [u8])> + Clone, into: &mut Vec<Commitment>) {
     let (mut inner, mut outer) = (Vec::new(), Vec::new());
     let put_inner = |(salt, content): (&Salt, &[u8]), out: &mut Vec<u8>| {
@@ -117,26 +118,24 @@ impl fmt::Debug for Salt {
     }
 }
 
-/// What the record says of content without saying it.
+/// A salted hash with which the audit log proves content without containing it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Hash)]
 pub struct Commitment(pub [u8; 32]);
 
-/// What is stored with an entry so that its commitment can be known.
+/// An entry's stored content, or the commitment that remains after erasure.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Body {
     /// The content, and the salt of its commitment.
     Kept {
-        /// The salt.
         salt: Salt,
-        /// The content.
         content: Sealed,
     },
-    /// Erased, salt and all; only the commitment is left.
+    /// The content and the salt were erased. Only the commitment remains.
     Erased(Commitment),
 }
 
 impl Body {
-    /// The commitment, made again where salt and content are kept.
+    /// Returns the commitment, recomputing it if the salt and content are stored.
     pub fn commitment(&self) -> Commitment {
         match self {
             Self::Kept { salt, content } => salt.commit(&content.bytes),
@@ -154,7 +153,7 @@ mod tests {
 
     #[test]
     fn commitment_is_hmac_sha256() {
-        // RFC 4231, test case 1, whose key of 20 bytes is padded with zeros just as HMAC does.
+        // RFC 4231, test case 1. Its 20-byte key is padded with zeros, as HMAC does.
         let mut key = [0; 32];
         key[..20].fill(0x0b);
         let expected = "b0344c61d8db38535ca8afceaf0bf12b881dc200c9833da726e9376c2e32cff7";
@@ -164,7 +163,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn commitments_are_hmacs(all in prop::collection::vec((any::<[u8; 32]>(), prop::collection::vec(any::<u8>(), 0..400)), 0..20)) {
+        fn bulk_commitments_match_hmac(all in prop::collection::vec((any::<[u8; 32]>(), prop::collection::vec(any::<u8>(), 0..400)), 0..20)) {
             let (salts, contents): (Vec<_>, Vec<_>) = all.iter().map(|(salt, content)| (Salt(*salt), &content[..])).unzip();
             let mut commitments = Vec::new();
             commit_all(salts.iter().zip(contents), &mut commitments);
@@ -177,15 +176,15 @@ mod tests {
         }
 
         #[test]
-        fn envelopes_come_back(scheme: u8, key: Option<[u8; 16]>, nonce in prop::collection::vec(any::<u8>(), 0..=24), bytes: Vec<u8>) {
-            let sealed = match scheme {
+        fn envelopes_round_trip(scheme: u8, key: Option<[u8; 16]>, nonce in prop::collection::vec(any::<u8>(), 0..=24), bytes: Vec<u8>) {
+            let envelope = match scheme {
                 0 => Sealed::clear(bytes.into()),
                 _ => Sealed { scheme, key_id: key, nonce: nonce.into(), bytes: bytes.into() },
             };
             let mut out = Vec::new();
-            sealed.encode(&mut out);
+            envelope.encode(&mut out);
             let mut reader = Reader::new(&out, "envelope");
-            prop_assert_eq!(Sealed::decode(&mut reader), Ok(sealed));
+            prop_assert_eq!(Sealed::decode(&mut reader), Ok(envelope));
             prop_assert_eq!(reader.end(), Ok(()));
         }
     }

@@ -1,24 +1,24 @@
-//! The record's Merkle tree by RFC 6962: leaves are hashed behind a 0x00, nodes behind a 0x01.
+//! The audit log's Merkle tree, as in RFC 6962: leaves are hashed with the prefix 0x00, and inner nodes with 0x01.
 
 pub use crate::crypto::hash::Hash;
 use crate::crypto::hash::{sha256, sha256_all};
 
-/// What a leaf's preimage is hashed behind.
+/// The prefix of a leaf's hash input.
 pub(crate) const LEAF: u8 = 0x00;
 
-/// The hash of a leaf whose preimage comes in parts.
+/// Hashes a leaf whose preimage is the concatenation of `parts`.
 pub fn leaf_hash(parts: &[&[u8]]) -> Hash {
     let mut message = vec![LEAF];
     parts.iter().for_each(|part| message.extend_from_slice(part));
     sha256(&message)
 }
 
-/// The hash of a node above two others.
+/// Hashes an inner node from the hashes of its children.
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     sha256(&node(left, right))
 }
 
-/// The hashes one level above these, of which the first has an even place; an odd one at the end falls away.
+/// Returns the parents of `hashes`, which must start at an even position. An unpaired last hash is ignored.
 pub fn level_above(hashes: &[Hash]) -> Vec<Hash> {
     let (pairs, _) = hashes.as_chunks();
     let mut above = Vec::with_capacity(pairs.len());
@@ -26,7 +26,7 @@ pub fn level_above(hashes: &[Hash]) -> Vec<Hash> {
     above
 }
 
-/// What a node's hash is made of.
+/// Returns the hash input of an inner node.
 fn node(left: &Hash, right: &Hash) -> [u8; 65] {
     let mut input = [0u8; 65];
     input[0] = 0x01;
@@ -35,8 +35,8 @@ fn node(left: &Hash, right: &Hash) -> [u8; 65] {
     input
 }
 
-/// The roots of the complete subtrees that a tree of some size consists of, the widest first: enough to append and to
-/// know the root, in 32 bytes for each bit that is set in the size.
+/// The roots of the complete subtrees that make up a tree, widest first. They suffice to append leaves and to compute
+/// the root, and take 32 bytes for each set bit in the tree's size.
 #[derive(PartialEq, Eq, Debug, Default)]
 pub struct Frontier {
     size: u64,
@@ -48,7 +48,7 @@ impl Clone for Frontier {
         Self { size: self.size, nodes: self.nodes.clone() }
     }
 
-    /// Into the memory that is there.
+    /// Reuses the existing allocation.
     fn clone_from(&mut self, from: &Self) {
         self.size = from.size;
         self.nodes.clone_from(&from.nodes);
@@ -56,13 +56,13 @@ impl Clone for Frontier {
 }
 
 impl Frontier {
-    /// A frontier as it was stored; panics if the number of nodes does not fit the size.
+    /// Rebuilds a stored frontier. Panics if the number of nodes does not match the size.
     pub fn from_parts(size: u64, nodes: Vec<Hash>) -> Self {
         assert_eq!(nodes.len(), size.count_ones() as usize, "one node for each bit of the size");
         Self { size, nodes }
     }
 
-    /// How many leaves the tree has.
+    /// The number of leaves in the tree.
     pub fn size(&self) -> u64 {
         self.size
     }
@@ -72,7 +72,7 @@ impl Frontier {
         &self.nodes
     }
 
-    /// Appends a leaf, by its hash.
+    /// Appends a leaf hash.
     pub fn push(&mut self, leaf: Hash) {
         let mut node = leaf;
         for _ in 0..self.size.trailing_ones() {
@@ -83,8 +83,8 @@ impl Frontier {
         self.size += 1;
     }
 
-    /// Appends a complete subtree of so many levels above its leaves, by its hash. The tree's size must be a multiple
-    /// of the subtree's.
+    /// Appends the root hash of a complete subtree with 2^`height` leaves. The tree's size must be a multiple of the
+    /// subtree's.
     pub fn push_subtree(&mut self, height: u32, hash: Hash) {
         assert!(self.size.trailing_zeros() >= height, "a subtree must be aligned");
         let mut node = hash;
@@ -96,17 +96,16 @@ impl Frontier {
         self.size += 1 << height;
     }
 
-    /// Appends leaves, by their hashes, level by level: what stands in one level is hashed together. `leaves` is empty
-    /// afterwards.
+    /// Appends leaf hashes, hashing each level of the tree in bulk. `leaves` is empty afterwards.
     pub fn extend(&mut self, leaves: &mut Vec<Hash>) {
         self.extend_telling(leaves, |_, _, _| {});
     }
 
-    /// The same. `told` hears of the complete subtrees that it makes: their height, the place of the first among all of
-    /// that height, and their hashes.
+    /// Like [`Self::extend`], but calls `on_subtrees` for each level of newly completed subtrees. Its arguments are
+    /// their height, the first one's index at that height, and their hashes.
     pub(crate) fn extend_telling(&mut self, leaves: &mut Vec<Hash>, mut told: impl FnMut(u32, u64, &[Hash])) {
         let (added, mut wider, mut height) = (leaves.len() as u64, self.size, 0);
-        // The roots of the new subtrees that stay, the narrowest first.
+        // The roots of the new subtrees that remain in the frontier, narrowest first.
         let (mut stay, mut above) = (Vec::new(), Vec::new());
         let level = leaves;
         while !level.is_empty() {
@@ -129,7 +128,7 @@ impl Frontier {
         self.size += added;
     }
 
-    /// The tree's root; of an empty tree the hash of nothing.
+    /// Returns the tree's root. The root of an empty tree is the hash of the empty string.
     pub fn root(&self) -> Hash {
         let mut nodes = self.nodes.iter().rev();
         let Some(first) = nodes.next() else {
@@ -161,7 +160,7 @@ mod tests {
 
     /// The test data of the Certificate Transparency reference implementation.
     #[test]
-    fn known_roots() {
+    fn roots_match_certificate_transparency_vectors() {
         let leaves: [&[u8]; 8] = [
             &[],
             &[0x00],
@@ -192,7 +191,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn leaves_are_appended_together_as_one_by_one(sizes in prop::collection::vec(0usize..70, 1..9)) {
+        fn extend_matches_repeated_push(sizes in prop::collection::vec(0usize..70, 1..9)) {
             let (mut one, mut all) = (Frontier::default(), Frontier::default());
             for size in sizes {
                 let mut leaves: Vec<Hash> = (0..size).map(|n| leaf_hash(&[&n.to_be_bytes()])).collect();
@@ -229,7 +228,7 @@ mod tests {
         }
 
         #[test]
-        fn the_root_is_that_of_the_definition(size in 0u64..600) {
+        fn root_matches_recursive_definition(size in 0u64..600) {
             let mut tree = Frontier::default();
             let leaves: Vec<Hash> = (0..size).map(|n| leaf_hash(&[&n.to_be_bytes()])).collect();
             leaves.iter().for_each(|leaf| tree.push(*leaf));

@@ -17,14 +17,14 @@ use crate::proposal::outcome::Outcome;
 
 const VERSION: u8 = 1;
 
-/// What the content of a repeated request is compared with.
+/// The data with which the content of a retry is compared.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Fingerprint {
-    /// By the event row at the outcome's seq, which holds salt and content, or the commitment.
+    /// The event row at the outcome's seq, which holds the salt and content, or the commitment.
     Event,
-    /// By this salt and commitment.
+    /// The salt and commitment of the original content.
     Salted(Salt, Commitment),
-    /// The action takes no content.
+    /// The action has no content.
     Nothing,
 }
 
@@ -33,16 +33,16 @@ pub(crate) enum Fingerprint {
 pub(crate) struct DedupRow {
     /// The action's number.
     pub(crate) action: u16,
-    /// The action's other fields.
+    /// The action's other fields, encoded.
     pub(crate) fields: Bytes,
-    /// The first answer.
+    /// The outcome of the original request.
     pub(crate) outcome: Outcome,
-    /// The first content.
+    /// The fingerprint of the original request's content.
     pub(crate) fingerprint: Fingerprint,
 }
 
 impl DedupRow {
-    /// A row; `fields` writes the action's fields.
+    /// Encodes a row. `fields` writes the action's fields.
     pub(crate) fn encode(
         action: u16,
         outcome: &Outcome,
@@ -54,7 +54,7 @@ impl DedupRow {
         out
     }
 
-    /// Writes a row; `fields` writes the action's fields.
+    /// Appends an encoded row to `out`. `fields` writes the action's fields.
     pub(crate) fn encode_to(
         out: &mut Vec<u8>,
         action: u16,
@@ -91,8 +91,8 @@ impl DedupRow {
         Ok(Self { action, fields: bytes.slice_ref(r.rest()), outcome, fingerprint })
     }
 
-    /// What to answer to a command with this request id: the first answer, or that the id is taken by another request.
-    /// `event` finds the event row at a seq of the command's room.
+    /// Returns the outcome for a command with this row's request id: the original outcome, or `RequestReused` if the
+    /// command differs. `event` looks up the event row at a seq in the command's room.
     pub(crate) fn settle<E>(
         &self,
         command: &Command,
@@ -102,7 +102,7 @@ impl DedupRow {
         let same_content = match (&self.fingerprint, self.outcome) {
             (Fingerprint::Nothing, _) => is_same(true),
             (Fingerprint::Salted(salt, commitment), _) => is_same(salt.commit(&command.content.bytes) == *commitment),
-            // A recovered text differs from its original by its mark, and by the seq that it refers to.
+            // A recovered text differs from the original in its marker and in the seq that it refers to.
             (Fingerprint::Event, Outcome::Committed { seq, .. }) => {
                 event(seq)?.is_some_and(|row| is_same(row.has_content(command)) || row.is_recovered())
             }
@@ -123,8 +123,8 @@ impl DedupRow {
     }
 }
 
-/// The action by which a request is known when it comes again. A room's slot is no part of that: each router would
-/// choose another, or none. Neither is the token, which a client may renew between attempts.
+/// Returns the form of the action in which retries are compared. It omits a room's slot, since each router may choose a
+/// different slot or none. It also omits the token, which a client may renew between attempts.
 pub(crate) const fn asked(action: &Action) -> Action {
     match *action {
         Action::ClaimSlot { .. } => Action::Claim { method: Kind::RoomCreated.number() },

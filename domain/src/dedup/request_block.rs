@@ -1,9 +1,10 @@
-//! The first outcomes of a person's requests in one scope, stored in one row. Clients draw ascending ids, so all such
-//! requests of a batch cost one row.
+//! A block holds the original outcomes of one user's requests in one scope, stored as one row. Clients generate
+//! ascending ids, so all such requests in a batch need only one row.
 //!
-//! Key: person, scope, last id. Value, version 2 (1 was a single answer): version u8, number of answers u16, and of
-//! each, ascending, the request's id, the length u16 and the bytes of its [`DedupRow`]. Blocks of a person and scope do
-//! not overlap: the first whose last id is not below an id is the only one that may hold it.
+//! The key is the user, the scope and the last id. The value (version 2) is: version u8, number of requests u16, then
+//! for each request in ascending order its id, a length u16 and the encoded [`DedupRow`]. Version 1 held a single
+//! outcome. The blocks of a user and scope do not overlap, so an id can only be in the first block whose last id is not
+//! below it.
 
 use bytes::Bytes;
 
@@ -14,12 +15,12 @@ use crate::dedup::small_bytes::SmallBytes;
 
 const VERSION: u8 = 2;
 const WHAT: &str = "request block";
-/// Version and number.
+/// The size of the version and the request count.
 const HEAD: usize = 3;
-/// A block that reached so many bytes takes no more: an id that comes late writes its block again.
+/// A block is full at this size. Blocks are kept small because an out-of-order id rewrites its block.
 const FULL_BYTES: usize = 4 * 1_024;
 
-/// Requests in the order of their ids.
+/// The encoded outcomes of requests, sorted by request id.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct RequestBlock {
     first: RequestId,
@@ -29,7 +30,7 @@ pub(crate) struct RequestBlock {
 }
 
 impl RequestBlock {
-    /// A block of one request.
+    /// Creates a block with one request.
     pub(crate) fn new(id: RequestId, row: &[u8]) -> Self {
         let mut bytes = SmallBytes::default();
         bytes.extend(&[VERSION, 0, 0]);
@@ -38,7 +39,6 @@ impl RequestBlock {
         block
     }
 
-    /// A stored block.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let items = items(bytes)?;
         let ids = items.first().zip(items.last()).map(|((first, _), (last, _))| (*first, *last));
@@ -53,24 +53,23 @@ impl RequestBlock {
         self.last
     }
 
-    /// Whether the id is between the lowest and the highest.
+    /// Whether `id` is between the block's lowest and highest ids, inclusive.
     pub(crate) fn spans(&self, id: RequestId) -> bool {
         (self.first..=self.last).contains(&id)
     }
 
-    /// Whether it should take no more.
     pub(crate) fn is_full(&self) -> bool {
         self.bytes.len() >= FULL_BYTES
     }
 
-    /// Adds the request with the next higher id.
+    /// Appends a request. Its id must be above all ids in the block.
     pub(crate) fn push(&mut self, id: RequestId, row: &[u8]) {
         assert!(id > self.last, "ids of a block ascend");
         self.last = id;
         self.add(id, row);
     }
 
-    /// Adds a request between the others. What is too large then is halved: the lower half is given back.
+    /// Inserts a request with an id below the highest. If the block was full, splits it and returns the lower half.
     pub(crate) fn insert(&mut self, id: RequestId, row: &[u8]) -> Result<Option<Self>, CodecError> {
         let full = self.is_full();
         let bytes = std::mem::take(&mut self.bytes);
@@ -80,23 +79,23 @@ impl RequestBlock {
         all.insert(at, (id, row));
         let lower = if full { all.len() / 2 } else { 0 };
         let upper = all.split_off(lower);
-        *self = Self::of(&upper).expect("it holds the last");
+        *self = Self::of(&upper).expect("the upper half has the last request");
         Ok(Self::of(&all))
     }
 
-    /// The answer to a request.
+    /// Returns the stored row of a request.
     pub(crate) fn get(&self, id: RequestId) -> Result<Option<DedupRow>, CodecError> {
         let items = items(&self.bytes)?;
         let found = items.binary_search_by_key(&id, |(known, _)| *known).ok();
         found.map(|at| DedupRow::decode(&Bytes::copy_from_slice(items[at].1))).transpose()
     }
 
-    /// The row's value.
+    /// Returns the value to store.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// A block of these requests, whose ids ascend; none without any.
+    /// Builds a block from requests with ascending ids. Returns `None` if there are none.
     pub(crate) fn of(items: &[(RequestId, &[u8])]) -> Option<Self> {
         let ((first, row), rest) = items.split_first()?;
         let mut block = Self::new(*first, row);
@@ -105,7 +104,7 @@ impl RequestBlock {
     }
 
     fn add(&mut self, id: RequestId, row: &[u8]) {
-        let len = u16::try_from(row.len()).expect("answers are short");
+        let len = u16::try_from(row.len()).expect("dedup rows are short");
         self.bytes.extend(id.as_bytes());
         self.bytes.extend(&len.to_be_bytes());
         self.bytes.extend(row);
@@ -114,7 +113,7 @@ impl RequestBlock {
     }
 }
 
-/// The requests of a stored block, at least one, and the bytes of their answers.
+/// Returns the request ids and encoded rows of a stored block. A valid block has at least one.
 pub(crate) fn items(bytes: &[u8]) -> Result<Vec<(RequestId, &[u8])>, CodecError> {
     let mut r = Reader::new(bytes, WHAT);
     r.version(VERSION)?;
@@ -155,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_are_found_and_come_late() {
+    fn out_of_order_request_is_inserted_and_found() {
         let mut block = RequestBlock::new(id(2), &answer(2));
         block.push(id(6), &answer(6));
         assert_eq!(block.insert(id(4), &answer(4)), Ok(None));
@@ -165,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_block_is_halved_when_it_takes_one_more() {
+    fn insert_splits_a_full_block() {
         let number = |n: u32| {
             let mut bytes = [0; 16];
             bytes[..4].copy_from_slice(&n.to_be_bytes());
@@ -185,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_an_error() {
+    fn corrupt_block_fails_to_decode() {
         let mut block = RequestBlock::new(id(2), &answer(2));
         block.push(id(6), &answer(6));
         let bytes = block.bytes().to_vec();

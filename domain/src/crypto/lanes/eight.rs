@@ -1,27 +1,27 @@
-//! Compresses eight messages at once with AVX2: a register holds the same word of each. Many servers have AVX2 but no
-//! SHA-256 instructions, and there a message costs a seventh of what it costs alone. AVX-512 instructions on the same
-//! registers would save another third, but slow down everything else that runs (on Skylake).
+//! Compresses eight messages at once with AVX2. Each register holds the same word of all eight messages. Many servers
+//! have AVX2 but no SHA-256 instructions, and there this is seven times faster than hashing one message at a time.
+//! AVX-512 instructions on the same registers would save another third, but slow down all other code on Skylake.
 
 use std::arch::is_x86_feature_detected;
 use std::arch::x86_64::*;
 
 use super::{BLOCK, Blocks, K, State};
 
-/// Whether this processor can.
+/// Whether this processor has AVX2.
 pub(super) fn here() -> bool {
     is_x86_feature_detected!("avx2")
 }
 
-/// Takes in the blocks, of which there are as many for each state.
+/// Compresses each lane's blocks into its state. All lanes must have the same number of blocks.
 #[expect(unsafe_code, reason = "the instructions are not there on every processor; nothing else here is unsafe")]
 pub(super) fn compress(states: &mut [State; 8], blocks: [Blocks<'_>; 8]) {
     assert!(here());
-    // SAFETY: the processor has them.
+    // SAFETY: the assertion above checked that the processor has AVX2.
     unsafe { compress_eight(states, blocks) }
 }
 
-/// Rounds of the compression, one behind the other: a loop would keep words and state in memory. The message's first
-/// sixteen words are there; for each later round the next one is made.
+/// Unrolls compression rounds, because a loop would keep the words and the state in memory. The first sixteen rounds
+/// use the block's own words. Each later round computes the next word of the message schedule.
 macro_rules! rounds {
     ($state:ident, $words:ident, $k:ident, $later:expr, $($at:literal)*) => {$(
         if $later {
@@ -45,7 +45,7 @@ fn compress_eight(states: &mut [State; 8], blocks: [Blocks<'_>; 8]) {
     *states = transposed(state).map(|words| unload(words));
 }
 
-/// The message's word that comes sixteen after `first`; the others are the 1st, the 9th and the 14th after that.
+/// Computes the schedule word that comes 16 after `first`. The other arguments are the words 1, 9 and 14 after `first`.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn next_word(first: __m256i, near: __m256i, middle: __m256i, far: __m256i) -> __m256i {
@@ -54,7 +54,7 @@ fn next_word(first: __m256i, near: __m256i, middle: __m256i, far: __m256i) -> __
     sum(sum(first, near), sum(middle, far))
 }
 
-/// One round with the message's word and the round's constant, added up.
+/// Runs one round. `word` is the sum of the schedule word and the round constant.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn round([a, b, c, d, e, f, g, h]: [__m256i; 8], word: __m256i) -> [__m256i; 8] {
@@ -66,7 +66,7 @@ fn round([a, b, c, d, e, f, g, h]: [__m256i; 8], word: __m256i) -> [__m256i; 8] 
     [sum(one, sum(of_a, majority)), a, b, c, sum(d, one), e, f, g]
 }
 
-/// The words of a block of each message.
+/// Loads the 16 words of one block from each message.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn words(blocks: [&[u8; BLOCK]; 8]) -> [__m256i; 16] {
@@ -93,7 +93,7 @@ fn unload(words: __m256i) -> State {
     std::array::from_fn(|at| (pairs[at / 2] >> (at % 2 * 32)) as u32)
 }
 
-/// Makes columns of rows.
+/// Transposes an 8 × 8 matrix of words.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn transposed(rows: [__m256i; 8]) -> [__m256i; 8] {
@@ -108,7 +108,7 @@ fn transposed(rows: [__m256i; 8]) -> [__m256i; 8] {
     [r0, r1, r2, r3, r4, r5, r6, r7]
 }
 
-/// Each word turned to the right by `RIGHT` bits, which is to the left by `LEFT`: 32 together.
+/// Rotates each word right by `RIGHT` bits. `LEFT` must be `32 - RIGHT`.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn rotated<const RIGHT: i32, const LEFT: i32>(words: __m256i) -> __m256i {

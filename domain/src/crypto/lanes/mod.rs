@@ -9,13 +9,13 @@ mod two;
 
 use sha2::compress256;
 
-/// Bytes of a block.
+/// The size of a SHA-256 block in bytes.
 pub(crate) const BLOCK: usize = 64;
 
 type State = [u32; 8];
 type Blocks<'a> = &'a [[u8; BLOCK]];
 
-/// The rounds' constants: FIPS 180-4, 4.2.2.
+/// The round constants: FIPS 180-4, 4.2.2.
 #[cfg(target_arch = "x86_64")]
 #[rustfmt::skip]
 const K: [u32; 64] = [
@@ -29,13 +29,13 @@ const K: [u32; 64] = [
     0x748f_82ee, 0x78a5_636f, 0x84c8_7814, 0x8cc7_0208, 0x90be_fffa, 0xa450_6ceb, 0xbef9_a3f7, 0xc671_78f2,
 ];
 
-/// A message on its way: its state, and the blocks that it has yet to take in.
+/// A message being hashed: its state and its remaining blocks.
 pub(crate) struct Run<'a> {
     pub(crate) state: State,
     pub(crate) blocks: Blocks<'a>,
 }
 
-/// Takes in all blocks of all messages.
+/// Compresses all remaining blocks of all messages.
 pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
     #[cfg(target_arch = "x86_64")]
     if two::here() {
@@ -50,8 +50,8 @@ pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
     }
 }
 
-/// Takes in blocks on as many lanes as `compress` has, until one message is left at most. `compress` is given as many
-/// blocks for each lane.
+/// Compresses blocks on `N` lanes until at most one message is unfinished. Each call of `compress` gets the same number
+/// of blocks for every lane.
 #[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "lanes are implemented for one architecture"))]
 fn side_by_side<const N: usize>(runs: &mut [Run<'_>], compress: impl Fn(&mut [State; N], [Blocks<'_>; N])) {
     let mut next = 0..runs.len();
@@ -63,7 +63,7 @@ fn side_by_side<const N: usize>(runs: &mut [Run<'_>], compress: impl Fn(&mut [St
         }
         let mut active = lanes.iter().flatten();
         let (Some(&one), Some(_)) = (active.next(), active.next()) else { return };
-        // A lane without a message does what another does.
+        // An idle lane duplicates the work of an active lane.
         let on_lanes = lanes.map(|lane| lane.unwrap_or(one));
         let blocks = on_lanes.map(|at| runs[at].blocks);
         let steps = blocks.iter().map(|blocks| blocks.len()).min().unwrap_or_default();
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn lanes_do_what_one_does() {
+    fn simd_lanes_match_scalar_compression() {
         agrees(two::here(), two::compress);
         agrees(eight::here(), eight::compress);
     }

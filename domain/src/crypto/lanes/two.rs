@@ -5,16 +5,16 @@ use std::arch::x86_64::*;
 
 use super::{BLOCK, Blocks, K, State};
 
-/// Whether this processor can.
+/// Whether this processor has the required instructions.
 pub(super) fn here() -> bool {
     is_x86_feature_detected!("sha") && is_x86_feature_detected!("ssse3") && is_x86_feature_detected!("sse4.1")
 }
 
-/// Takes in the blocks, of which there are as many for each state.
+/// Compresses each lane's blocks into its state. Both lanes must have the same number of blocks.
 #[expect(unsafe_code, reason = "the instructions are not there on every processor; nothing else here is unsafe")]
 pub(super) fn compress(states: &mut [State; 2], blocks: [Blocks<'_>; 2]) {
     assert!(here());
-    // SAFETY: the processor has them.
+    // SAFETY: the assertion above checked that the processor has the required instructions.
     unsafe { compress_two(states, blocks) }
 }
 
@@ -24,7 +24,7 @@ fn load(words: [u32; 4]) -> __m128i {
     _mm_set_epi32(d, c, b, a)
 }
 
-/// Four words of a message.
+/// Loads four words of a block, starting at word `4 * at`.
 #[target_feature(enable = "sse2,ssse3")]
 fn words(block: &[u8; BLOCK], at: usize) -> __m128i {
     let half = |at: usize| i64::from_le_bytes(*block[at..].first_chunk().expect("a block has 64 bytes"));
@@ -32,7 +32,7 @@ fn words(block: &[u8; BLOCK], at: usize) -> __m128i {
     _mm_shuffle_epi8(_mm_set_epi64x(half(16 * at + 8), half(16 * at)), swap)
 }
 
-/// The halves of a state as the instructions want them.
+/// Splits a state into the two halves that the SHA instructions expect.
 #[target_feature(enable = "sse2,ssse3,sse4.1")]
 fn unpack(state: &State) -> (__m128i, __m128i) {
     let [a, b, c, d, e, f, g, h] = *state;
