@@ -1,4 +1,4 @@
-//! `RecordService`: the record, by index, for workers.
+//! Implements `RecordService`, through which workers read the audit log by index.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
@@ -27,22 +27,21 @@ use crate::{
     ticks::TICK,
 };
 
-/// How often a worker is told that its feed lives.
+/// The interval between heartbeats on a worker's idle feed.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// How long a node waits for the feature level before it refuses a worker. In a new cluster the level is applied
 /// shortly after workers can connect.
 const LEVEL_LAG: Duration = Duration::from_secs(2);
 
-/// Runs of hashes in one answer: as many as a proof for each of a hundred entries.
+/// The maximum number of hash runs in one response, which is enough for the proofs of 100 entries.
 const MOST_RUNS: usize = 1_024;
 
-/// Hashes in one answer: 2 MiB.
+/// The maximum number of hashes in one response, which is 2 MiB.
 const MOST_HASHES: u64 = 65_536;
 
-/// Bytes of content of one message: a part of what may wait in a stream's window.
+/// The maximum content bytes in one feed message. This is a fraction of the stream's flow-control window.
 const MESSAGE_BYTES: usize = MAX_PAGE_BYTES / 4;
 
-/// Serves `RecordService`.
 pub(crate) struct Record(pub(crate) Arc<Node>);
 
 type Searches = ReceiverStream<Result<wire::AnswerSearchesResponse, Status>>;
@@ -322,7 +321,7 @@ impl RecordService for Record {
     }
 }
 
-/// Returns the hashes of those requested subtrees that are complete by now. Oversized requests are refused.
+/// Returns the hashes of the requested subtrees that are already complete. Refuses oversized requests.
 async fn subtrees(replica: &Replica, wanted: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
     let hashes: u64 = wanted.iter().map(|run| u64::from(run.count)).sum();
     if wanted.len() > MOST_RUNS || hashes > MOST_HASHES || wanted.iter().any(|run| run.height >= u64::BITS) {
@@ -342,7 +341,7 @@ async fn subtrees(replica: &Replica, wanted: Vec<wire::Subtrees>) -> Result<Vec<
     read.await.map_err(|error| Status::unavailable(error.to_string()))
 }
 
-/// A worker's place in a record.
+/// A worker's position in a shard's audit log.
 struct Follower {
     node: Arc<Node>,
     shard: ShardId,
@@ -352,13 +351,13 @@ struct Follower {
 }
 
 impl Follower {
-    /// The next entries, or none if for a while there is nothing new.
+    /// Returns the next entries, or an empty page as a heartbeat if no new entry arrives in time.
     async fn next(&mut self) -> Result<Vec<Bytes>, Status> {
         let ticks = self.node.member.peers.ticks;
         if let Some(until) = self.paused_until.take() {
             tokio::time::sleep_until(until).await;
         }
-        // An empty page says that the worker is up to date, so it must follow a real pause.
+        // An empty page signals that the worker is up to date, so send one only after a real idle period.
         let until = ticks.after(Instant::now() + HEARTBEAT - TICK, HEARTBEAT);
         loop {
             let replica = live_replica(&self.node, self.shard)?;

@@ -1,4 +1,5 @@
-//! Records refusals that no shard of rooms decided, in the person's home shard, on the node that leads it.
+//! Records refusals that were decided outside any room shard. They are stored in the user's home shard, through its
+//! leader.
 
 use std::{sync::Arc, time::Duration};
 
@@ -8,16 +9,18 @@ use tonic::{Code, Status};
 
 use crate::{meta, shard::ProposeError, state::Node};
 
-/// How long the home shard's leader is looked for. The person is answered after that.
+/// How long to search for the home shard's leader. After that, the user gets the refusal even though it was not
+/// recorded.
 const SEARCH: Duration = Duration::from_secs(2);
 
-/// The time between two rounds of asking.
+/// The delay between rounds of attempts.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Records that a person was refused. Routers refuse and report most cases themselves; this covers the rest.
+/// Records that a user's request was refused. Routers refuse and report most cases themselves, and this function covers
+/// the rest.
 pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     let Some(view) = node.member.view() else { return };
-    // The person's home may be out of reach of an office that is alone.
+    // An isolated office may be unable to reach the user's home shard, so use a local shard instead.
     let near = view.shards_at(&node.member.local.site).next().filter(|_| meta::is_alone(&node.member));
     let Some(home) = near.or_else(|| view.home_of(person)) else { return };
     let why = match tokio::time::timeout(SEARCH, note_at_leader(node, home, person, reason)).await {
@@ -28,8 +31,8 @@ pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     tracing::warn!(shard = %home.shard, why, "failed to record a refusal");
 }
 
-/// Tries the leader, then the node that it hints at, then all voters, until one records the refusal. An attempt with an
-/// unknown outcome is not retried: missing a refusal is better than counting one twice.
+/// Tries the known leader, then the node that it redirects to, then all voters, until a node records the refusal. An
+/// attempt with an unknown outcome is not retried, because missing a refusal is better than counting it twice.
 async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, reason: Refusal) -> Result<(), String> {
     let mut hint = node.routers.directory.leader(home.shard).map(|(_, leader)| leader);
     loop {
@@ -48,8 +51,8 @@ async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, r
     }
 }
 
-/// Records the refusal in the local replica. `Some(leader)` means this node does not lead, and hints at the leader (0
-/// if unknown).
+/// Records the refusal in the local replica. If this node is not the leader, returns `Some` with the leader's id, or
+/// with 0 if the leader is unknown.
 pub(super) async fn note_here(
     node: &Arc<Node>,
     shard: ShardId,
@@ -91,7 +94,8 @@ async fn note_there(
     }
 }
 
-/// Whether the call surely did not reach the node, as far as gRPC can tell: a refusal of the node's own has a reason.
+/// Returns whether the call did not reach the node, as far as gRPC can tell. An error from the node itself always has a
+/// reason.
 fn not_reached(error: &Status) -> bool {
     error.code() == Code::Unavailable && status::reason_of(&status::from_tonic(error)).is_none()
 }

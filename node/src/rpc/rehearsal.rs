@@ -1,5 +1,5 @@
-//! A dry run of a rule book on recent messages, in the rooms as they are now. A rule's count of matches reveals what
-//! was said, so a rehearsal is a look like an auditor's, and counts only what the caller's scopes show.
+//! Dry-runs a policy against recent messages, using the rooms' current members. A rule's match count reveals message
+//! content, so a dry run is an audited access, and counts only messages within the caller's scopes.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -31,14 +31,16 @@ use crate::{
 };
 
 const DAY_US: i64 = 86_400 * 1_000_000;
-/// Rooms that one call looks at.
+/// The maximum number of rooms that one call checks.
 const ROOMS: usize = 200;
-/// Entries of a room that are looked at, the newest ones. A call ends with the room by which it has read as many.
+/// The maximum number of entries checked per room, newest first. A call also stops after the room in which its total
+/// reaches this number.
 const ENTRIES: usize = 20_000;
-/// Entries that are read first: in most rooms they are older than what is asked for.
+/// The size of the first page read from a room. It is small because, in most rooms, even these entries reach back
+/// before the requested period.
 const FIRST_ENTRIES: usize = 20;
 
-/// A rehearsal under way in one shard.
+/// The state of a dry run in one shard.
 struct Rehearsal<'a> {
     rows: &'a ShardRows,
     meta: &'a ShardRows,
@@ -53,7 +55,7 @@ struct Rehearsal<'a> {
     found: wire::Rehearsal,
 }
 
-/// Rehearses a rule book in one shard.
+/// Dry-runs a policy in one shard.
 pub(super) async fn run(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -70,8 +72,8 @@ pub(super) async fn run(
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
     let (now_us, days) = (node.member.seams.clock.now_us(), wanted.days);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    // Calls to all shards within a minute share one record entry. A different book gets its own entry, and so does a
-    // call with a new scope, which would otherwise get the previous call's refusal.
+    // Calls to all shards within a minute share one audit event. A different policy gets its own event. So does a call
+    // with a new scope, which would otherwise get the previous call's refusal.
     let scopes = audit_search::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
     let what = format!("policy dry run on the last {days} days");
     // The id covers the description, so releases that word it differently do not reuse each other's ids.
@@ -80,7 +82,7 @@ pub(super) async fn run(
         (RequestId::derive_minute(now_us, &asked), AuditAction::Look { case, reason, room: None, what });
     let looked_us = audit::commit(node, who, request, look).await?;
     audit::catch_up(&replica(node)?, looked_us).await?;
-    // A scope may have ended since that entry was made.
+    // A scope may have expired since the audit event was recorded.
     let reaches =
         audit_search::known_reaches(node, who.person, &wanted.case, now_us.max(looked_us), Grant::Reading).await?;
     let (rules, from_us) = (node.member.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
@@ -150,7 +152,7 @@ impl Rehearsal<'_> {
         Ok(())
     }
 
-    /// Visits the messages and edits of these days that the scopes show, as they were written.
+    /// Visits the messages and edits in the requested period that the scopes cover, with their original content.
     fn visit(&mut self, room: RoomId, mut visit: impl FnMut(&Entry)) -> Result<(), StoreError> {
         let mut request =
             TalkRequest { after: 0, before: u64::MAX, limit: FIRST_ENTRIES, at_us: i64::MAX, as_written: true };

@@ -19,12 +19,13 @@ use tonic::{
 use super::handshake;
 use crate::state::Node;
 
-/// The most connections that a node relays at once. A pair of nodes needs about four, and a router one for each node.
+/// The maximum number of connections that a node relays at once. A pair of nodes needs about four, and a router needs
+/// one per node.
 const TUNNELS: usize = 512;
-/// How long connecting to the target may take.
+/// The timeout for connecting to the target.
 const CONNECT: Duration = Duration::from_secs(2);
 
-/// Accepts tunnels.
+/// The service that accepts tunnel requests and connects them to the target node.
 #[derive(Clone)]
 pub(super) struct Relay {
     node: Arc<Node>,
@@ -39,7 +40,7 @@ impl Relay {
     async fn open(self, request: http::Request<Body>) -> Result<http::Response<Body>, Status> {
         let (head, body) = request.into_parts();
         handshake::role(&head.extensions, Role::Router).or_else(|_| handshake::role(&head.extensions, Role::Node))?;
-        // A relay is no general proxy: it connects only to this cluster's nodes.
+        // A relay is not a general proxy: it connects only to this cluster's nodes.
         let mut nodes = self.node.member.other_nodes().into_iter();
         let target = nodes.find(|node| Some(node.address.as_str()) == tunnel::target(&head.headers));
         let target =

@@ -1,4 +1,4 @@
-//! Answers `ReplayLost`.
+//! Handles `ReplayLost`, which replays the entries and revocations that a forced failover lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,8 @@ pub(super) async fn replay(
     let found = shard.read(move |rows| failover::of_voter(rows, id, request.node)).await.map_err(unavailable)?;
     let Some(statement) = found else { return Ok(wire::ReplayLostResponse::default()) };
     let (kept, since_us) = (statement.size, statement.until_us);
-    // Only a user's latest revocation is known. It may repeat an earlier one, so the period has no end.
+    // Only a user's latest revocation is known. It may repeat an earlier revocation, so any revocation since the start
+    // of the period counts.
     let is_revoked =
         |user: PersonId| view.people.get(&user).is_some_and(|epoch| epoch.not_before_s >= since_us / 1_000_000);
     let mut revoked_authors = BTreeSet::new();

@@ -1,4 +1,5 @@
-//! Converts errors into statuses for routers, telling what was surely not done from what is unknown.
+//! Converts errors into statuses for routers. Each status distinguishes a request that had no effect from an unknown
+//! outcome.
 
 use std::time::Duration;
 
@@ -10,13 +11,14 @@ use crate::shard::{ProposeError, ReadError};
 /// The retry delay for a full disk: short enough to notice freed space soon, long enough to avoid a retry storm.
 const STORAGE_RETRY: Duration = Duration::from_secs(1);
 
-/// The retry delay while an office is cut off, where every client with something to say asks again and again.
+/// The retry delay while an office is isolated. It is long because every client with a pending message keeps retrying.
 const CUT_RETRY: Duration = Duration::from_secs(2);
 
-/// The retry delay while a rescued shard waits for its voters, which takes a second where copies are there.
+/// The retry delay while a shard waits for its voters after a forced failover. That takes about a second if the
+/// replicas already exist.
 const RESCUE_RETRY: Duration = Duration::from_millis(500);
 
-/// Nothing was done here; the leader may do it.
+/// Returns the status for a request that had no effect here and should be retried at the leader.
 pub(super) fn not_leader(leader: Option<u64>) -> Status {
     elsewhere("this node does not lead the shard; nothing was done", leader)
 }
@@ -27,7 +29,7 @@ fn elsewhere(why: &str, leader: Option<u64>) -> Status {
     status::add_retry(status, status::DEFAULT_RETRY)
 }
 
-/// Nothing was done; the router's placement is too old.
+/// Returns the status for a request that had no effect because the router's placement is stale.
 pub(super) fn stale_epoch(epoch: u64) -> Status {
     status::with_metadata(
         Code::Unavailable,
@@ -47,7 +49,7 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         ProposeError::StorageFull => {
             status::retryable(Code::ResourceExhausted, reason::STORAGE_FULL, error.to_string(), STORAGE_RETRY)
         }
-        // This code, because with it all clients and routers of all releases take "nothing was done, ask again".
+        // Clients and routers of all releases treat `ResourceExhausted` as "nothing was done, retry".
         ProposeError::LeaseOver => {
             status::retryable(Code::ResourceExhausted, reason::LEASE_OVER, error.to_string(), CUT_RETRY)
         }
@@ -63,14 +65,14 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         ProposeError::RoomIdRetired => {
             status::new(Code::FailedPrecondition, reason::ROOM_ID_RETIRED, error.to_string())
         }
-        // It is about to hand over: a retry finds the next leader.
+        // This node is about to transfer leadership, so a retry will find the next leader.
         ProposeError::WrongClock(_) => elsewhere(&error.to_string(), None),
         ProposeError::Told { refusal, note } => status::from_refusal_with(refusal, &note),
         ProposeError::Unknown { .. } => status::unknown_outcome(error.to_string()),
     }
 }
 
-/// A read that was not served. Nothing is lost by reading elsewhere.
+/// Converts the error of a read into a status. A read is always safe to retry on another node.
 pub(super) fn reading(error: ReadError) -> Status {
     match error {
         ReadError::NotLeader { leader } => not_leader(leader),

@@ -1,4 +1,5 @@
-//! The review queue, for auditors whose scopes show it. Each look and each decision is committed as a look first.
+//! Serves the review queue to auditors whose scopes cover it. Each listing and each decision is first committed as an
+//! audited access.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -34,19 +35,19 @@ use crate::{
     state::Node,
 };
 
-/// The most held, never posted texts in one answer. Each has up to 16 KiB.
+/// The maximum number of held, never posted messages in one response. Each has up to 16 KiB.
 const UNSAID: usize = 100;
 
-/// Who looks at the queue.
+/// A user who reads the review queue.
 struct Reviewer {
     reaches: Vec<Reach>,
-    /// The person that the reviewer counts as: a bot counts as its owner.
+    /// The user that the reviewer counts as: a bot counts as its owner.
     voice: PersonId,
     meta: ShardRows,
 }
 
 impl Reviewer {
-    /// Builds a reviewer from meta's rows, which must include everything up to the recorded access.
+    /// Builds a reviewer from the rows of `meta`, which must include everything up to the recorded access.
     fn new(meta: ShardRows, reaches: Vec<Reach>, who: PersonId) -> Result<Self, StoreError> {
         Ok(Self { reaches, voice: voice_of(&meta, who)?, meta })
     }
@@ -121,7 +122,8 @@ pub(super) async fn unsaid(
     Ok(wire::ListUnsaidResponse { done: true, leader: 0, items, next })
 }
 
-/// Lists what the reviewer sees of the queue, and the number after which the next page begins; 0 at the end.
+/// Lists the queue items that the reviewer may see. Also returns the item number after which the next page begins, or 0
+/// on the last page.
 pub(super) async fn list(
     look: PendingLook<'_>,
     decided: bool,

@@ -1,4 +1,5 @@
-//! Answers public requests where the rows are. A read is its row in the table of methods, and an `impl Read` here.
+//! Serves public read requests on the node that stores the rows. To add a read, add a row to the method table and an
+//! `impl Read` here.
 
 pub(super) mod accounts;
 mod acknowledgements;
@@ -43,7 +44,7 @@ use super::{
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
-/// A public request that nodes answer.
+/// A public read request that nodes serve.
 pub(super) trait Read: Unary {
     /// Checks permissions that are stored in `meta`, once for all shards of a call. A list that spans all shards must
     /// check them here, because its `read` may await only [`ReadContext::rows`].
@@ -56,27 +57,28 @@ pub(super) trait Read: Unary {
         Ok(vec![self; shards.len()])
     }
 
-    /// Validates the request, and answers it for the shard that the call is addressed to. A list's page tokens are that
-    /// shard's own: the router joins the shards.
+    /// Validates the request, and serves it for the shard that the call addresses. A list's page tokens are specific to
+    /// that shard. The router merges the shards' pages.
     fn read(self, cx: &ReadContext<'_>) -> impl Future<Output = Result<Self::Response, Status>> + Send;
 }
 
-/// The caller of a read, and the shard that it is for.
+/// The caller of a read, and the shard that the read addresses.
 pub(super) struct ReadContext<'a> {
     pub(super) node: &'a Arc<Node>,
     pub(super) view: &'a MetaView,
     pub(super) call: &'a wire::NodeCall,
     pub(super) who: Principal,
-    /// The caller is a bot whose owner has left.
+    /// Whether the caller is a bot whose owner is deactivated.
     pub(super) is_ownerless: bool,
-    /// The shard can't be reached, and the caller accepts this replica's rows, which are as of then, microseconds UTC.
+    /// Set if the shard's leader is unreachable and the caller accepts this replica's stale rows. The value is the time
+    /// up to which the rows are complete, in microseconds UTC.
     pub(super) as_of_us: Option<i64>,
     /// Set if the read is part of a batch that is already confirmed and runs on a reader thread.
     pub(super) inline: Option<batch::Inline<'a>>,
 }
 
 impl ReadContext<'_> {
-    /// The shard of rooms that the call is addressed to.
+    /// Returns the room shard that the call addresses.
     pub(super) fn shard(&self) -> Result<ShardHandle, Status> {
         match self.inline {
             Some(inline) => Ok(inline.shard.clone()),
@@ -92,7 +94,7 @@ impl ReadContext<'_> {
         Ok(())
     }
 
-    /// Reads the shard's rows as a quorum has confirmed them, unless the caller accepts them as they are here.
+    /// Reads the shard's rows. The read is linearizable, unless the caller accepts this replica's stale rows.
     pub(super) async fn rows<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
@@ -100,8 +102,7 @@ impl ReadContext<'_> {
         self.read(&self.shard()?, move |rows| read(rows).map(Ok)).await
     }
 
-    /// Reads the rows of one room. A public room of people whom the rule book keeps apart from the caller does not exist
-    /// for that caller.
+    /// Reads the rows of one room. A public room that the policy hides from the caller is reported as unknown.
     pub(super) async fn room<T: Send + 'static>(
         &self,
         room: RoomId,
@@ -141,7 +142,7 @@ macro_rules! placed {
 
 macro_rules! dispatch {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
-        /// Returns the public response, encoded.
+        /// Dispatches a public read to its handler, and returns the encoded response.
         pub(super) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
             cx.check_owner(&read.method)?;
             match read.method.as_str() {
@@ -186,7 +187,7 @@ fn unknown(method: &str) -> Status {
     status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, format!("this node does not support {method}"))
 }
 
-/// An entry as clients see it. One that cannot be read keeps its place and says nothing.
+/// Converts an entry to an event for clients. An entry that cannot be decoded becomes an empty event with the same seq.
 fn event(room: RoomId, entry: &Entry) -> v1::Event {
     convert::event(room, entry).unwrap_or_else(|error| {
         tracing::error!(%error, seq = entry.seq, "failed to decode entry");
@@ -195,17 +196,17 @@ fn event(room: RoomId, entry: &Entry) -> v1::Event {
     })
 }
 
-/// The token of the page after these items; empty if there is none.
+/// Returns the token of the page after `items`, or an empty string if there are no more pages.
 fn next_token<T>(items: &[T], more: bool, token_after: impl Fn(&T) -> String) -> String {
     items.last().filter(|_| more).map(token_after).unwrap_or_default()
 }
 
-/// The token of the page that goes on at a place; empty if there is none.
+/// Returns the token of the page that resumes at `next`, or an empty string if there is none.
 fn token_of(next: Option<impl ToString>) -> String {
     next.map(|next| next.to_string()).unwrap_or_default()
 }
 
-/// Where a list that is ordered by time goes on.
+/// Parses the page token of a list that is ordered by time.
 fn time_position(token: &str) -> Result<Option<(i64, RoomId)>, Status> {
     Ok(fields::page_token(token)?.map(|TimePosition { time_us, room }| (time_us, room)))
 }

@@ -1,4 +1,5 @@
-//! People's former names, from meta's record: an export calls people what they were called at the time.
+//! Reads users' former names from the audit log of `meta`, so that an export can show the name that a user had at the
+//! time.
 
 use std::collections::HashSet;
 
@@ -59,7 +60,7 @@ impl Read for v1::ListNamesRequest {
     }
 }
 
-/// The person that an entry names and the name that it gives them, if any.
+/// Returns the user and the new name, if the entry sets a user's name.
 fn given(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId, String)>, StoreError> {
     let kind = entry.header.kind;
     if !matches!(kind, Kind::AccountCreated | Kind::AccountChanged | Kind::InvitationAccepted) {
@@ -67,8 +68,8 @@ fn given(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId, Stri
     }
     let (person, told) = match entry.content().and_then(|content| AccountAction::from_content(kind, &content).ok()) {
         Some(AccountAction::MakeAccount { person, issuer, subject, attributes }) => {
-            // Entries of the first two feature levels carry a freshly drawn id even if the person already existed, so
-            // the person is looked up by subject.
+            // Entries from the first two feature levels contain a newly generated id even if the user already existed,
+            // so look the user up by subject.
             (find_person(rows, &issuer, &subject)?.map_or(person, |holder| holder.person), attributes)
         }
         Some(AccountAction::ChangeAccount { person, changes, .. }) => (person, changes),

@@ -1,4 +1,4 @@
-//! Reports whether changes have crossed the links between offices.
+//! Reports whether changes have been replicated to other offices.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -17,7 +17,7 @@ use crate::{error::invalid, member::ClusterMember, meta, raft::NodeInfo, rpc::re
 
 /// How long an office has to confirm that it is up to date.
 const CONFIRM: Duration = Duration::from_secs(3);
-/// The pause before a node that is behind is asked again.
+/// The interval between polls of a node that is behind.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 impl Read for v1::CheckCommitsRequest {
@@ -26,7 +26,7 @@ impl Read for v1::CheckCommitsRequest {
         if self.seqs.len() > MAX_PAGE {
             return Err(invalid(format!("`seqs` has more than {MAX_PAGE} items; split the request")));
         }
-        // Only the caller's own entries count, so the answer reveals nothing about a room or its members.
+        // Only the caller's own entries count, so the response reveals nothing about a room or its members.
         let found =
             cx.rows(move |rows| self.seqs.iter().map(|seq| failover::is_by(rows, person, room, *seq)).collect());
         let found: Vec<bool> = found.await?;
@@ -55,11 +55,11 @@ impl Read for v1::ListUnreachedOfficesRequest {
     }
 }
 
-/// Returns the office if its lease may still run and none of its nodes has applied `meta` up to this index. One node
-/// is enough, because the office's routers are linked to all of them.
+/// Returns the office if its lease may still be valid and none of its nodes has applied `meta` up to `index`. One
+/// up-to-date node is enough, because the office's routers are linked to all of its nodes.
 async fn unreached(node: &ClusterMember, site: &str, office: &Office, index: u64) -> Option<v1::UnreachedOffice> {
     let view = node.view()?;
-    // Fenced nodes count: they admit users until their lease ends.
+    // Include fenced nodes, because they admit users until their lease expires.
     let ids = || view.living().filter(|row| row.info.site == site).map(|row| row.info.id);
     let asked: Vec<_> = ids().filter_map(|id| node.lookup(id)).map(|it| Box::pin(applied(node, it, index))).collect();
     if asked.is_empty() || tokio::time::timeout(CONFIRM, select_all(asked)).await.is_ok() {
@@ -72,7 +72,7 @@ async fn unreached(node: &ClusterMember, site: &str, office: &Office, index: u64
     Some(v1::UnreachedOffice { site: site.to_owned(), until: Some(timestamp(now_us + left.as_micros() as i64)) })
 }
 
-/// Returns once another node has applied `meta` up to this index.
+/// Waits until the node `other` has applied `meta` up to `index`.
 async fn applied(node: &ClusterMember, other: NodeInfo, index: u64) {
     let has_it = |it: &wire::ReplicaState| *it.shard == *ShardId::META.as_bytes() && it.applied_index >= index;
     loop {

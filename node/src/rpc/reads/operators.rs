@@ -1,4 +1,4 @@
-//! The reads of `OperatorService`.
+//! Read handlers of `OperatorService`.
 
 use hansard_domain::{limits::MAX_PAGE, read};
 use hansard_proto::{audit_fields, convert, fields, rpc::Status, v1};
@@ -19,7 +19,7 @@ impl Read for v1::ListStoppedRequest {
     }
 }
 
-/// The router always says `since`, so that all shards record the same look.
+/// The router always sets `since`, so that the calls to all shards share one audit event.
 impl Read for v1::ListBusiestRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListBusiestResponse, Status> {
         let id = cx.shard()?.id();

@@ -1,4 +1,4 @@
-//! The reads of `PersonService`.
+//! Read handlers of `PersonService`.
 
 use hansard_domain::{
     GroupId, PersonId,

@@ -1,4 +1,4 @@
-//! The read of the rule book's text.
+//! Read handler that returns the policy as text.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ impl Read for v1::GetPolicyRequest {
                 let named = by_ids(rows, segment.people.iter().copied())?;
                 people.extend(named.iter().map(|person| (person.person, name_in_book(person))));
             }
-            // A group or person that no longer has a name is shown by id, which the parser also accepts.
+            // A group or user that no longer has a name is shown by id, which the parser also accepts.
             let group = |id: GroupId| match groups.get(&id) {
                 Some(group) => group.attributes.text(Attribute::Name).to_owned(),
                 None => id.to_string(),

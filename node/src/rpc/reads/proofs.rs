@@ -1,4 +1,5 @@
-//! What clients need to verify a record: its checkpoints, hashes for proofs, and who may sign.
+//! Serves the data that clients need to verify an audit log: checkpoints, hashes for proofs, and the authorised
+//! signers.
 
 use bytes::Bytes;
 use hansard_domain::{
@@ -25,10 +26,11 @@ use crate::{
     rpc::{calls::Principal, people::replica, reply},
 };
 
-/// The most pages of meta's record that one call scans, so that it returns quickly however long the record is.
+/// The maximum number of pages of the audit log of `meta` that one call scans, so that the call is fast however long
+/// the log is.
 pub(super) const PAGES: usize = 20;
 
-/// Answers with the shard's newest checkpoint, if it has one, and a consistency proof from the one that the caller has.
+/// Returns the shard's newest checkpoint, if any, with a consistency proof from the caller's known checkpoint.
 impl Read for v1::GetCheckpointsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetCheckpointsResponse, Status> {
         let known = audit_fields::known_checkpoints(&self.known)?;
@@ -67,7 +69,7 @@ fn prove(rows: &ShardRows, shard: ShardId, old: u64, size: u64) -> Result<Vec<Ha
         .collect()
 }
 
-/// Answers with hashes of complete subtrees. Anybody may have them: they are useless without the entries.
+/// Returns the hashes of complete subtrees. Any caller may read them, because they reveal nothing without the entries.
 impl Read for v1::ListRecordHashesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListRecordHashesResponse, Status> {
         let shard = audit_fields::shard("shard", &self.shard)?;
@@ -92,7 +94,7 @@ impl Read for v1::ListRecordHashesRequest {
     }
 }
 
-/// Whether the caller administers the record or works on a case.
+/// Returns whether the caller is an operator or records officer, or works on a case.
 pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> Result<bool, StoreError> {
     let own = RecordFilter { person: Some(principal.person), ..RecordFilter::default() };
     Ok(principal.operator
@@ -100,7 +102,7 @@ pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> R
         || !audit::list(rows, Listed::Cases, &own, &[], 1)?.0.is_empty())
 }
 
-/// Answers with the entries of meta's record that name voters and signers.
+/// Returns the entries in the audit log of `meta` that name voters and signers.
 impl Read for v1::ListSignersRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListSignersResponse, Status> {
         let (principal, from) = (cx.who, index_of_token(&self.page_token)?);

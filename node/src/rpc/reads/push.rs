@@ -1,4 +1,4 @@
-//! The reads of Web Push.
+//! Read handlers for Web Push.
 
 use hansard_domain::{
     ShardId,
@@ -54,7 +54,8 @@ impl Read for v1::ListNotificationsRequest {
 impl Read for v1::GetQuietTimesRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetQuietTimesResponse, Status> {
         let (person, room) = (cx.who.person, fields::room(&self.room)?);
-        // This node leads the room's shard, and perhaps not `meta`. Its own replica is new enough for a hint.
+        // This node leads the room's shard, but may not lead `meta`. The local replica is fresh enough, because quiet
+        // times are only a hint.
         let meta = cx.node.member.host.replica(ShardId::META).map(|replica| replica.rows());
         let settings = cx.room(room, move |rows| match (peer_in(rows, room, person)?, &meta) {
             (Ok(Some(peer)), Some(meta)) => Ok(Ok(Some(accounts::notes(meta, peer, NotesKind::Settings)?.1))),
@@ -62,7 +63,8 @@ impl Read for v1::GetQuietTimesRequest {
         });
         let Some(settings) = settings.await? else { return Ok(v1::GetQuietTimesResponse::default()) };
         let web = &serde_json::from_str::<serde_json::Value>(&settings).unwrap_or_default()["web"];
-        // Settings are not on the record, so they must carry no words to somebody else.
+        // Settings are not in the audit log, so they must not carry free text to another user. Return only well-formed
+        // times.
         let is_time =
             |text: &&str| matches!(text.as_bytes(), [b'0'..=b'2', b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9']);
         let [begin, end] =

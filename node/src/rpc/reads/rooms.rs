@@ -1,4 +1,4 @@
-//! The reads of `RoomService`.
+//! Read handlers of `RoomService`.
 
 use hansard_domain::{
     PersonId, Refusal, RoomId,
@@ -11,7 +11,8 @@ use hansard_storage::{ShardRows, StoreError};
 use super::{Read, ReadContext, next_token, nonempty_page};
 use crate::shard::ShardHandle;
 
-/// A room as the caller sees it. A bot without an owner needs its name to post there, but reads no topic.
+/// Converts a room to its public form, as `reader` sees it. An ownerless bot gets the room's name, which it needs to
+/// post there, but not the topic.
 pub(super) fn room(
     shard: &ShardHandle,
     rows: &ShardRows,
@@ -46,7 +47,7 @@ pub(super) fn room(
     })
 }
 
-/// The room with the office where it is at home, and its time if that can't be reached.
+/// Adds the room's home office and, for a stale read, the time up to which the data is complete.
 fn with_home(cx: &ReadContext<'_>, room: v1::Room) -> v1::Room {
     let place = room.id.parse().ok().and_then(|id| cx.view.shard_of(id));
     let home = place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone());
@@ -58,7 +59,7 @@ impl Read for v1::GetRoomRequest {
         let (id, shard, person, is_ownerless) =
             (fields::room(&self.room)?, cx.shard()?, cx.who.person, cx.is_ownerless);
         let look = move |rows: &ShardRows| match read::room_view(rows, person, id)? {
-            // How the room stands now is hidden from former members, too.
+            // The policy also hides the room's current state from former members.
             _ if !shard.shows(rows, person, id, true)? => Ok(Err(Refusal::RoomUnknown)),
             Ok(view) => room(&shard, rows, person, view, is_ownerless).map(Ok),
             Err(refusal) => Ok(Err(refusal)),
@@ -96,11 +97,12 @@ impl Read for v1::ListRoomsRequest {
                 let more = last.is_some() || rooms.len() > size;
                 rooms.truncate(size);
                 let rooms: Vec<v1::Room> = rooms.into_iter().map(|room| with_home(cx, room)).collect();
-                // The token names a room that was shown: a hidden one must not be given away by it.
+                // Take the token from a returned room, so that it cannot reveal a hidden room.
                 let next_page_token = next_token(&rooms, more, |room| room.id.clone());
                 return Ok(v1::ListRoomsResponse { rooms, next_page_token, incomplete: false });
             }
-            // All these rooms are hidden from the caller. The largest pages skip them in few reads.
+            // Every room on this page is hidden from the caller. Use the maximum page size to skip hidden rooms in few
+            // reads.
             (after, scanned) = (last, MAX_PAGE);
         }
     }

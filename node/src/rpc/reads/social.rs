@@ -1,4 +1,5 @@
-//! The reads of pictures, custom groups and custom emoji. What somebody has added is shown to those who may find them.
+//! Read handlers for pictures, custom groups and custom emoji. An item is visible only to callers who may see the user
+//! who added it.
 
 use hansard_domain::{
     limits::MAX_PICTURES_AT_ONCE,

@@ -1,4 +1,5 @@
-//! `SyncRooms`: compares a client's room list with one shard, and counts unread messages only where they differ.
+//! Handles `SyncRooms`: compares a client's room list with one shard, and counts unread messages only for rooms that
+//! differ.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -125,7 +126,8 @@ impl Comparison {
         let counted: Vec<RoomId> = if self.is_ownerless { Vec::new() } else { changed.keys().copied().collect() };
         for unread in read::unread(rows, self.person, &counted)? {
             let Some(synced) = changed.get_mut(&unread.room) else { continue };
-            // The client follows the room from the head of the counts, so the room must not be older than they are.
+            // The client follows the room from the head seq of the unread counts, so the returned room must be at least
+            // as new.
             if synced.room.as_ref().is_none_or(|room| room.head_seq < unread.head) {
                 synced.room = self.room(rows, unread.room)?;
             }
@@ -158,7 +160,8 @@ impl Comparison {
         Ok(Some(v1::SyncedRoom { id: id.to_string(), room: Some(room), unread: None, version, list_versions }))
     }
 
-    /// The room, if it is in the user's list. All other ids look alike, whether or not the room exists.
+    /// Returns the room if it is in the user's room list. Returns `None` for any other id, whether or not the room
+    /// exists.
     fn room(&self, rows: &ShardRows, id: RoomId) -> Result<Option<v1::Room>, StoreError> {
         let view = read::room_view(rows, self.person, id)?.ok();
         // A direct message stays listed after the policy has ended it.
