@@ -1,4 +1,4 @@
-//! The bytes of every format, as files. A test that fails here says that old data can't be read any more: raise the
+//! Golden files with the bytes of every format. A failure here means that old data can no longer be read: raise the
 //! format's version and keep the old reader, instead of changing the file.
 
 // Promise rolling-upgrades: Formats on disk and on the wire are fixed.
@@ -25,19 +25,20 @@ use crate::rules::rule_id::RuleId;
 use crate::store::rows::MemRows;
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command, named};
 
-/// Lines of `name hex` must be what the file says. With HANSARD_BLESS=1 the file is written instead.
+/// Asserts that the golden file consists of `lines`, each as `name hex`. With `HANSARD_BLESS=1`, writes the file
+/// instead.
 pub(crate) fn golden(file: &str, lines: &[(String, Vec<u8>)]) {
     let mut text = String::new();
     for (name, bytes) in lines {
         let hex: String = bytes.iter().map(|b| format!("{b:02x}")).collect();
-        writeln!(text, "{name} {hex}").expect("strings take all");
+        writeln!(text, "{name} {hex}").expect("writing to a String cannot fail");
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(file);
     if std::env::var_os("HANSARD_BLESS").is_some() {
         std::fs::write(&path, &text).expect("the golden file can be written");
     }
     let expected = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(text == expected, "{} does not hold:\n{text}", path.display());
+    assert!(text == expected, "{} does not match:\n{text}", path.display());
 }
 
 fn every_action() -> Vec<(Action, Content)> {
@@ -71,7 +72,7 @@ pub(crate) fn rows_of(rows: &MemRows) -> Vec<(String, Vec<u8>)> {
 }
 
 #[test]
-fn commands_and_the_rows_that_they_make() {
+fn level_1_commands_and_rows_match_golden_files() {
     let mut lines = Vec::new();
     let mut world = World::empty();
     for (n, (action, content)) in (1..).zip(every_action()) {
@@ -95,9 +96,9 @@ fn commands_and_the_rows_that_they_make() {
     golden("root.hex", &[("root".into(), world.shard.record_root().to_vec())]);
 }
 
-/// Workers' cursors, and an entry as they are fed it.
+/// Covers workers' cursors, and entries in the form that workers receive.
 #[test]
-fn cursors_and_the_feed() {
+fn cursors_and_worker_feed_match_golden_files() {
     let mut world = World::with_room(Visibility::Private);
     assert_eq!(world.say(ANN, "hello"), Ok(2));
     let worker = PersonId::of_worker("export");
@@ -115,9 +116,8 @@ fn cursors_and_the_feed() {
     golden("record_feed.hex", &entries);
 }
 
-/// What the second feature level brought, as batches and rows.
 #[test]
-fn the_second_level() {
+fn level_2_commands_and_rows_match_golden_files() {
     let mut world = World::with_room(Visibility::Private);
     assert_eq!(world.say(ANN, "hello"), Ok(2));
     let (none, direct) = (Content::default, RoomId::from_bytes([0x11; 16]));
@@ -145,9 +145,9 @@ fn the_second_level() {
     golden("level2_rows.hex", &rows_of(&world.rows));
 }
 
-/// Threads, mentions, pins and notification settings, of the same level.
+/// Covers threads, mentions, pins and notification settings.
 #[test]
-fn what_people_say_to_each_other_at_the_second_level() {
+fn level_2_messaging_formats_match_golden_files() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!(world.say(ANN, "hello"), Ok(3));
     let none = Content::default;
@@ -180,7 +180,7 @@ fn what_people_say_to_each_other_at_the_second_level() {
 }
 
 #[test]
-fn a_cluster_that_was_founded_at_the_second_level() {
+fn level_2_bootstrap_matches_golden_file() {
     let mut rows = MemRows::default();
     let Ok(mut meta) = Meta::load(&rows);
     let founded = every_meta_action().swap_remove(0);
@@ -200,9 +200,8 @@ fn a_cluster_that_was_founded_at_the_second_level() {
     );
 }
 
-/// What is written where a cluster goes on after a restore.
 #[test]
-fn a_restored_cluster() {
+fn restore_formats_match_golden_file() {
     let mut world = World::with_room(Visibility::Private);
     let statement = include_str!("../../tests/golden/restored.txt").to_owned();
     let reason = Content { reason: Some(statement.clone()), ..Content::default() };
@@ -231,7 +230,7 @@ fn a_restored_cluster() {
 }
 
 #[test]
-fn outcomes() {
+fn outcomes_match_golden_file() {
     let mut lines: Vec<_> =
         Refusal::ALL.iter().map(|r| (r.reason().to_owned(), Outcome::Refused(*r).encode())).collect();
     for repeated in [false, true] {
@@ -242,7 +241,7 @@ fn outcomes() {
 }
 
 #[test]
-fn headers() {
+fn headers_match_golden_file() {
     let request = RequestId::from_bytes([2; 16]);
     let plain = Header::new(SHARD, 1, 2, Kind::Claimed, ANN, request);
     let full = Header {
@@ -292,12 +291,12 @@ fn every_meta_action() -> Vec<MetaAction> {
 }
 
 #[test]
-fn meta_commands_and_the_rows_that_they_make() {
+fn meta_commands_and_rows_match_golden_files() {
     let mut rows = MemRows::default();
     let Ok(mut meta) = Meta::load(&rows);
     let (mut lines, mut outcomes) = (Vec::new(), Vec::new());
     for (n, action) in (1u8..).zip(every_meta_action()) {
-        // The file of the first level calls it so.
+        // The level 1 golden file calls this kind `PolicySet`.
         let name = if action.kind() == Kind::LevelRaised { "PolicySet".into() } else { format!("{:?}", action.kind()) };
         let command = MetaCommand {
             request: RequestId::from_bytes([n; 16]),
@@ -328,9 +327,8 @@ fn meta_commands_and_the_rows_that_they_make() {
     );
 }
 
-/// What the third feature level brought.
 #[test]
-fn the_third_level() {
+fn level_3_formats_match_golden_file() {
     let mut world = World::with_room(Visibility::Public);
     let join = command(70, BOB, Action::Join { room: ROOM }, &Content::default());
     let join = vec![Command { level: 3, rule: RuleId::SeenFromNow.number(), book: 1, ..join }];
@@ -434,7 +432,7 @@ fn every_account_action() -> Vec<AccountAction> {
 }
 
 #[test]
-fn account_commands_and_the_rows_that_they_make() {
+fn account_commands_and_rows_match_golden_files() {
     let mut rows = MemRows::default();
     let Ok(mut meta) = Meta::load(&rows);
     let founded = every_meta_action().swap_remove(0);
@@ -442,7 +440,7 @@ fn account_commands_and_the_rows_that_they_make() {
     let mut lines = Vec::new();
     for (n, action) in (1u8..).zip([founded].into_iter().chain(accounts)) {
         let name = format!("{:?}", action.kind());
-        // The cluster does what asks for nobody, and a second operator what asks for one.
+        // A second operator approves or rejects requests. The system actor does everything else.
         let actor = if matches!(action.kind(), Kind::ActConfirmed | Kind::ActRefused) { BOB } else { PersonId::SYSTEM };
         let command = MetaCommand {
             request: RequestId::from_bytes([n; 16]),

@@ -1,4 +1,5 @@
-//! Two people set an office; and the golden files of offices, homes, observers and claims of slots: see `golden`.
+//! Tests of configuring an office with two-person approval, and the golden files of offices, home offices, observers
+//! and slot claims: see `golden`.
 
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
@@ -17,7 +18,7 @@ const DAY_US: i64 = 86_400_000_000;
 struct Fixture {
     meta: Meta,
     rows: MemRows,
-    /// Each command so far.
+    /// The name and encoding of each command so far, for the golden file.
     lines: Vec<(String, Vec<u8>)>,
 }
 
@@ -55,15 +56,15 @@ impl Fixture {
         let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
         self.rows.commit(&applied.changes);
         let Ok(again) = Meta::load(&self.rows);
-        assert_eq!(again.view(), self.meta.view(), "rows say all");
+        assert_eq!(again.view(), self.meta.view(), "reloading gives the same view");
         if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
     }
 
-    /// The cluster asks, so that nobody needs an account, and Bob says yes.
+    /// Requests the plan as the system actor, which needs no account, and has Bob approve it.
     fn set(&mut self, plan: OfficePlan) -> Result<(), Refusal> {
         let before = self.meta.view().clone();
         self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(Deed::SetOffice(plan))))?;
-        assert_eq!(*self.meta.view(), before, "asking changes nothing");
+        assert_eq!(*self.meta.view(), before, "an unapproved request changes nothing");
         let Ok(open) = open_acts(&self.rows);
         self.run(BOB, MetaAction::Account(AccountAction::ConfirmAct(open[0].0)))
     }
@@ -74,7 +75,7 @@ impl Fixture {
 }
 
 #[test]
-fn an_office_gets_shards_as_far_as_there_are_nodes_and_one_stays_spread() {
+fn office_needs_enough_nodes_and_leaves_one_shard_spread() {
     let mut company = Fixture::new();
     assert_eq!(company.set(plan("bangalor", 0, 8)), Err(Refusal::TooFewNodes));
     assert_eq!(company.set(OfficePlan { form: Form::Inside, ..plan("bangalore", 1, 8) }), Err(Refusal::TooFewNodes));
@@ -84,14 +85,14 @@ fn an_office_gets_shards_as_far_as_there_are_nodes_and_one_stays_spread() {
     assert_eq!(company.set(plan("boston", 3, 8)), Err(Refusal::TooFewShards));
     assert_eq!(company.homes(), ["boston", "bangalore", "", ""]);
     assert_eq!((company.set(plan("boston", 0, 8)), company.set(plan("bangalore", 2, 8))), (Ok(()), Ok(())));
-    assert_eq!(company.homes(), ["", "bangalore", "bangalore", ""], "its first shard stays its first");
+    assert_eq!(company.homes(), ["", "bangalore", "bangalore", ""], "the office keeps its first shard");
     let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
     assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
     assert_eq!((company.homes(), company.meta.view().offices.len()), (vec![""; 4], 0));
 }
 
 #[test]
-fn a_lease_that_was_shortened_counts_until_it_has_surely_ended() {
+fn longer_previous_lease_applies_until_it_must_have_expired() {
     let mut company = Fixture::new();
     for alone_s in [86_400, 3_600, 8] {
         assert_eq!(company.set(plan("bangalore", 1, alone_s)), Ok(()));
@@ -104,7 +105,7 @@ fn a_lease_that_was_shortened_counts_until_it_has_surely_ended() {
 
 // Promise rolling-upgrades.
 #[test]
-fn offices_observers_and_claims_of_slots_keep_their_formats() {
+fn office_observer_and_slot_claim_formats_match_golden_file() {
     let mut company = Fixture::new();
     assert_eq!((company.set(plan("bangalore", 1, 9)), company.set(plan("bangalore", 1, 8))), (Ok(()), Ok(())));
     let shard = ShardId::from_bytes([1; 16]);

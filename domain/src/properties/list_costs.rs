@@ -1,4 +1,4 @@
-//! The time index changes no list, and keeps the cost of a page independent of the user's number of rooms.
+//! Checks that the time index changes no list, and makes the cost of a page independent of the user's number of rooms.
 
 use std::cell::Cell;
 use std::convert::Infallible;
@@ -155,7 +155,7 @@ impl Fixture {
         CountedRows { rows: &self.world.rows, use_index, reads: Cell::new(0) }
     }
 
-    /// Checks a page against one that is read without the index. Returns it with the reads of both.
+    /// Checks that a page is the same with and without the index. Returns the page and both read counts.
     fn checked_page(&self, list: &str, before: Option<Position>, size: usize) -> (Page, usize, usize) {
         let (indexed, scanned) = (self.rows(true), self.rows(false));
         let found = page(&indexed, list, before, size);
@@ -258,7 +258,7 @@ fn a_direct_message_is_listed_unless_its_room_is_hidden() {
 
 // Promise replicas-agree.
 #[test]
-fn an_index_that_is_built_during_writes_changes_no_list_and_is_equal_on_all_replicas() {
+fn index_built_during_writes_is_correct_and_deterministic() {
     let [mut upgraded, mut new] = [3, TIME_INDEX].map(|level| Fixture::new(level, 300, 200, BOB));
     upgraded.run_mix(300);
     new.run_mix(300);

@@ -1,5 +1,4 @@
-//! Group talks, rooms that change, scheduled messages and confirmations: their golden file, and what holds for every
-//! sequence of their commands.
+//! The golden file and property tests for group DMs, room settings, scheduled messages and read confirmations.
 
 // Promise rolling-upgrades.
 
@@ -10,8 +9,8 @@ use crate::read::{present, room_state};
 use crate::testkit::{ANN, BOB, CID, ROOM, World, command, named};
 use crate::{Action, Batch, Command, Content, Outcome, PersonId, RequestId, Role, TokenHash, Visibility};
 
-/// Commands that are all committed in this order, but for the last.
-fn story() -> Vec<Command> {
+/// Returns a sequence of commands that all commit when applied in order, except the last.
+fn scenario() -> Vec<Command> {
     let (room, none, system) = (ROOM, Content::default, PersonId::SYSTEM);
     let due = |content| Content { due: Some("9".into()), ..content };
     let invite = |person| Action::Invite { room, person, role: Role::Member };
@@ -59,9 +58,9 @@ fn story() -> Vec<Command> {
 }
 
 #[test]
-fn their_commands_and_rows() {
+fn messaging_commands_and_rows_match_golden_file() {
     let (mut world, mut lines) = (World::empty(), Vec::new());
-    for command in story() {
+    for command in scenario() {
         let (action, commands) = (command.action, vec![command]);
         lines.push((action.number().to_string(), Batch { commands: commands.clone() }.encode().to_vec()));
         let is_committed = matches!(world.apply(commands)[0], Outcome::Committed { .. });
@@ -72,20 +71,21 @@ fn their_commands_and_rows() {
 }
 
 proptest! {
-    /// The story's commands in any order, by anybody, and also by the request ids of scheduled messages.
+    /// Applies the scenario's commands in random order and with random actors. Some use the request id of a scheduled
+    /// message.
     #[test]
-    fn batches_change_no_outcome_and_nobody_sees_what_is_scheduled(dice in prop::collection::vec((1..story().len(), 0..6usize, 0..24u64), 1..80)) {
-        let story = story();
-        let mut commands = story[..6].to_vec();
+    fn batching_keeps_outcomes_and_scheduled_entries_stay_hidden(dice in prop::collection::vec((1..scenario().len(), 0..6usize, 0..24u64), 1..80)) {
+        let scenario = scenario();
+        let mut commands = scenario[..6].to_vec();
         for (number, (step, actor, id)) in (100..).zip(dice) {
-            let Command { request, stamp_us, .. } = command(number, ANN, story[step].action, &Content::default());
+            let Command { request, stamp_us, .. } = command(number, ANN, scenario[step].action, &Content::default());
             let request = if (4..=6).contains(&id) { RequestId::of_scheduled(id) } else { request };
-            let actor = [ANN, BOB, CID].get(actor).copied().unwrap_or(story[step].actor);
-            let (level, action) = match story[step].action {
+            let actor = [ANN, BOB, CID].get(actor).copied().unwrap_or(scenario[step].actor);
+            let (level, action) = match scenario[step].action {
                 Action::Schedule { room, target } if id >= 12 => (4, Action::ScheduleWithToken { room, target, token: TokenHash::of("t") }),
                 action => (3, action),
             };
-            commands.push(Command { request, actor, stamp_us, level, action, ..story[step].clone() });
+            commands.push(Command { request, actor, stamp_us, level, action, ..scenario[step].clone() });
         }
         let (mut together, mut singly) = (World::empty(), World::empty());
         let outcomes: Vec<_> = commands.iter().flat_map(|command| singly.apply(vec![command.clone()])).collect();

@@ -23,7 +23,7 @@ use crate::model::room::{Notify, Role, Visibility};
 use crate::proposal::command::{Action, Command};
 use crate::testkit::{command, named};
 
-/// A quarter of the usual number of cases, for properties whose cases are long.
+/// Returns a configuration with a quarter of the default number of cases, for slow properties.
 fn a_quarter() -> ProptestConfig {
     let usual = ProptestConfig::default();
     ProptestConfig { cases: usual.cases.div_ceil(4), ..usual }
@@ -40,7 +40,7 @@ pub(super) fn some_room(n: u8) -> RoomId {
     RoomId::from_bytes([n + 0x81; 16])
 }
 
-/// Few people, few rooms and few request ids, so that they meet.
+/// Generates a command from small sets of users, rooms and request ids, so that commands often collide.
 fn any_command() -> impl Strategy<Value = Command> {
     let dice = (0..PEOPLE, 0..PEOPLE, 0..ROOMS, 1..12u64, 0u8..3);
     (0u8..40, dice, 0u8..60, any::<u8>(), 0..1_000u64).prop_map(

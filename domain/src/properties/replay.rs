@@ -41,14 +41,14 @@ impl Failover {
         Command { level: 4, ..command(self.drawn, actor, action, content) }
     }
 
-    /// Commits in the office, and returns the command, which a device could resend.
+    /// Commits a command in the office that is later lost. Returns the command, which a device could resend.
     fn in_office(&mut self, actor: PersonId, action: Action, content: &Content) -> Command {
         let command = self.command(actor, action, content);
         assert!(matches!(self.lost.apply(vec![command.clone()])[0], Outcome::Committed { .. }), "{action:?}");
         command
     }
 
-    /// Commits after the failover.
+    /// Commits a command on the surviving replica, after the failover.
     fn later(&mut self, actor: PersonId, action: Action, content: &Content) {
         let command = self.command(actor, action, content);
         assert!(matches!(self.survivor.apply(vec![command])[0], Outcome::Committed { .. }), "{action:?}");
@@ -73,7 +73,7 @@ impl Failover {
 }
 
 #[test]
-fn a_message_is_stored_once_whether_its_device_or_the_disk_is_first() {
+fn message_is_stored_once_whether_resent_or_replayed_first() {
     let mut it = Failover::new();
     let first = it.in_office(BOB, SEND, &Content::text("first"));
     let reply = it.in_office(ANN, Action::Reply { room: ROOM, target: 4 }, &Content::text("reply"));

@@ -13,7 +13,7 @@ use crate::store::cache::Cache;
 use crate::store::changes::Changes;
 use crate::store::rows::{Change, MemRows, Table};
 
-/// Ids of an owner: several full blocks of them.
+/// The number of request ids per owner, enough for several full blocks.
 const IDS: u16 = 400;
 
 fn id(number: u16) -> RequestId {
@@ -26,7 +26,8 @@ fn answer(seq: u64) -> Vec<u8> {
     DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Fingerprint::Event, |_| {})
 }
 
-/// Requests of two owners, some ids ascending, and where batches and commits end.
+/// Generates `(owner, id, boundary)` for two owners, with mostly ascending ids. A `boundary` of 0 or 1 ends the batch,
+/// and 0 also commits it.
 fn any_requests() -> impl Strategy<Value = Vec<(u8, u16, u8)>> {
     let up = (0u8..2, 0u16..IDS, 0u8..12);
     prop::collection::vec(up, 1..900).prop_perturb(|mut all, mut dice| {
@@ -47,7 +48,7 @@ fn finish(requests: &mut Requests, newest: &mut OwnerCache) -> Vec<Change> {
     changes.finish()
 }
 
-/// Blocks ascend, hold what their key says, and do not overlap.
+/// Checks that each block is keyed by its last request id, and that blocks do not overlap.
 fn check_rows(rows: &MemRows) -> Result<(), TestCaseError> {
     let mut before: Option<(Vec<u8>, RequestId)> = None;
     for (_, key, value) in rows.iter().filter(|(table, ..)| *table == Table::Dedup) {
@@ -67,7 +68,7 @@ proptest! {
     #![proptest_config(super::a_quarter())]
 
     #[test]
-    fn requests_are_a_map(requests in any_requests(), remembered in prop::sample::select(vec![0usize, 1_000])) {
+    fn deduplication_behaves_like_a_map(requests in any_requests(), remembered in prop::sample::select(vec![0usize, 1_000])) {
         let (mut rows, mut model) = (MemRows::default(), HashMap::new());
         let (mut under_way, mut newest) = (Requests::default(), OwnerCache::new(remembered));
         for (seq, (owner, number, ends)) in requests.into_iter().enumerate() {
@@ -96,7 +97,7 @@ proptest! {
 }
 
 #[test]
-fn ascending_ids_of_a_batch_are_one_row_and_read_nothing() {
+fn ascending_ids_in_one_batch_are_stored_in_one_row() {
     let (rows, mut newest) = (MemRows::default(), Cache::new(16));
     let mut requests = Requests::default();
     for number in 0..20 {

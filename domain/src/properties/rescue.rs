@@ -1,4 +1,4 @@
-//! Two people rescue an office, and the cluster hands its shards over.
+//! Tests of a forced failover: two operators approve it, and the cluster hands the office's shards over to successors.
 
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, PersonId, RequestId, ShardId};
@@ -21,7 +21,7 @@ struct Fixture {
     meta: Meta,
     rows: MemRows,
     rule: u16,
-    /// Each command so far.
+    /// The name and encoding of each command so far, for the golden file.
     lines: Vec<(String, Vec<u8>)>,
 }
 
@@ -35,7 +35,7 @@ fn node(id: u64) -> NodeInfo {
 }
 
 impl Fixture {
-    /// Two nodes in Bangalore and three in Boston. One shard has its majority in Bangalore, and no home yet.
+    /// Two nodes in Bangalore and three in Boston. One shard has its majority in Bangalore, but no home office yet.
     fn new() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
@@ -79,15 +79,15 @@ impl Fixture {
         let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
         self.rows.commit(&applied.changes);
         let Ok(again) = Meta::load(&self.rows);
-        assert_eq!(again.view(), self.view(), "rows say all");
+        assert_eq!(again.view(), self.view(), "reloading gives the same view");
         if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
     }
 
-    /// The cluster asks, so that nobody needs an account. Returns the yes.
+    /// Creates an approval request as the system actor, which needs no account. Returns the action that approves it.
     fn ask(&mut self, deed: Deed) -> Result<MetaAction, Refusal> {
         self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(deed)))?;
         let Ok(open) = open_acts(&self.rows);
-        let (number, act) = open.last().expect("it waits");
+        let (number, act) = open.last().expect("the request is pending");
         assert!(!matches!(deed, Deed::Rescue { .. }) || act.alone_us == 0, "a failover always needs approval");
         Ok(MetaAction::Account(AccountAction::ConfirmAct(*number)))
     }
@@ -114,20 +114,20 @@ impl Fixture {
 
 // Promise rescue-gives-up-little.
 #[test]
-fn a_rescue_is_refused_where_it_could_make_two_histories_or_none() {
+fn failover_is_refused_if_it_could_fork_or_lose_history() {
     let mut company = Fixture::new();
     assert_eq!(company.rescue("bangalor", true), Err(Refusal::NothingToRescue));
     assert_eq!(company.rescue("boston", true), Err(Refusal::TooLittleOutside), "meta's majority is there");
-    assert_eq!(company.rescue("bangalore", false), Err(Refusal::NoLease), "without a home the shard never stops");
+    assert_eq!(company.rescue("bangalore", false), Err(Refusal::NoLease), "a shard without a home office has no lease");
     let yes = company.ask(Deed::Rescue { site: site("bangalore"), gone: true }).unwrap();
     company.rule = OFFICE_ANSWERS;
-    assert_eq!(company.run(BOB, yes), Err(Refusal::OfficeAnswers), "it has come back since it was asked for");
+    assert_eq!(company.run(BOB, yes), Err(Refusal::OfficeAnswers), "the office reconnected after the request");
     assert!(company.view().rescues.is_empty() && !company.view().is_fenced(1));
 }
 
 // Promise rescue-gives-up-little.
 #[test]
-fn the_wait_is_for_the_longest_lease_unless_two_people_say_that_the_office_is_gone() {
+fn failover_waits_for_longest_lease_unless_office_is_declared_gone() {
     let mut company = Fixture::with_leases(&[3_600, 8]);
     assert_eq!(company.rescue("bangalore", false), Ok(()));
     let rescue = company.view().rescues["bangalore"].clone();
@@ -143,7 +143,7 @@ fn the_wait_is_for_the_longest_lease_unless_two_people_say_that_the_office_is_go
 
 // Promise rolling-upgrades.
 #[test]
-fn a_shard_is_handed_over_once_and_the_formats_of_that_stay() {
+fn shard_is_handed_over_once_and_matches_golden_file() {
     let mut company = Fixture::with_leases(&[8]);
     company.lines.iter_mut().for_each(|(name, _)| name.clear());
     assert_eq!((company.rescue("bangalore", false), company.begin()), (Ok(()), Ok(())));
@@ -175,7 +175,7 @@ fn a_shard_is_handed_over_once_and_the_formats_of_that_stay() {
 
 // Promise acked-is-durable.
 #[test]
-fn a_rescued_shard_gets_its_voters_first_and_waits_for_as_many_as_the_cluster_can_give() {
+fn failed_over_shard_waits_for_all_available_voters() {
     for is_small in [false, true] {
         let mut company = Fixture::with_leases(&[8]);
         assert_eq!((company.rescue("bangalore", true), company.begin()), (Ok(()), Ok(())));
@@ -189,7 +189,7 @@ fn a_rescued_shard_gets_its_voters_first_and_waits_for_as_many_as_the_cluster_ca
             assert_eq!(company.run(PersonId::SYSTEM, MetaAction::SetPlacement { shard: HOME, voters, epoch }), Ok(()));
         }
         if is_small {
-            assert!(company.view().awaits_voters(HOME), "two voters do not outlive the loss of one");
+            assert!(company.view().awaits_voters(HOME), "two voters cannot survive the loss of one");
             assert_eq!(company.run(PersonId::SYSTEM, MetaAction::DecommissionNode(4)), Ok(()));
             assert!(!company.view().awaits_voters(HOME), "there is no third node");
         }

@@ -1,4 +1,4 @@
-//! What rooms promise.
+//! Checks the invariants of rooms against a simple model.
 
 use std::collections::HashMap;
 
@@ -27,7 +27,8 @@ fn page(rows: &MemRows, person: PersonId, room: RoomId, request: HistoryRequest)
 
 const ALL: HistoryRequest = HistoryRequest { after: 0, before: 0, limit: 1_000, limit_bytes: 1 << 20, from_now: false };
 
-/// Who may see what, by the plainest reading of a room's entries; from `wishes` on who left is not brought back.
+/// The reference model: returns the seqs that `person` may see. From the seq `consent_from` onwards, an invitation does
+/// not re-add a user who left.
 fn may_see(entries: &[Entry], wishes: u64, person: PersonId) -> Vec<u64> {
     let public = entries[0].visibility == Some(Visibility::Public);
     let (mut seen, mut inside, mut left) = (Vec::new(), false, false);
@@ -49,7 +50,7 @@ fn may_see(entries: &[Entry], wishes: u64, person: PersonId) -> Vec<u64> {
                 seen = (1..entry.seq).collect();
             }
         }
-        // Who does not see a message does not learn of it by an edit or a pin either.
+        // An edit or pin must not reveal a message that the user cannot see.
         let tells = matches!(entry.kind, Kind::Edit | Kind::Pinned | Kind::Unpinned);
         let of_unseen = tells && entry.target.is_none_or(|target| !seen.contains(&target));
         if inside && !of_unseen {
@@ -79,9 +80,9 @@ fn check_room(rows: &MemRows, id: RoomId, entries: &[Entry], wishes: u64) -> Res
         prop_assert_eq!(owners, state.owners);
         prop_assert!(owners > 0 || state.visibility == Visibility::Direct, "a room has an owner");
         let Ok(counts) = unread(rows, person, &[id]);
-        let Ok(Some(member)) = membership(rows, id, person) else { panic!("who sees the members is one") };
+        let Ok(Some(member)) = membership(rows, id, person) else { panic!("only members can list members") };
         if member.hidden {
-            prop_assert!(counts.is_empty(), "it is muted");
+            prop_assert!(counts.is_empty(), "a hidden room has no unread counts");
             continue;
         }
         let from = listing.items.iter().find(|m| m.person == person).expect("a member").since;
@@ -152,7 +153,7 @@ fn check_hidden(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), Tes
     Ok(())
 }
 
-/// Threads, pins and mentions tell of what a person sees, and of nothing else.
+/// Checks that threads, pins and mentions refer only to entries that the user can see.
 fn check_talk(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), TestCaseError> {
     let redacted = |seq| entries.iter().any(|e| e.kind == Kind::Redaction && e.target == Some(seq));
     for person in (0..PEOPLE).map(someone) {
@@ -183,16 +184,16 @@ fn check_talk(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), TestC
 proptest! {
     // Promise members-only.
     #[test]
-    fn rooms_keep_their_promises(commands in any_commands(), size in 1usize..20, limit in 1usize..5) {
+    fn room_invariants_hold_for_any_commands(commands in any_commands(), size in 1usize..20, limit in 1usize..5) {
         let mut rows = MemRows::default();
         let Ok(mut shard) = Shard::load(SHARD, &rows);
         let mut rooms: HashMap<RoomId, Vec<Entry>> = HashMap::new();
-        let mut wishes: HashMap<RoomId, u64> = HashMap::new();
-        let mut answers = HashMap::new();
+        let mut consent_from: HashMap<RoomId, u64> = HashMap::new();
+        let mut outcomes = HashMap::new();
         let mut last_us = i64::MIN;
         let mut rest = &commands[..];
         while !rest.is_empty() {
-            // What may raise the level stands alone, so that all entries of a batch are of one level.
+            // A command that may raise the level gets its own batch, so that a batch's entries have one level.
             let raises = |command: &Command| command.level > shard.level();
             let together = rest.iter().take(size).position(raises).map_or(size.min(rest.len()), |at| at.max(1));
             let (batch, later) = rest.split_at(together);
@@ -202,13 +203,13 @@ proptest! {
             rows.commit(&applied.changes);
             for (command, outcome) in batch.iter().zip(applied.outcomes) {
                 let intent = (command.actor, command.action.scope(command.actor), command.request);
-                // A direct room that is there already is found, not made: that uses no id up.
+                // Opening an existing DM creates nothing, and does not use up the request id.
                 let direct = matches!(command.action, crate::proposal::command::Action::CreateRoom { peer: Some(_), .. });
                 match outcome {
                     Outcome::Committed { seq, repeated: true, .. } if direct => prop_assert_eq!(seq, 1),
                     Outcome::Committed { seq, time_us, .. } => {
-                        let first = *answers.entry(intent).or_insert((seq, time_us));
-                        prop_assert_eq!(first, (seq, time_us), "one answer per request");
+                        let first = *outcomes.entry(intent).or_insert((seq, time_us));
+                        prop_assert_eq!(first, (seq, time_us), "one outcome per request");
                     }
                     Outcome::Refused(_) => {}
                 }
@@ -219,14 +220,14 @@ proptest! {
                 prop_assert!(event.entry.time_us > last_us, "time runs forwards");
                 last_us = event.entry.time_us;
                 if shard.level() >= OWN_WISH {
-                    wishes.entry(event.room).or_insert(event.entry.seq);
+                    consent_from.entry(event.room).or_insert(event.entry.seq);
                 }
                 entries.push(event.entry);
             }
         }
         for id in (0..ROOMS).map(some_room) {
             let Some(entries) = rooms.get(&id) else { continue };
-            check_room(&rows, id, entries, wishes.get(&id).copied().unwrap_or(u64::MAX))?;
+            check_room(&rows, id, entries, consent_from.get(&id).copied().unwrap_or(u64::MAX))?;
             check_hidden(&rows, id, entries)?;
             check_talk(&rows, id, entries)?;
             for person in (0..PEOPLE).map(someone) {
@@ -235,7 +236,7 @@ proptest! {
         }
         let mut tree = Frontier::default();
         for index in 0..shard.record_size() {
-            let Ok(Some(leaf)) = leaf(&rows, SHARD, index) else { panic!("no holes in the record") };
+            let Ok(Some(leaf)) = leaf(&rows, SHARD, index) else { panic!("the audit log has no holes") };
             prop_assert_eq!(leaf.header.index, index);
             prop_assert!(leaf.header.encode().len() + 32 <= crate::limits::MAX_LEAF_BYTES);
             tree.push(leaf.hash());

@@ -1,4 +1,4 @@
-//! What a person sees of a room does not depend on the path by which it is read.
+//! Checks that a user sees the same entries of a room, whichever read path they use.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -17,10 +17,10 @@ use crate::shard::Shard;
 use crate::store::rows::MemRows;
 use crate::testkit::SHARD;
 
-/// What a person got of each seq: an entry, or none.
+/// The entry that a user received for each seq, or `None` for a gap.
 type Got = BTreeMap<u64, Option<Entry>>;
 
-/// Takes a page in; what was known before stays, as a client keeps what it has shown.
+/// Merges a page into the received entries. Earlier values win, as a client keeps what it has shown.
 fn take(got: &mut Got, page: Page) {
     let gaps = page.gaps.into_iter().flat_map(|Gap { from, to, .. }| from..=to).map(|seq| (seq, None));
     let entries = page.entries.into_iter().map(|entry| (entry.seq, Some(entry)));
@@ -35,16 +35,17 @@ fn page(rows: &MemRows, person: PersonId, room: RoomId, after: u64) -> Option<Pa
     page.ok()
 }
 
-/// What was shown. Not its content: one that was heard live may have been hidden since then.
+/// Returns the seq and kind of each received entry. Contents are not compared, since they may have been hidden after
+/// live delivery.
 fn shown(got: &Got) -> Vec<(u64, Kind)> {
     got.iter().filter_map(|(seq, entry)| Some((*seq, entry.as_ref()?.kind))).collect()
 }
 
-/// Somebody who follows a room: first by a page, then live, as routers do it.
+/// A user who follows a room as routers do: first a page of history, then live events.
 #[derive(Default)]
 struct Follower {
     got: Got,
-    /// While the follow is live.
+    /// The entries that the user may see, or `None` while the follow is not live.
     sight: Option<Sight>,
 }
 
@@ -74,16 +75,16 @@ fn check(rows: &MemRows, person: PersonId, id: RoomId, follower: &Follower) -> R
     };
     let head = whole.head;
     for entry in &whole.entries {
-        prop_assert!(entry.seq <= head && entry.changed_by <= head, "nothing tells of what came later: {:?}", entry);
+        prop_assert!(entry.seq <= head && entry.changed_by <= head, "no entry reveals later activity: {:?}", entry);
     }
-    let Ok(Some(member)) = membership(rows, id, person) else { panic!("who gets a page was a member") };
+    let Ok(Some(member)) = membership(rows, id, person) else { panic!("only current or former members get a page") };
     let Ok(stored) = feed(rows, id, 0, 1_000, 1 << 20);
     let sight = Sight::from(&member);
     let replayed: Vec<Entry> = stored.into_iter().filter_map(|entry| sight.show(entry).ok()).collect();
-    prop_assert_eq!(&replayed, &whole.entries, "replays show what pages do");
+    prop_assert_eq!(&replayed, &whole.entries, "a replay matches the page");
     let mut paged = Got::new();
     take(&mut paged, whole);
-    prop_assert_eq!(shown(&follower.got), shown(&paged), "who follows gets what pages show");
+    prop_assert_eq!(shown(&follower.got), shown(&paged), "live events match the page");
 
     let Ok(view) = room_view(rows, person, id);
     let Ok(listed) = members(rows, person, id, None, 1_000);
@@ -109,7 +110,7 @@ proptest! {
 
     // Promise members-only.
     #[test]
-    fn every_path_shows_a_person_the_same(commands in any_commands(), size in 1usize..20) {
+    fn all_read_paths_show_a_user_the_same_entries(commands in any_commands(), size in 1usize..20) {
         let mut rows = MemRows::default();
         let Ok(mut shard) = Shard::load(SHARD, &rows);
         let mut followers: HashMap<(PersonId, RoomId), Follower> = HashMap::new();

@@ -18,7 +18,7 @@ use crate::store::rows::MemRows;
 use crate::testkit::{ANN, BOB, ROOM, World, command};
 
 #[test]
-fn marks_that_leave_no_request_and_rooms_that_know_what_has_expired() {
+fn read_mark_and_expiry_formats_match_golden_files() {
     let mut world = World::with_room(Visibility::Private);
     assert_eq!((world.say(ANN, "hello"), world.say(ANN, "there")), (Ok(2), Ok(3)));
     assert!(world.act(ANN, Action::MarkRead { room: ROOM, seq: 2 }).is_ok());
@@ -47,7 +47,7 @@ fn marks_that_leave_no_request_and_rooms_that_know_what_has_expired() {
 }
 
 #[test]
-fn the_believed_time_least_times_and_nodes_that_held_nothing() {
+fn trusted_time_and_minimum_retention_formats_match_golden_files() {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
     let (least, group) = (LeastTime { seconds: 100, strict: false }, GroupId::from_bytes([6; 16]));
     let (believed_us, revision) = (1_700_000_000_000_000, 1);
@@ -65,7 +65,7 @@ fn the_believed_time_least_times_and_nodes_that_held_nothing() {
         attributes: Attributes::default().with(Attribute::Name, "Ann"),
     };
     let accounts = [
-        // Ann was there before, and keeps her id: the entry names it.
+        // Ann's account already exists and keeps her id, which the entry records.
         made(BOB),
         AccountAction::MakeGroup { group, attributes: Attributes::default().with(Attribute::Name, "Traders") },
         AccountAction::ChangeMembers { group, add: vec![ANN], remove: vec![] },
@@ -119,7 +119,7 @@ fn the_believed_time_least_times_and_nodes_that_held_nothing() {
 }
 
 #[test]
-fn what_operators_order_of_placement() {
+fn placement_orders_match_golden_file() {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
     let (shard, cluster) = (ShardId::from_bytes([1; 16]), ClusterId::from_bytes([8; 16]));
     let (nodes, voters) = ([1, 2, 3, 4].map(node).to_vec(), vec![1, 2, 3]);
@@ -149,7 +149,7 @@ fn what_operators_order_of_placement() {
         let Ok(applied) = meta.apply(&rows, &[&batch]);
         rows.commit(&applied.changes);
         let Ok(again) = Meta::load(&rows);
-        assert_eq!(again.view(), meta.view(), "rows say all");
+        assert_eq!(again.view(), meta.view(), "reloading gives the same view");
         let row = rows_of(&rows).into_iter().find(|(name, _)| name.starts_with("Shard 01"));
         (applied.outcomes[0], batch.encode().to_vec(), row)
     };
@@ -164,14 +164,14 @@ fn what_operators_order_of_placement() {
     }
     golden("level3_orders.hex", &lines);
     let elsewhere = run(6, (order(Order::Lead(Shift { from: 2, to: 1 })), 3)).0;
-    assert_eq!(elsewhere, MetaOutcome::Refused(Refusal::StaleEpoch), "it has no replica there");
+    assert_eq!(elsewhere, MetaOutcome::Refused(Refusal::StaleEpoch), "node 1 no longer has a replica");
     let (outcome, .., row) = run(7, (order(Order::Release), 3));
     assert!(!matches!(outcome, MetaOutcome::Refused(_)));
-    assert_eq!(row.expect("it is there").1[0], 1, "a row of the first form again");
+    assert_eq!(row.expect("the shard's row").1[0], 1, "the row has format version 1 again");
 }
 
 #[test]
-fn a_cluster_is_for_load_tests_by_its_founding_alone_and_for_good() {
+fn load_test_flag_is_fixed_at_bootstrap() {
     let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
     let found = |for_load_tests| MetaAction::Found {
         cluster: ClusterId::from_bytes([8; 16]),
@@ -180,7 +180,7 @@ fn a_cluster_is_for_load_tests_by_its_founding_alone_and_for_good() {
         shards: vec![(ShardId::from_bytes([1; 16]), vec![1])],
         for_load_tests,
     };
-    // Returns the refusal, what the rows say afterwards, and the bytes of the command.
+    // Returns the refusal, the stored `for_load_tests` flag, and the encoded command.
     let run = |rows: &mut MemRows, n: u8, level: u64, action: MetaAction| {
         let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
         let command =
@@ -191,7 +191,7 @@ fn a_cluster_is_for_load_tests_by_its_founding_alone_and_for_good() {
         let Ok(applied) = meta.apply(rows, &[&batch]);
         rows.commit(&applied.changes);
         let Ok(again) = Meta::load(rows);
-        assert_eq!(again.view(), meta.view(), "rows say all");
+        assert_eq!(again.view(), meta.view(), "reloading gives the same view");
         let refusal = if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Some(refusal) } else { None };
         (refusal, again.view().for_load_tests, batch.encode().to_vec())
     };
