@@ -123,8 +123,8 @@ impl People {
         if self.out == 0 {
             return false;
         }
-        let out = self.known.iter().filter(|(_, known)| !known.member);
-        let Some(longest) = out.min_by_key(|(_, known)| known.seq).map(|(person, _)| *person) else { return false };
+        let former = self.known.iter().filter(|(_, known)| !known.member);
+        let Some(longest) = former.min_by_key(|(_, known)| known.seq).map(|(person, _)| *person) else { return false };
         self.known.remove(&longest);
         self.out -= 1;
         true

@@ -92,7 +92,7 @@ impl Room {
         self.ring.read(cursor, max)
     }
 
-    /// Returns the followers that the caller must notify of changes made by [`Room::stand`] and [`Room::feed`].
+    /// Returns the followers that the caller must notify of changes made by [`Room::on_subscribed`] and [`Room::feed`].
     pub(super) fn take_woken(&mut self) -> Vec<Arc<Inbox>> {
         if std::mem::take(&mut self.has_news) { self.followers.take_waiting() } else { Vec::new() }
     }
