@@ -1,4 +1,4 @@
-//! Sends sessions elsewhere, so that a rollout is no reconnect storm.
+//! Moves sessions to other routers gradually, so that a rollout does not cause a reconnect storm.
 
 use std::time::Duration;
 
@@ -12,10 +12,10 @@ use crate::edge::Edge;
 
 /// Time between two bursts of reconnect orders.
 const PACE: Duration = Duration::from_millis(50);
-/// Orders in a burst, at least.
+/// The minimum number of reconnect orders in a burst.
 const BURST: usize = 50;
-/// The maximum reconnect delay given to a client, on top of its wait for the order. A burst's clients return at one per
-/// millisecond. They cannot send while they wait, so small bursts get a short delay.
+/// The maximum reconnect delay given to a client, in addition to its wait for the order. The clients of a burst
+/// reconnect at about one per millisecond. They cannot send while they wait, so small bursts get a short delay.
 const JITTER_MS: usize = 1_000;
 /// How long connections have to send their final frame after the last reconnect order.
 const FAREWELL: Duration = Duration::from_secs(3);
@@ -24,7 +24,7 @@ const FAREWELL: Duration = Duration::from_secs(3);
 /// `time` has passed.
 pub(crate) async fn drain(edge: &Edge, time: Duration) {
     let inboxes = edge.sessions.inboxes();
-    // Half of the time for the orders; the rest for clients to go.
+    // Use half of the time to send the orders, and leave the rest for clients to disconnect.
     let bursts = usize::try_from((time / 2).as_millis() / PACE.as_millis()).unwrap_or(1).max(1);
     let burst = inboxes.len().div_ceil(bursts).max(BURST);
     for (number, some) in inboxes.chunks(burst).enumerate() {

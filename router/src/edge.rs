@@ -1,4 +1,4 @@
-//! The state that connections and request handlers share. The modules below it take only the parts that they need.
+//! The state shared by connections and request handlers. Lower-level modules take only the parts that they need.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -31,57 +31,52 @@ use crate::hellos::HelloQueue;
 use crate::presence::PresenceRelay;
 use crate::room_sync::RoomSync;
 
-/// The router's parts, as connections and request handlers use them.
+/// The router's components, as used by connections and request handlers.
 pub(crate) struct Edge {
-    /// The site where this router stands.
+    /// The site in which this router runs.
     pub(crate) site: String,
-    /// The URL that clients reach this router by over gRPC.
+    /// The URL at which clients reach this router over gRPC.
     pub(crate) advertise: String,
-    /// The same over WebSocket.
+    /// The URL at which clients reach this router over WebSocket.
     pub(crate) advertise_ws: String,
-    /// Where rooms are.
+    /// The router's view of the cluster, including the shard and leader of each room.
     pub(crate) directory: Arc<Directory>,
-    /// Calls to the nodes.
+    /// The client for calls to the nodes.
     pub(crate) upstream: Arc<Upstream>,
-    /// Followed rooms.
+    /// The hubs of the followed rooms.
     pub(crate) hubs: Arc<Hubs>,
-    /// Presence.
     pub(crate) presence: PresenceRelay,
     /// Pushes changes to room lists.
     pub(crate) room_sync: RoomSync,
-    /// Tokens and accounts.
+    /// Authenticates tokens and manages accounts.
     pub(crate) identity: Arc<Identity>,
-    /// How people sign in by a browser.
+    /// Handles browser sign-in.
     pub(crate) sign_in: Arc<SignIn>,
-    /// Where files are, if there is a store for them.
+    /// The file store, if one is configured.
     pub(crate) store: Option<Store>,
-    /// Where people hold their calls.
+    /// The settings for audio and video calls.
     pub(crate) calls: CallConfig,
-    /// Unary calls under way.
+    /// Limits the unary calls in flight.
     pub(crate) call_slots: CallSlots,
-    /// Sessions that wait for the check of their tokens.
+    /// Sessions that wait for their tokens to be verified.
     pub(crate) hellos: HelloQueue,
-    /// Open sessions.
     pub(crate) sessions: Arc<Sessions>,
-    /// Wakes silent sessions.
+    /// Wakes silent sessions for their liveness checks.
     pub(crate) sweep: Sweep,
-    /// Refusals on their way to the record.
+    /// Refusals that wait to be written to the audit log.
     pub(crate) refusals: Arc<Refusals>,
-    /// Metrics.
     pub(crate) metrics: Arc<Metrics>,
-    /// The clock.
     pub(crate) clock: Arc<dyn Clock>,
-    /// Randomness.
     pub(crate) entropy: Arc<dyn Entropy>,
 }
 
 impl Edge {
-    /// The store of files, or a refusal if there is none.
+    /// Returns the file store, or a refusal if none is configured.
     pub(crate) fn store(&self) -> Result<&Store, Fault> {
         file_store::required(self.store.as_ref())
     }
 
-    /// Counts a written message against the person's rate. Returns how long to delay it, if it is beyond that.
+    /// Counts a typed message against the user's rate limit. Returns the delay to apply if the user is over the limit.
     pub(crate) fn paced(&self, who: &Principal, pace: &Mutex<Pace>, action: &Action) -> Option<Duration> {
         if !pace::is_typed(action) {
             return None;
@@ -93,7 +88,7 @@ impl Edge {
         Some(paced.wait).filter(|wait| !wait.is_zero())
     }
 
-    /// A person of this router types in a followed room.
+    /// Publishes a local user's typing signal to the room's followers on all routers.
     pub(crate) fn typing(&self, room: RoomId, person: PersonId) {
         if self.heard_typing(room, person) {
             let signal = Signal { person: bytes(person), room: bytes(room), ..Signal::default() };
@@ -101,19 +96,19 @@ impl Edge {
         }
     }
 
-    /// Tells a person's sessions on all routers of a change of their own, but for the session that made it.
+    /// Notifies a user's sessions on all routers of a change to the user's own state, except the session that made it.
     pub(crate) fn tell_own(&self, person: PersonId, but: Option<u64>, news: OwnNews) {
         self.sessions.tell(person, but, &SoftEvent::Own(news));
-        // One node passes on all news of a person, so that they stay in order.
+        // Send all of a user's updates through the same node, so that they stay in order.
         self.upstream.signal(Target::Home(person), news.to_signal(person));
     }
 
-    /// Tells a room's local followers that a person types. Returns whether it was passed on.
+    /// Forwards a typing signal to a room's followers on this router. Returns whether it was forwarded.
     pub(crate) fn heard_typing(&self, room: RoomId, person: PersonId) -> bool {
         self.hubs.typing(room, person, Instant::now())
     }
 
-    /// What clients are told while the office is alone.
+    /// Returns the isolation status to report to clients, or `None` if the office is not isolated.
     pub(crate) fn office_alone(&self) -> Option<v1::OfficeAlone> {
         let alone = self.directory.alone()?;
         let until_us = self.clock.now_us().saturating_add(i64::try_from(alone.left.as_micros()).ok()?);

@@ -1,4 +1,4 @@
-//! The store of files, and the bounds on what one router transfers from and to it at a time.
+//! The file store, and this router's limits on concurrent uploads and downloads.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,27 +14,27 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 use tonic::Code;
 
-/// Uploads that are received at a time: each needs 4 MiB.
+/// The maximum number of concurrent uploads. Each needs 4 MiB of memory.
 const UPLOADS: usize = 32;
-/// Files that are sent to clients at a time: each needs 2 MiB.
+/// The maximum number of concurrent downloads. Each needs 2 MiB of memory.
 const DOWNLOADS: usize = 64;
-/// Maximum concurrent uploads, and likewise downloads, per person. Further ones wait.
+/// The maximum number of concurrent uploads, and likewise downloads, per user. Further transfers wait.
 const OF_PERSON: usize = 6;
 /// How long a transfer waits for its slot.
 pub(crate) const WAIT: Duration = Duration::from_secs(10);
 
-/// The store, and what one router does with it at a time.
+/// The file store and its concurrency limits.
 pub(crate) struct Store {
     pub(crate) files: Files,
     /// Maximum size of a file, in bytes.
     pub(crate) most_bytes: u64,
     pub(crate) uploads: TransferSlots,
     pub(crate) downloads: TransferSlots,
-    /// Serializes the creation of each person's uploads, so that they are counted correctly.
+    /// Serialises the creation of each user's uploads, so that they are counted correctly.
     pub(crate) begins: Shares<PersonId>,
 }
 
-/// Bounds the transfers in one direction, in all and for each person.
+/// Limits the concurrent transfers in one direction, in total and per user.
 pub(crate) struct TransferSlots {
     all: Arc<Semaphore>,
     of_people: Shares<PersonId>,
@@ -54,7 +54,7 @@ impl TransferSlots {
 }
 
 impl Store {
-    /// Opens the store of a router's settings, if they name one.
+    /// Opens the file store at `location`. Returns `None` if no location is configured.
     pub(crate) fn open(place: Option<&str>, most_bytes: u64) -> Result<Option<Self>, ObjectsError> {
         let Some(place) = place.filter(|place| !place.is_empty()) else { return Ok(None) };
         let (uploads, downloads, begins) = (TransferSlots::new(UPLOADS), TransferSlots::new(DOWNLOADS), Shares::new(1));
@@ -79,12 +79,12 @@ impl Store {
 /// Checks that the configured file store could be opened, without contacting it.
 ///
 /// # Errors
-/// When a router would not start with it.
+/// Fails if the router would not start with this store setting.
 pub fn check_files(config: &RouterConfig) -> Result<(), ObjectsError> {
     config.files.as_deref().filter(|place| !place.is_empty()).map_or(Ok(()), Files::check)
 }
 
-/// The store, or the refusal of a router whose settings name none.
+/// Returns the store, or a `FILES_OFF` refusal if none is configured.
 pub(crate) fn required(store: Option<&Store>) -> Result<&Store, Fault> {
     let off = || {
         let text = "no file store is configured: ask an operator to set `files` on the routers and nodes";

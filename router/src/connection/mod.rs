@@ -1,4 +1,4 @@
-//! A client's connection, and the drivers of the sessions on it: one, or on a trunk many.
+//! A client connection and the drivers of its sessions. A connection has one session, unless it is a trunk.
 
 mod calls;
 mod driver;
@@ -21,7 +21,7 @@ pub(crate) use io::{Disconnected, Outbound, Transport};
 
 use crate::edge::Edge;
 
-/// What the sessions of one connection share.
+/// The state shared by all sessions of one connection.
 pub(crate) struct Connection {
     edge: Arc<Edge>,
     peer: PeerInfo,
@@ -43,7 +43,7 @@ impl Connection {
 
 /// Drives the only session of a connection until it ends.
 ///
-/// This is no `async fn`, whose future would hold the transport twice.
+/// This is not an `async fn`, because that future would store the transport twice.
 pub(crate) fn serve(connection: Arc<Connection>, mut transport: impl Transport) -> impl Future<Output = ()> {
     let mut driver = Driver::new(connection);
     poll_fn(move |cx| driver.poll(cx, &mut transport))

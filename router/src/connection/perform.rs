@@ -51,28 +51,28 @@ enum Done {
     Page(PageRequest, Result<Page, Status>),
 }
 
-/// What a session has under way.
+/// A session's pending asynchronous work.
 #[derive(Default)]
 struct Work {
     futures: FuturesUnordered<BoxFuture<'static, Done>>,
-    /// A future was added since they were polled.
+    /// Whether a future has been added since `futures` was last polled.
     unpolled: bool,
     flights: Flights,
     calls: Calls,
-    /// Links with proposals that are not on their way yet.
+    /// Node links that have newly queued proposals, and whose writers have not been woken yet.
     queued: Vec<Arc<Conn>>,
 }
 
-/// Performs the effects of one session, and keeps the work that they have started.
+/// Performs the effects of one session, and tracks the work that they start.
 pub(super) struct Performer {
     pub(super) connection: Arc<Connection>,
     pub(super) inbox: Arc<Inbox>,
-    /// Absent while nothing is under way.
+    /// `None` while no work is pending.
     work: Option<Box<Work>>,
     principal: Option<Arc<Principal>>,
-    /// The person's rate limiter, shared by all their sessions.
+    /// The user's rate limiter, shared by all their sessions.
     pace: Option<Arc<Mutex<Pace>>>,
-    /// Reading from the client is paused until this time, because the person has exceeded their write rate.
+    /// Reading from the client is paused until this time, because the user has exceeded their write rate.
     pub(super) paused: Option<Instant>,
 }
 
@@ -82,15 +82,15 @@ impl Performer {
         Self { connection, inbox, work: None, principal: None, pace: None, paused: None }
     }
 
-    /// Does all effects; returns the end, which is the last of them.
+    /// Performs all effects. If the session ended, returns its `End`, which is always the last effect.
     pub(super) fn perform(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         let end = self.perform_all(effects, out);
-        // Now that all of them are queued: each link's writer is woken once.
+        // Wake each link's writer only once, now that all proposals are queued.
         self.work.iter_mut().flat_map(|work| work.queued.drain(..)).for_each(|conn| conn.kick());
         end
     }
 
-    /// Tells the session of all work that is done.
+    /// Passes the results of all finished work to the session.
     pub(super) fn poll_work(&mut self, cx: &mut Context<'_>, session: &mut Session, effects: &mut Vec<Effect>) {
         while let Some(work) = &mut self.work {
             work.unpolled = false;
@@ -99,7 +99,7 @@ impl Performer {
         }
     }
 
-    /// Frees what only work needs, if there is none. Returns whether there is work that has never been polled.
+    /// Frees the work state if no work is pending. Returns whether there is work that has never been polled.
     pub(super) fn settle(&mut self) -> bool {
         self.work.take_if(|work| work.futures.is_empty() && work.flights.is_empty() && work.calls.is_empty());
         self.work.as_ref().is_some_and(|work| work.unpolled)
@@ -141,7 +141,7 @@ impl Performer {
         None
     }
 
-    /// Effects that are done at once, for an admitted person.
+    /// Performs an effect that completes synchronously. Does nothing if the session is not authenticated.
     fn tell(&self, effect: Effect) {
         let (edge, Some(who)) = (&self.connection.edge, &self.principal) else { return };
         match effect {
@@ -156,7 +156,7 @@ impl Performer {
         }
     }
 
-    /// Tells the session of something that is done.
+    /// Passes the result of one finished operation to the session.
     fn done(&mut self, done: Done, session: &mut Session, effects: &mut Vec<Effect>) {
         match done {
             Done::Admitted(answer) => {
@@ -175,7 +175,8 @@ impl Performer {
         }
     }
 
-    /// Tells the session what nodes answered its proposals, or tries those again that were not committed.
+    /// Handles the nodes' responses to proposals. Commits are passed to the session, and other outcomes go to the retry
+    /// logic.
     pub(super) fn answered(
         &mut self,
         answers: Vec<(u32, ProposalOutcome)>,
@@ -331,7 +332,7 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
     })
 }
 
-/// Unique enough to find a session in the logs of all routers.
+/// Generates a session id that is unique enough to find the session in the logs of all routers.
 fn session_name(edge: &Edge, session: u64) -> String {
     format!("{:08x}-{session}", edge.entropy.next_u64() >> 32)
 }

@@ -1,4 +1,4 @@
-//! How long a client may take to read what waits for it.
+//! Deadlines for a client to read its queued frames.
 
 use hansard_router_base::limits::{BACKLOG_BYTES, BACKLOG_TIMEOUT, STALLED_TIMEOUT};
 use tokio::time::Instant;
@@ -8,14 +8,14 @@ use tokio::time::Instant;
 /// began. Otherwise an occasional small read would pin the backlog for ever.
 #[derive(Debug, Default)]
 pub(super) struct ReadDeadline {
-    /// Since when nothing was taken, though something waits.
+    /// When the current stall began: data is pending, but the client has read none of it.
     stalled: Option<Instant>,
     /// When the current backlog period began, and how many of the frames queued at that time are still queued.
     backlog: Option<(Instant, usize)>,
 }
 
 impl ReadDeadline {
-    /// The carrier took the oldest frame.
+    /// Records that the transport accepted the oldest frame.
     pub(super) fn taken(&mut self) {
         self.stalled = None;
         if let Some((_, left)) = &mut self.backlog {
@@ -23,7 +23,7 @@ impl ReadDeadline {
         }
     }
 
-    /// The carrier has handed on all that it took.
+    /// Records that the transport has flushed all frames that it accepted.
     pub(super) fn flushed(&mut self) {
         self.stalled = None;
     }
@@ -31,8 +31,8 @@ impl ReadDeadline {
     /// Records what is still queued after writing as much as possible. `unflushed` means that the transport still
     /// buffers data. `now` is called only when the time is needed.
     pub(super) fn waits(&mut self, frames: usize, bytes: usize, unflushed: bool, now: impl Fn() -> Instant) {
-        let waits = frames > 0 || unflushed;
-        self.stalled = waits.then(|| self.stalled.unwrap_or_else(&now));
+        let is_pending = frames > 0 || unflushed;
+        self.stalled = is_pending.then(|| self.stalled.unwrap_or_else(&now));
         self.backlog = match self.backlog {
             _ if bytes <= BACKLOG_BYTES => None,
             Some((since, left)) if left > 0 => Some((since, left)),
@@ -49,7 +49,7 @@ impl ReadDeadline {
         late.then_some("the client did not read its backlog within 90 s")
     }
 
-    /// The next time at which `lost` may report a missed deadline.
+    /// The next time at which `violation` may report a missed deadline.
     pub(super) fn next_tick(&self) -> Option<Instant> {
         let stalled = self.stalled.map(|since| since + STALLED_TIMEOUT);
         let backlog = self.backlog.map(|(since, _)| since + BACKLOG_TIMEOUT);
@@ -63,11 +63,11 @@ mod tests {
 
     use super::*;
 
-    /// Almost too long to take nothing.
+    /// An interval between reads that is just below the stall timeout.
     const SIP: Duration = Duration::from_secs(29);
 
     #[test]
-    fn a_client_that_takes_nothing_is_lost() {
+    fn client_that_reads_nothing_misses_deadline() {
         let (mut patience, now) = (ReadDeadline::default(), Instant::now());
         patience.waits(1, 1, false, || now);
         let due = patience.next_tick().unwrap();
@@ -75,19 +75,19 @@ mod tests {
         assert!(patience.lost(due - Duration::from_millis(1)).is_none() && patience.lost(due).is_some());
         patience.taken();
         patience.waits(0, 0, true, || now);
-        assert!(patience.next_tick().is_some(), "the carrier still holds it");
+        assert!(patience.next_tick().is_some(), "the transport has not flushed the frame");
         patience.flushed();
         patience.waits(0, 0, false, || now);
         assert!(patience.next_tick().is_none());
     }
 
-    // Promise clients-are-isolated: A client that has much to read and reads only a little now and then is cut off,
-    // too.
+    // Promise clients-are-isolated: A client with a large backlog is disconnected if it only reads a little at long
+    // intervals.
     #[test]
-    fn a_client_that_takes_a_frame_now_and_then_is_lost_when_much_waits() {
+    fn slow_reader_with_large_backlog_misses_deadline() {
         let (mut patience, began) = (ReadDeadline::default(), Instant::now());
         let mut now = began;
-        // As one leaves another comes.
+        // Each frame that is read is replaced by a new one, so the backlog stays the same.
         while patience.lost(now).is_none() {
             assert!(now < began + BACKLOG_TIMEOUT * 2);
             patience.taken();
@@ -99,7 +99,7 @@ mod tests {
 
     // Promise clients-are-isolated.
     #[test]
-    fn a_slow_client_is_not_lost_while_little_waits_or_all_leaves_in_time() {
+    fn slow_reader_is_tolerated_if_backlog_is_small_or_drains() {
         for (frames, bytes) in [(256, BACKLOG_BYTES), (3, BACKLOG_BYTES * 2)] {
             let (mut patience, mut now) = (ReadDeadline::default(), Instant::now());
             for _ in 0..100 {

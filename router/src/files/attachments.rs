@@ -58,7 +58,7 @@ pub(crate) async fn with_files(
     Ok(Proposal { content, ..proposal })
 }
 
-/// Gives the files back of a message that was refused, so that they can be sent with another one.
+/// Releases the files of a refused message, so that they can be attached to another message.
 pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: RequestId, refs: &[String]) {
     let Some(store) = store else { return };
     for ticket in refs.iter().filter_map(|upload| ticket(upload).ok()) {
@@ -68,7 +68,7 @@ pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: 
     }
 }
 
-/// Takes one upload for a message.
+/// Claims one upload for a message.
 async fn take(
     store: &Store,
     clock: &dyn Clock,

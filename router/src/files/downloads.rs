@@ -1,5 +1,5 @@
-//! Serves the files of a message to those who may see it. Browsers are told to save a file, whatever type it claims;
-//! they display only previews, which routers have made.
+//! Serves a message's files to users who may see the message. Browsers are instructed to save a file, whatever type it
+//! claims. They display only previews, which routers generate.
 
 use std::io::Write;
 use std::pin::pin;
@@ -51,7 +51,7 @@ const GUARDED: [(HeaderName, &str); 4] = [
     (CACHE_CONTROL, "private, no-cache"),
 ];
 
-/// What a download holds while it is under way.
+/// Holds a download's slots, and counts its bytes, while it is in progress.
 struct DownloadGuard {
     _places: [Share; 2],
     sent: Counter,
@@ -129,7 +129,7 @@ pub(super) async fn read(
     Ok(answer)
 }
 
-/// Writes a file for an auditor who exports its message.
+/// Writes a file to the export of an auditor whose scope covers its message.
 pub(crate) async fn copy_in_scope(
     edge: &Edge,
     who: &Principal,
@@ -149,7 +149,7 @@ pub(crate) async fn copy_in_scope(
     Ok(())
 }
 
-/// The file, if the person may see its message as it is now.
+/// Returns the file if the user may currently see its message.
 async fn asked(edge: &Edge, who: &Principal, (room, seq, place): (RoomId, u64, u32)) -> Result<File, Fault> {
     let call = Call::ReadFile(ReadFile { room: bytes(room), seq, place });
     let answer = edge.upstream.call(Some(who), Target::Room(room), call).await.map_err(Fault::There)?;
@@ -209,16 +209,16 @@ fn disposition(name: &str) -> String {
 mod tests {
     use super::*;
 
-    // Promise bad-input-is-refused: No file acts as a web page, and no picture takes the router down.
+    // Promise bad-input-is-refused: No file can act as a web page, and no image can crash the router.
     #[test]
-    fn no_name_ends_its_header() {
+    fn file_name_cannot_inject_headers() {
         let shown = disposition("a\"; filename=b\r\nx: ü.html");
         let encoded = "a%22%3B%20filename%3Db%0D%0Ax%3A%20%C3%BC%2Ehtml";
         assert_eq!(shown, format!("attachment; filename=\"a__ filename_b__x_ _.html\"; filename*=UTF-8''{encoded}"));
     }
 
     #[test]
-    fn what_a_client_has_is_not_sent_again_however_its_tag_comes_back() {
+    fn if_none_match_accepts_weak_listed_and_wildcard_tags() {
         for known in ["\"ab\"", "W/\"ab\"", "\"x\", W/\"ab\"", "*"] {
             assert!(is_among(known, "\"ab\""), "{known}");
         }

@@ -1,11 +1,11 @@
-//! Files over HTTP: uploads by tus 1.0, and downloads by range. All state is in the store, so that any router can
-//! continue what another one began.
+//! File transfer over HTTP: uploads with tus 1.0, and downloads with range support. All state is in the store, so any
+//! router can resume an upload that another router started.
 //!
-//! | request | does |
+//! | Request | Action |
 //! |---|---|
-//! | `POST /v1/files` | begins an upload, whose URL it answers with |
-//! | `HEAD`, `PATCH`, `DELETE /v1/files/UPLOAD` | tells how far it is, goes on with it, gives it up |
-//! | `GET /v1/files/ROOM/SEQ/N` | the file at a place of a message; `?preview`: a small picture of it |
+//! | `POST /v1/files` | Creates an upload and returns its URL |
+//! | `HEAD`, `PATCH`, `DELETE /v1/files/UPLOAD` | Returns the upload's offset, appends to it, or cancels it |
+//! | `GET /v1/files/ROOM/SEQ/N` | Downloads a message's Nth file, or its thumbnail with `?preview` |
 
 mod attachments;
 mod downloads;
@@ -42,22 +42,22 @@ use crate::file_store::Store;
 use crate::{admission, notice};
 
 const PATH: &str = "/v1/files";
-/// The version of tus that is spoken, and the header that says so.
+/// The header that states the supported tus version.
 const TUS: (HeaderName, HeaderValue) = (HeaderName::from_static("tus-resumable"), HeaderValue::from_static("1.0.0"));
 
 /// How long a request waits for an unresponsive store.
 const PATIENCE: Duration = Duration::from_secs(45);
-/// For how long the store is listed to measure it: less than a call may take.
+/// The time limit for listing the store to measure its size. It is shorter than the timeout of a call.
 const MEASURING: Duration = Duration::from_secs(10);
 
-/// All that is served below [`PATH`].
+/// Returns the routes under [`PATH`].
 pub(crate) fn routes() -> Router<Arc<Edge>> {
     Router::new().route(PATH, any(answer)).route("/v1/files/{*rest}", any(answer))
 }
 
 async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Response {
     let (head, body) = request.into_parts();
-    let mut answer = if head.method == http::Method::OPTIONS {
+    let mut reply = if head.method == http::Method::OPTIONS {
         uploads::options(edge.store.as_ref().map(|store| store.most_bytes))
     } else {
         match admit(&edge, &head).await {
@@ -70,8 +70,8 @@ async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
             Err(refused) => response::refused(&refused),
         }
     };
-    answer.headers_mut().extend([TUS]);
-    answer
+    reply.headers_mut().extend([TUS]);
+    reply
 }
 
 /// Authenticates the caller by a token, or else by the browser's session.
@@ -118,7 +118,7 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
     timeout(PATIENCE, done).await.unwrap_or_else(|_| Err(Fault::Here(silent())))
 }
 
-/// What the store holds, and how much of it came since a time.
+/// Returns the store's total size, and how much of it was added since `since_s`.
 pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> {
     let text = "too many files to count within one request: use `hansard cluster forecast --files` instead";
     let too_many = |_| Fault::Here(status::new(Code::InvalidArgument, reason::TOO_MANY_ITEMS, text));
@@ -126,7 +126,7 @@ pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> 
     size.map_err(|error| fault(FilesError::Store(error)))
 }
 
-/// What clients are told of an export's error.
+/// Converts an export error to the status for the client.
 pub(crate) fn export_fault(error: ExportError) -> Fault {
     let text = error.to_string();
     Fault::Here(match error {
@@ -138,7 +138,7 @@ pub(crate) fn export_fault(error: ExportError) -> Fault {
     })
 }
 
-/// What clients are told of the store's error.
+/// Converts a file store error to the status for the client.
 fn fault(error: FilesError) -> Fault {
     let text = error.to_string();
     Fault::Here(match error {

@@ -2,18 +2,18 @@
 
 use std::ops::Range;
 
-/// What a `Range` header asks for.
+/// The bytes that a `Range` header requests.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum RequestedRange {
     /// The whole file: no range was requested, or the header is of a form that may be ignored.
     All,
-    /// These bytes, at least one.
+    /// A non-empty byte range.
     Part(Range<u64>),
     /// The range lies outside the file.
     Nothing,
 }
 
-/// Reads the header's value, for a file of this size.
+/// Parses the header's value for a file whose size is `bytes`.
 pub(super) fn read(header: Option<&str>, bytes: u64) -> RequestedRange {
     let part = header.and_then(|header| header.strip_prefix("bytes=")?.trim().split_once('-'));
     let Some((from, to)) = part else { return RequestedRange::All };
@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_are_those_of_the_file() {
+    fn ranges_are_clamped_to_file_size() {
         for (header, wanted) in [
             ("bytes=0-0", RequestedRange::Part(0..1)),
             ("bytes=2-99", RequestedRange::Part(2..10)),

@@ -1,4 +1,4 @@
-//! Uploads by tus 1.0, with its extensions creation, expiration and termination.
+//! Uploads using tus 1.0, with the creation, expiration and termination extensions.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -26,12 +26,12 @@ use super::{PATH, TUS, fault};
 use crate::edge::Edge;
 use crate::file_store::{Store, WAIT};
 
-/// Seconds after which an upload can be sent no more, and is deleted soon.
+/// An upload's lifetime in seconds. After that, it can no longer be attached to a message, and is soon deleted.
 pub(super) const LIFE_S: i64 = 24 * 3_600;
 /// How long an upload may go without receiving any bytes.
 const SILENCE: Duration = Duration::from_secs(30);
 
-/// Bytes of a refused request that are still read.
+/// The maximum number of bytes that are read and discarded from a refused request's body.
 const DISCARDED: usize = 8 << 20;
 
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
@@ -67,7 +67,7 @@ pub(super) async fn begin(edge: &Edge, store: &Store, who: &Principal, head: &Pa
     Ok((StatusCode::CREATED, told).into_response())
 }
 
-/// Tells how far an upload is.
+/// Responds with an upload's current offset.
 pub(super) async fn tell(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
     let upload = own(store, who, upload).await?;
     let told = [
@@ -156,7 +156,7 @@ async fn take(mut upload: Upload, body: Body) -> Result<u64, Fault> {
     Ok(now)
 }
 
-/// Deletes an upload that is in no message.
+/// Deletes an upload that is not attached to a message.
 pub(super) async fn give_up(store: &Store, who: &Principal, upload: &str) -> Result<Response, Fault> {
     let ticket = ticket(upload)?;
     own(store, who, upload).await?;
@@ -170,7 +170,7 @@ pub(super) async fn give_up(store: &Store, who: &Principal, upload: &str) -> Res
     }
 }
 
-/// Returns the upload if it belongs to the caller. Nothing is revealed about other people's uploads.
+/// Returns the upload if it belongs to the caller. Nothing is revealed about other users' uploads.
 async fn own(store: &Store, who: &Principal, upload: &str) -> Result<Upload, Fault> {
     let upload = store.files.upload(&ticket(upload)?).await.map_err(fault)?;
     let is_own = upload.about().uploader == *who.person.as_bytes();
@@ -194,7 +194,7 @@ fn number(head: &Parts, name: &HeaderName) -> Result<u64, Fault> {
     value.ok_or_else(|| field(reason::INVALID_ARGUMENT, name.as_str(), format!("`{name}` must be a number of bytes")))
 }
 
-/// Marks that turn the direction of writing: with one of them `fdp.exe` reads as `exe.pdf`.
+/// Unicode bidirectional control characters. With one of them, `fdp.exe` is displayed as `exe.pdf`.
 const TURNING: [RangeInclusive<char>; 4] =
     ['\u{61c}'..='\u{61c}', '\u{200e}'..='\u{200f}', '\u{202a}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
 
@@ -204,7 +204,7 @@ fn name(metadata: &str) -> String {
     let named = pairs.find(|(key, _)| matches!(*key, "filename" | "name"));
     let named = named.and_then(|(_, value)| BASE64.decode(value.trim().as_bytes()).ok());
     let named = String::from_utf8_lossy(&named.unwrap_or_default()).into_owned();
-    // Some programs send all of a path.
+    // Some clients send a full path.
     let last = named.rsplit(['/', '\\']).next().unwrap_or_default();
     let turns = |letter: &char| TURNING.iter().any(|marks| marks.contains(letter));
     let line: String = last.chars().filter(|letter| !letter.is_control() && !turns(letter)).collect();
@@ -214,7 +214,7 @@ fn name(metadata: &str) -> String {
     }
 }
 
-/// When an upload ends, as HTTP writes times.
+/// Formats an upload's expiry time as an HTTP date.
 fn expires(about: &About) -> String {
     let at = DateTime::from_timestamp(about.begun_s.saturating_add(LIFE_S), 0).unwrap_or_default();
     at.format("%a, %d %b %Y %H:%M:%S GMT").to_string()
@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_lines_and_no_paths() {
+    fn file_names_lose_paths_and_control_characters() {
         let said = |name: &str| super::name(&format!("filetype dGV4dA==, filename {}", BASE64.encode(name.as_bytes())));
         for (sent, kept) in [
             ("Grüße.txt", "Grüße.txt"),
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn ends_are_told_as_http_tells_them() {
+    fn expiry_is_formatted_as_http_date() {
         let about = About { name: String::new(), bytes: 0, uploader: [0; 16], begun_s: 1_766_275_200 };
         assert_eq!(expires(&about), "Mon, 22 Dec 2025 00:00:00 GMT");
     }

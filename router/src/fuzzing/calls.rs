@@ -22,7 +22,7 @@ use crate::edge::Edge;
 use crate::run::build;
 use crate::unary;
 
-/// A router to call.
+/// A router without nodes, on which a fuzzer makes unary calls.
 pub struct Calls {
     runtime: Runtime,
     edge: Edge,
@@ -30,10 +30,10 @@ pub struct Calls {
 }
 
 impl Calls {
-    /// A router with the keys in `jwks`.
+    /// Creates a router that trusts the keys in the `jwks` file.
     ///
     /// # Panics
-    /// When it cannot be built.
+    /// Panics if the router cannot be built.
     pub fn new(jwks: &Path) -> Self {
         let config = RouterConfig {
             name: "router".to_owned(),
@@ -92,10 +92,10 @@ impl Calls {
         Self { runtime, edge, who }
     }
 
-    /// Makes a call as a session does. `None`: it is all right so far, and waits for a node.
+    /// Makes a call as a session would. Returns `None` if the call passed the router's checks and waits for a node.
     ///
     /// # Errors
-    /// The refusal.
+    /// Returns the status if the router refuses the call.
     pub fn call(&self, method: &str, body: Option<Any>) -> Option<Result<Any, Status>> {
         let _inside = self.runtime.enter();
         let answer = pin!(unary::call_any(&self.edge, &self.who, 1, method, body));

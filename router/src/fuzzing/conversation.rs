@@ -20,24 +20,24 @@ pub struct Conversation {
     session: Session,
     codec: Codec,
     now: Instant,
-    /// Pages that wait for their answer, oldest first.
+    /// Pending page requests, oldest first.
     pages: VecDeque<PageRequest>,
 }
 
-/// Something that a router does for a client.
+/// An action that the router takes for a client.
 #[derive(Debug)]
 pub enum Deed {
-    /// It asks a node for a commit.
+    /// The router proposes a change to a node.
     Propose,
-    /// It makes a call.
+    /// The router makes a unary call.
     Call(Call),
-    /// It reads a page of a room.
+    /// The router reads a page of a room's history.
     Page(RoomId),
-    /// It tells others of the client's soft state: the frame that they get, but for typing.
+    /// The router publishes the client's presence or typing. Holds the frame that others receive, or `None` for typing.
     Tell(Option<ConnectResponse>),
-    /// It answers with a frame.
+    /// The router sends a frame to the client.
     Answer(ConnectResponse),
-    /// It ends the session; its last words, if the client is told any.
+    /// The router ends the session. Holds the final frame, if there is one.
     End(Option<ConnectResponse>),
 }
 
@@ -50,14 +50,14 @@ impl Rings for NoRings {
 }
 
 impl Conversation {
-    /// Before the first frame; `json`: over a WebSocket of that subprotocol, else frames are protobuf. Every token is good.
+    /// Creates a session that accepts every token. Frames are JSON if `json` is set, and protobuf otherwise.
     pub fn new(json: bool) -> Self {
         let now = Instant::now();
         let codec = if json { Codec::Json } else { Codec::Proto };
         Self { session: Session::new(now, &Rates::default()), codec, now, pages: VecDeque::new() }
     }
 
-    /// The client says something; what the router does.
+    /// Handles an encoded client frame, and returns the router's actions.
     pub fn say(&mut self, frame: &[u8]) -> Vec<Deed> {
         let mut effects = Vec::new();
         self.session.on_frame(self.now, self.codec.decode(frame), &mut effects);
@@ -80,7 +80,7 @@ impl Conversation {
         effects.into_iter().filter_map(|effect| self.deed(effect)).collect()
     }
 
-    /// The frame as the client is sent it.
+    /// Encodes a frame as it would be sent to the client.
     pub fn written(&self, frame: ConnectResponse) -> Vec<u8> {
         frame.frame.map(|frame| self.codec.encode(frame).to_vec()).unwrap_or_default()
     }
@@ -120,8 +120,7 @@ impl Conversation {
             }
             Effect::Typing(_) => Deed::Tell(None),
             Effect::Presence { availability, answer_at_s } => {
-                // Render the presence as another person's session would receive it. This session can stand in for that
-                // one.
+                // Render the presence as another user's session would receive it, using this session as a stand-in.
                 let soft = SoftEvent::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
                 let mut told = Vec::new();
                 self.session.on_soft(soft, &mut told);

@@ -1,5 +1,5 @@
-//! For `tests/fuzz`, not part of the library's interface: entry points to the code that reads bytes from clients, key
-//! servers and nodes.
+//! Entry points for `tests/fuzz` to the code that parses bytes from clients, key servers and nodes. They are not part
+//! of the library's interface.
 
 mod calls;
 mod conversation;
@@ -20,8 +20,8 @@ pub use conversation::{Conversation, Deed};
 use crate::unary::page::PageCursor;
 use crate::websocket::reader::{Message, Reader};
 
-/// The WebSocket messages in a client's bytes, which come `at_once` at a time, each with its opcode; and whether the
-/// reading ended by a violation.
+/// Parses a client's bytes as WebSocket messages, feeding the reader `chunk_size` bytes at a time. Returns each message
+/// with its opcode, and whether a protocol violation stopped the parsing.
 pub fn websocket_messages(bytes: &[u8], at_once: usize) -> (Vec<(u8, Vec<u8>)>, bool) {
     let (mut reader, mut messages) = (Reader::default(), Vec::new());
     for piece in bytes.chunks(at_once) {
@@ -41,28 +41,26 @@ pub fn websocket_messages(bytes: &[u8], at_once: usize) -> (Vec<(u8, Vec<u8>)>, 
     (messages, false)
 }
 
-/// Checks tokens with fixed keys.
+/// Verifies tokens against a fixed set of keys.
 pub struct Verifier {
     keys: KeySet,
     wanted: TokenRules,
 }
 
-/// Who a token says its holder is.
+/// The identity that a verified token asserts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
-    /// The subject.
     pub subject: String,
-    /// Whether the holder is an operator.
     pub operator: bool,
-    /// When the token ends, seconds since 1970.
+    /// The token's expiry, in seconds since 1970.
     pub expires_s: i64,
 }
 
 impl Verifier {
-    /// With the keys of a JWKS.
+    /// Creates a verifier with the keys of a JWKS.
     ///
     /// # Errors
-    /// The reader's.
+    /// Fails if the JWKS is invalid.
     pub fn new(jwks: &[u8], issuer: &str, audience: &str) -> Result<Self, KeysError> {
         let operators = OperatorRule { claim: config::operator_claim(), values: config::operator_values() };
         let (issuer, audience, person_claim) = (issuer.to_owned(), audience.to_owned(), config::person_claim());
@@ -70,15 +68,15 @@ impl Verifier {
         Ok(Self { keys: KeySet::read("the input", jwks)?, wanted })
     }
 
-    /// The ids of its keys, as far as they have any.
+    /// Returns the ids of the keys that have one.
     pub fn key_ids(&self) -> impl Iterator<Item = &str> {
         self.keys.ids()
     }
 
-    /// Checks a token at a time, microseconds UTC.
+    /// Verifies a token at the time `now_us`, in microseconds since 1970.
     ///
     /// # Errors
-    /// Why it is not admitted.
+    /// Returns the reason why the token is rejected.
     pub fn check(&self, token: &str, now_us: i64) -> Result<Holder, Box<dyn Error>> {
         let token = Unverified::read(token)?;
         let Checked { subject, operator, expires_s, .. } = self.keys.verify(&token)?.check(&self.wanted, now_us)?;
@@ -86,26 +84,26 @@ impl Verifier {
     }
 }
 
-/// A page token as it is handed out again.
+/// Parses a page token and formats it again.
 ///
 /// # Errors
-/// The refusal.
+/// Returns the refusal's message if the token is invalid.
 pub fn page_token(text: &str) -> Result<String, String> {
     PageCursor::read(text).map(PageCursor::write).map_err(|fault| fault.into_status().message)
 }
 
-/// Reads a filter and a change as the company's directory sends them, and makes the change.
+/// Parses a SCIM filter and a SCIM change, and applies the change.
 ///
 /// # Errors
-/// The refusal.
+/// Returns the refusal's detail if either is invalid.
 pub fn directory_change(filter: &str, change: &str) -> Result<(), String> {
     scim::read(filter, change).map_err(|refused| refused.detail)
 }
 
-/// Where calls about a room go: the shard, and the node that leads it. `None` means that this is unknown.
+/// The route of a room's calls: its shard, and the shard's leader. `None` means unknown.
 pub type Routed = Option<([u8; 16], Option<u64>)>;
 
-/// Where calls about rooms go after a directory took in messages.
+/// Merges `messages` into an empty directory, and returns the route of each room.
 pub fn routes(messages: Vec<edge::Directory>, rooms: &[RoomId]) -> Vec<Routed> {
     let mut state = State::default();
     for message in messages {

@@ -19,7 +19,7 @@ pub(super) struct DeadlineBody<B> {
 }
 
 impl<B> DeadlineBody<B> {
-    /// Wraps `body` so that it fails unless it is complete `within` this time of its first poll.
+    /// Wraps `body` so that it fails unless it is complete within `timeout` of its first poll.
     pub(super) fn new(body: B, within: Duration) -> Self {
         Self { body: Box::pin(body), within, timer: None }
     }

@@ -18,7 +18,7 @@ use tracing::Instrument;
 use crate::edge::Edge;
 use crate::{admission, grpc};
 
-/// The stack, outermost first.
+/// Builds the middleware stack. The outermost layer comes first.
 pub(crate) fn stack<S, B>(
     edge: Arc<Edge>,
     calls: S,
@@ -33,17 +33,17 @@ where
     B: Send + 'static,
 {
     ServiceBuilder::new()
-        // A call that takes too long becomes a status.
+        // Convert timeouts to gRPC statuses.
         .layer_fn(Answered)
         // For a session this limits only the time until its streams start. For a unary call it limits the whole call.
         .timeout(UNARY_TIMEOUT)
         // Admission: open a span, verify the token, take a slot, identify the caller, apply the rate limit and take a
-        // per-person slot. Sessions have their own limits and authenticate in their hello.
+        // per-user slot. Sessions have their own limits and authenticate in their hello.
         .layer_fn(move |inner| Admitted { inner, edge: edge.clone() })
         .service(calls)
 }
 
-/// Turns the errors of layers into statuses.
+/// Converts errors of the inner layers to gRPC statuses.
 #[derive(Clone)]
 struct Answered<S>(S);
 
@@ -57,7 +57,7 @@ where
     type Future = ResponseFuture;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        // An error shows again at the call.
+        // Ignore a readiness error, because `call` reports it again.
         self.0.poll_ready(cx).map(|_| Ok(()))
     }
 

@@ -37,25 +37,23 @@ use crate::edge::Edge;
 use crate::{files, unary};
 use body_deadline::DeadlineBody;
 
-/// How often an idle connection is asked whether it lives.
+/// How often a connection is sent an HTTP/2 keepalive ping.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
-/// How long the answer may take.
+/// How long to wait for the reply to a keepalive ping.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(20);
-/// What a client may send on one stream before it is read, bytes.
+/// The HTTP/2 flow control window of one stream, in bytes.
 const STREAM_WINDOW: u32 = 64 << 10;
-/// What a client may send on one connection before it is read, bytes.
+/// The HTTP/2 flow control window of one connection, in bytes.
 const CONNECTION_WINDOW: u32 = 1 << 20;
-/// Streams that may be reset for the peer's errors before the connection is closed.
+/// The number of streams that may be reset because of the peer's errors before the connection is closed.
 const ERROR_RESETS: usize = 64;
-/// The session's path.
 const CONNECT: &str = "/hansard.v1.SessionService/Connect";
-/// The trunk's path.
 const OPEN_TRUNK: &str = "/hansard.v1.TrunkService/OpenTrunk";
 
 /// Serves until the drain has begun and all streams have ended.
 ///
 /// # Errors
-/// When the server fails as a whole.
+/// Fails if the server itself fails, but not for errors on single connections.
 pub(crate) async fn serve(
     edge: Arc<Edge>,
     incoming: Incoming,
@@ -82,7 +80,7 @@ pub(crate) async fn serve(
     server(CONNECTION_AGE).add_routes(routes).serve_with_incoming_shutdown(incoming, drain.started_owned()).await
 }
 
-/// A server with our bounds on connections.
+/// Creates a server builder with the router's connection limits.
 fn server(connection_age: Duration) -> Server {
     Server::builder()
         .max_connection_age(connection_age)
@@ -96,12 +94,12 @@ fn server(connection_age: Duration) -> Server {
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
 }
 
-/// Whether a path admits its callers by itself: sessions bring their token in the hello, and trunks have a credential.
+/// Whether a path does its own authentication. Sessions send their token in `hello`, and trunks are checked on opening.
 pub(crate) fn is_session(path: &str) -> bool {
     path == CONNECT || path == OPEN_TRUNK
 }
 
-/// Dispatches by path.
+/// The service that dispatches gRPC requests by path.
 #[derive(Clone)]
 struct Calls {
     edge: Arc<Edge>,

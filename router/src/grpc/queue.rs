@@ -1,5 +1,5 @@
-//! The queue of frames from a session to HTTP/2. The reader takes all that waits at once, so that one wake-up serves
-//! many frames.
+//! The queue of frames from a session to HTTP/2. The receiver takes all queued frames at once, so that one wake-up
+//! serves many frames.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -13,7 +13,7 @@ use tonic::Status;
 
 use crate::connection::Disconnected;
 
-/// A frame, or how the stream ends.
+/// A frame, or the error status that ends the stream.
 type Item = Result<Bytes, Status>;
 
 #[derive(Debug, Default)]
@@ -35,11 +35,11 @@ pub(super) struct QueueSender(Arc<Mutex<State>>);
 #[derive(Debug)]
 pub(super) struct QueueReceiver {
     shared: Arc<Mutex<State>>,
-    /// Taken, but not handed on yet.
+    /// Items removed from the shared queue, but not yet yielded.
     taken: VecDeque<Item>,
 }
 
-/// Both ends of an empty queue.
+/// Creates an empty queue.
 pub(super) fn queue() -> (QueueSender, QueueReceiver) {
     let shared = Arc::<Mutex<State>>::default();
     (QueueSender(shared.clone()), QueueReceiver { shared, taken: VecDeque::new() })
@@ -56,7 +56,7 @@ fn wake(waker: Option<Waker>) {
 }
 
 impl QueueSender {
-    /// Whether there is room for a frame. While there is none, what waits is on its way.
+    /// Ready when the queue has space for a frame. If it is full, the receiver is woken to empty it.
     pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
         let taker = {
             let mut state = lock(&self.0);
@@ -73,7 +73,7 @@ impl QueueSender {
         Poll::Pending
     }
 
-    /// Adds an item, which goes with the next [`QueueSender::flush`].
+    /// Adds an item without waking the receiver. Call [`QueueSender::flush`] to send it.
     pub(super) fn push(&self, item: Item) -> Result<(), Disconnected> {
         let mut state = lock(&self.0);
         if state.closed {
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_waits_is_taken_in_order_and_ends_with_the_giver() {
+    async fn items_arrive_in_order_until_sender_is_dropped() {
         let (giver, mut taker) = queue();
         assert!(taker.next().now_or_never().is_none());
         for n in 0..3 {
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_giver_without_room_waits_for_the_taker_and_is_told_when_it_goes() {
+    async fn full_queue_blocks_sender_until_receiver_reads_or_drops() {
         let (giver, mut taker) = queue();
         #[expect(clippy::disallowed_methods, reason = "a test")]
         let reader = tokio::spawn(async move {
@@ -188,7 +188,7 @@ mod tests {
             ready(&giver).await.unwrap();
             giver.push(Ok(Bytes::new())).unwrap();
         }
-        // Nobody flushed: that there is no room must be enough.
+        // There was no flush: a full queue must wake the receiver by itself.
         ready(&giver).await.unwrap();
         let (first, taker) = reader.await.unwrap();
         assert!(first.is_some());
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn bytes_are_bounded_too() {
+    async fn queue_is_full_at_byte_limit() {
         let (giver, mut taker) = queue();
         giver.push(Ok(Bytes::from(vec![0; GRPC_BYTES]))).unwrap();
         assert!(ready(&giver).now_or_never().is_none());

@@ -1,4 +1,4 @@
-//! gRPC reflection, from which tools learn the public services and messages. The cluster's internal ones are left out.
+//! gRPC reflection, from which tools discover the public services and messages. Internal services are not included.
 
 use hansard_proto::pool;
 use tonic::service::Routes;

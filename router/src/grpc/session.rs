@@ -17,10 +17,10 @@ use super::queue::{QueueReceiver, QueueSender, queue};
 use crate::connection::{self, Connection, Disconnected, Transport};
 use crate::edge::Edge;
 
-/// Starts a session over a pair of streams.
+/// Starts a session over a bidirectional stream.
 ///
 /// # Errors
-/// When nobody knows whose connection it is: a fault of the router's.
+/// Fails if the request has no peer information, which would be a bug in the router.
 pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Result<Response<QueueReceiver>, Status> {
     let peer = request.extensions().get::<PeerInfo>().cloned();
     let peer = peer.ok_or_else(|| Status::internal("the session has no connection information"))?;
@@ -31,7 +31,7 @@ pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Re
     Ok(Response::new(response))
 }
 
-/// Decodes a frame that came whole.
+/// Decodes a complete frame, checking its size first.
 pub(super) fn decode(frame: &Bytes) -> Result<ClientFrame, FrameFault> {
     if frame.len() > MAX_FRAME_BYTES { Err(FrameFault::TooLarge) } else { Codec::Proto.decode(frame) }
 }
@@ -69,7 +69,7 @@ impl Transport for Streams {
     }
 
     fn close(&mut self, end: &End) {
-        // A client that is gone needs no farewell.
+        // Errors are ignored: they only mean that the client has already disconnected.
         if let Some(frame) = end.farewell().filter(|_| end.welcomed) {
             let _ = self.outbound.push(Ok(Codec::Proto.encode(frame)));
         }

@@ -14,7 +14,7 @@ const PING: u8 = 6;
 const ACK: u8 = 1;
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// A client that opens a connection and does nothing but answer pings, until the server ends it.
+/// Opens a connection and only answers pings, until the server closes it.
 async fn linger(address: &str) -> std::io::Result<()> {
     let mut socket = TcpStream::connect(address).await?;
     socket.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0").await?;
@@ -30,9 +30,9 @@ async fn linger(address: &str) -> std::io::Result<()> {
     }
 }
 
-// Promise resources-are-bounded: A gRPC connection that serves nobody is not held for ever.
+// Promise resources-are-bounded: An unused gRPC connection is eventually closed.
 #[tokio::test]
-async fn a_connection_without_streams_ends_in_time_and_one_with_streams_goes_on() {
+async fn max_age_closes_only_connections_without_streams() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let (_reporter, health) = tonic_health::server::health_reporter();
@@ -43,8 +43,8 @@ async fn a_connection_without_streams_ends_in_time_and_one_with_streams_goes_on(
     let watched = HealthClient::new(channel).watch(HealthCheckRequest::default()).await.unwrap();
     let mut watched = watched.into_inner();
     assert!(watched.message().await.unwrap().is_some());
-    let ended = tokio::time::timeout(PATIENCE, linger(&address)).await.expect("the server ends it");
-    assert!(ended.is_err(), "it reads until the connection ends");
-    // Older than the other one by now.
-    assert!(watched.message().now_or_never().is_none(), "its stream stays open");
+    let ended = tokio::time::timeout(PATIENCE, linger(&address)).await.expect("the server closes the idle connection");
+    assert!(ended.is_err(), "the client reads until the connection closes");
+    // The watch's connection is older than the closed one, so it has also exceeded the maximum age.
+    assert!(watched.message().now_or_never().is_none(), "the watch stream stays open");
 }

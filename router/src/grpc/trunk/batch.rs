@@ -1,4 +1,4 @@
-//! Gathers what a trunk's sessions say into few messages.
+//! Batches the output of a trunk's sessions into few gRPC messages.
 
 use std::task::{Context, Poll};
 
@@ -13,7 +13,7 @@ use prost::Message;
 use crate::connection::Disconnected;
 use crate::grpc::queue::QueueSender;
 
-/// The message that is being filled, before the queue to HTTP/2. That the client is gone shows at `poll_ready`.
+/// The gRPC message being filled, in front of the HTTP/2 queue. Only `poll_ready` reports a disconnected client.
 pub(super) struct Batch {
     outputs: Vec<TrunkOutput>,
     bytes: usize,
@@ -37,7 +37,7 @@ impl Batch {
         self.push(TrunkOutput { session, output: Some(Output::Closed(TrunkClose { status })) });
     }
 
-    /// Sends what was gathered.
+    /// Sends the batched outputs as one message.
     pub(super) fn flush(&mut self) {
         if !self.outputs.is_empty() {
             let mut message = OpenTrunkResponse { outputs: std::mem::take(&mut self.outputs) };
@@ -47,7 +47,7 @@ impl Batch {
         }
     }
 
-    /// Ends the stream, with an error if there is one to tell.
+    /// Flushes the batch and ends the stream, with an error if `status` is given.
     pub(super) fn end(mut self, status: Option<&Status>) {
         self.flush();
         if let Some(status) = status {
