@@ -1,4 +1,5 @@
-//! Consensus messages between openraft's types and the wire's.
+//! Converts consensus messages between openraft's types and the protobuf types. The `from_*` functions encode, and the
+//! `to_*` functions decode.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use super::membership;
 use super::node_info::{Member, NodeInfo};
 use super::types::{LogId, Membership, StoredMembership, Types, Vote, log_id, parts};
 
-/// A message of a peer that is not what the protocol says. The peer is newer, older or broken; nothing was done.
+/// A peer's message violates the protocol, so it was not processed. The peer is newer, older or faulty.
 #[derive(Debug, thiserror::Error)]
 #[error("consensus message is malformed: {0}")]
 pub struct WireError(pub String);
@@ -24,24 +25,20 @@ fn missing(field: &str) -> WireError {
     WireError(format!("{field} is missing"))
 }
 
-/// To the wire.
 pub(super) fn from_vote(vote: &Vote) -> wire::Vote {
     wire::Vote { term: vote.leader_id.term, node: vote.leader_id.voted_for, committed: vote.committed }
 }
 
-/// From the wire.
 pub(super) fn to_vote(vote: Option<wire::Vote>) -> Result<Vote, WireError> {
     let vote = vote.ok_or_else(|| missing("vote"))?;
     Ok(if vote.committed { Vote::new_committed(vote.term, vote.node) } else { Vote::new(vote.term, vote.node) })
 }
 
-/// To the wire.
 pub(super) fn from_log_id(id: &LogId) -> wire::LogId {
     let (term, index) = parts(id);
     wire::LogId { term, index }
 }
 
-/// From the wire.
 pub(super) fn to_log_id(id: wire::LogId) -> LogId {
     log_id(id.term, id.index)
 }
@@ -56,7 +53,8 @@ pub(super) fn from_append(request: &AppendEntriesRequest<Types>, committed: Opti
     }
 }
 
-/// From the wire, checksums and sequence checked: a hole must never reach the log.
+/// Decodes an append. Verifies the entries' checksums and that they are consecutive, because a gap must never reach the
+/// log.
 pub(super) fn to_append(append: wire::Append) -> Result<AppendEntriesRequest<Types>, WireError> {
     let previous = append.previous.map(to_log_id);
     let mut entries: Vec<Entry> = Vec::with_capacity(append.entries.len());
@@ -82,7 +80,6 @@ pub(super) fn to_append(append: wire::Append) -> Result<AppendEntriesRequest<Typ
     })
 }
 
-/// To the wire.
 pub(super) fn from_appended(result: &AppendResult<Types>) -> wire::Appended {
     use wire::appended::Outcome;
     let outcome = match result {
@@ -94,7 +91,7 @@ pub(super) fn from_appended(result: &AppendResult<Types>) -> wire::Appended {
     wire::Appended { outcome: Some(outcome) }
 }
 
-/// From the wire, as the answer to an append whose last log id was `sent`.
+/// Decodes the response to an append whose last log id was `sent`.
 pub(super) fn to_appended(answer: wire::Appended, sent: Option<LogId>) -> Result<AppendResult<Types>, WireError> {
     use wire::appended::Outcome;
     Ok(match answer.outcome.ok_or_else(|| missing("outcome"))? {
@@ -105,7 +102,6 @@ pub(super) fn to_appended(answer: wire::Appended, sent: Option<LogId>) -> Result
     })
 }
 
-/// To the wire.
 pub(super) fn from_vote_request(request: &VoteRequest<Types>) -> wire::RequestVote {
     wire::RequestVote {
         vote: Some(from_vote(&request.vote)),
@@ -116,8 +112,9 @@ pub(super) fn from_vote_request(request: &VoteRequest<Types>) -> wire::RequestVo
 
 /// Decodes a vote request for a replica whose current vote is `own`.
 ///
-/// The wire says that a leader asked the candidate to take over, but not which leader. The target of a transfer stands
-/// in the next term, and a term has only one leader. So the transfer is from this replica's leader if the terms match.
+/// The message says that a leader asked the candidate to take over, but not which leader. The target of a transfer
+/// stands for election in the next term, and a term has only one leader. So the transfer is from this replica's leader
+/// if the terms match.
 pub(super) fn to_vote_request(request: wire::RequestVote, own: Vote) -> Result<VoteRequest<Types>, WireError> {
     let vote = to_vote(request.vote)?;
     let is_next_term = own.leader_id.term.checked_add(1) == Some(vote.leader_id.term);
@@ -128,7 +125,6 @@ pub(super) fn to_vote_request(request: wire::RequestVote, own: Vote) -> Result<V
     })
 }
 
-/// To the wire.
 pub(super) fn from_vote_response(response: &VoteResponse<Types>) -> wire::Voted {
     wire::Voted {
         vote: Some(from_vote(&response.vote)),
@@ -137,12 +133,10 @@ pub(super) fn from_vote_response(response: &VoteResponse<Types>) -> wire::Voted 
     }
 }
 
-/// From the wire.
 pub(super) fn to_vote_response(answer: wire::Voted) -> Result<VoteResponse<Types>, WireError> {
     Ok(VoteResponse::new(to_vote(answer.vote)?, answer.last.map(to_log_id), answer.granted))
 }
 
-/// To the wire.
 pub(super) fn from_hand_over(request: &TransferLeaderRequest<Types>) -> wire::HandOver {
     wire::HandOver {
         from: Some(from_vote(request.from_leader())),
@@ -151,12 +145,12 @@ pub(super) fn from_hand_over(request: &TransferLeaderRequest<Types>) -> wire::Ha
     }
 }
 
-/// From the wire.
 pub(super) fn to_hand_over(request: wire::HandOver) -> Result<TransferLeaderRequest<Types>, WireError> {
     Ok(TransferLeaderRequest::new(to_vote(request.from)?, request.to, request.last.map(to_log_id)))
 }
 
-/// To the wire; `own` is the answerer's vote when it accepts.
+/// Encodes the response to a leadership transfer. It carries the vote `own`, unless the transfer failed because the
+/// vote has changed.
 pub(super) fn from_handed_over(response: &TransferLeaderResponse<Types>, own: &Vote) -> wire::HandedOver {
     let vote = match response {
         Err(TransferLeaderError::VoteChanged { actual, .. }) => actual,
@@ -165,7 +159,7 @@ pub(super) fn from_handed_over(response: &TransferLeaderResponse<Types>, own: &V
     wire::HandedOver { vote: Some(from_vote(vote)), accepted: response.is_ok() }
 }
 
-/// From the wire, as the answer to `asked`.
+/// Decodes the response to the leadership transfer `request`.
 pub(super) fn to_handed_over(
     answer: wire::HandedOver,
     asked: &TransferLeaderRequest<Types>,
@@ -181,7 +175,6 @@ pub(super) fn to_handed_over(
     })
 }
 
-/// To the wire.
 pub(super) fn from_membership(stored: &StoredMembership) -> wire::Membership {
     let members = stored.membership();
     let voters = members.get_joint_config().iter();
@@ -192,7 +185,6 @@ pub(super) fn from_membership(stored: &StoredMembership) -> wire::Membership {
     }
 }
 
-/// From the wire.
 pub(super) fn to_membership(membership: wire::Membership) -> Result<StoredMembership, WireError> {
     let log_id = membership.log_id.map(to_log_id);
     let voters = membership.voters.into_iter().map(|set| set.nodes.into_iter().collect()).collect();
@@ -210,7 +202,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_transfer_overrides_only_the_lease_of_the_leader_that_started_it() {
+    fn transfer_overrides_only_the_initiating_leaders_lease() {
         let transfer_from = |hand_over, own| {
             let request = wire::RequestVote { vote: Some(from_vote(&Vote::new(8, 2))), last: None, hand_over };
             to_vote_request(request, own).unwrap().leadership_transfer_from

@@ -1,4 +1,4 @@
-//! The commands that a proposer packs into entries: for rooms, or for meta.
+//! The commands that a proposer packs into Raft entries, for room shards and for `meta`.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl Seams {
         self.clocks.clock().now_us()
     }
 
-    /// A salt for each of so many commands.
+    /// Generates one random salt per command.
     fn salts(&self, commands: usize) -> Vec<Salt> {
         let mut dice = vec![0; commands * 32];
         self.entropy.fill(&mut dice);
@@ -41,20 +41,22 @@ pub(super) trait Item: Send + Sync + Sized + 'static {
     type Outcome: Send + Sync + 'static;
     /// The most commands that fit into one entry.
     const MAX_COMMANDS: usize;
-    /// The person who issued the command.
+    /// The user who issued the command.
     fn actor(&self) -> PersonId;
-    /// A bound on the bytes that it takes in an entry.
+    /// An upper bound on the command's encoded size in an entry.
     fn size(&self) -> usize;
     /// Builds one log entry from `items`, in order, all stamped with `stamp_us`.
     fn entry(items: Vec<Self>, stamp_us: i64, seams: &Seams) -> Proposal;
-    /// The outcomes of an entry, in order. Extra outcomes, which no caller awaits, may follow those of the items.
+    /// Returns the outcomes of an entry, in order. Extra outcomes, which no caller awaits, may follow those of the
+    /// items.
     ///
     /// # Panics
-    /// If they are of another kind: a shard has one state machine.
+    /// Panics if the outcomes belong to the other kind of shard, which cannot happen because a shard has one state
+    /// machine.
     fn outcomes(outcomes: Outcomes) -> Vec<Self::Outcome>;
 }
 
-/// A command for rooms with what its permit says.
+/// An authorised command for a room shard, with the details of its permit.
 pub(super) struct Permitted {
     pub(super) actor: PersonId,
     pub(super) request: RequestId,
@@ -62,9 +64,10 @@ pub(super) struct Permitted {
     pub(super) content: bytes::Bytes,
     pub(super) level: u64,
     pub(super) rule: u16,
-    /// The version of the rule book that it was judged by; 0 without one, and for what no book speaks of.
+    /// The version of the policy that authorised the command, or 0 if there is no policy or no policy applies to the
+    /// command.
     pub(super) book: u64,
-    /// The people to notify of a mention.
+    /// The users to notify of a mention.
     pub(super) mentioned: Vec<PersonId>,
     /// The command's effect on the review queue, if any.
     pub(super) review: Option<Box<Review>>,
@@ -80,7 +83,7 @@ impl Permitted {
     }
 }
 
-/// Bytes of a command besides its content, at most: see [`Command::encoded_len`].
+/// The maximum encoded size of a command without its content: see [`Command::encoded_len`].
 const COMMAND_OVERHEAD: usize = 192;
 
 impl Item for Permitted {
@@ -138,7 +141,7 @@ impl Item for MetaCommand {
     }
 
     fn size(&self) -> usize {
-        // Meta's commands are few.
+        // `meta` has few commands, so encoding each one just to measure it is cheap enough.
         self.encode().len()
     }
 

@@ -1,5 +1,5 @@
-//! Holds writers' answers back until their entries have an off-site copy, and marks the answers that cannot wait as
-//! provisional (ADR 36). Commits, followers and the proposer do not wait.
+//! Delays responses to writers until their entries have reached an off-site replica, and marks responses that cannot
+//! wait as provisional (ADR 36). Commits, followers and the proposer do not wait.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,30 +18,32 @@ use super::lag;
 use super::request::ProposeRequest;
 use crate::sync::Mutex;
 
-/// While so many answers of a shard wait, it takes no more requests. It is 130,000 a second with a copy 250 ms away.
+/// The shard accepts no new requests while this many responses are pending. This allows 130,000 requests per second
+/// with an off-site replica 250 ms away.
 const MAX_WAITING: usize = 32_768;
-/// While answers wait, the shard's terms are looked at this often: no event says that they have changed.
+/// How often the shard's office settings are rechecked while responses are pending, since no event signals a change.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
 const NO_COPY: ProposeError = ProposeError::Unknown { reason: "timed out waiting for an off-site replica" };
 
-/// How long a check for finality waits for a copy that is on its way.
+/// How long a finality check waits for off-site replication to catch up.
 const FINALITY_WAIT: Duration = Duration::from_secs(1);
 
-/// How far a shard's log has an off-site copy.
+/// How much of a shard's log has reached an off-site replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CopyProgress {
     pub(super) index: u64,
-    /// Later entries may be answered too, provisionally.
+    /// Whether later entries may also be acknowledged, provisionally.
     pub(super) may_skip: bool,
 }
 
-/// The highest log index that was answered without an off-site copy and still has none, or 0.
+/// The highest log index that was acknowledged provisionally and has not reached an off-site replica yet, or 0.
 #[derive(Default)]
 pub(crate) struct Uncopied(AtomicU64);
 
 impl Uncopied {
-    /// Whether an answer that has just passed [`HomeGuard::copied`] is provisional. It errs only towards true.
+    /// Whether a response that has just passed [`HomeGuard::wait_for_offsite`] is provisional. May give false
+    /// positives, but never false negatives.
     pub(crate) fn any(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 0 && !bug::is(Bug::ProvisionalUnmarked)
     }
@@ -53,7 +55,7 @@ impl Uncopied {
     }
 }
 
-/// The answers of one shard that wait for a copy.
+/// One shard's responses that are waiting for off-site replication.
 #[derive(Default)]
 pub(super) struct PendingAnswers {
     waiting: Mutex<Waiting>,
@@ -62,14 +64,14 @@ pub(super) struct PendingAnswers {
 
 #[derive(Default)]
 struct Waiting {
-    /// By the index in the log and the order of arrival: how many answers, and who gives them.
+    /// Maps (log index, arrival order) to the number of responses and the sender that releases them.
     entries: BTreeMap<(u64, u64), (usize, oneshot::Sender<CopyProgress>)>,
     arrivals: u64,
     answers: usize,
 }
 
 impl PendingAnswers {
-    /// How many there are.
+    /// Returns the number of pending responses.
     pub(super) fn count(&self) -> usize {
         self.waiting.lock().answers
     }
@@ -90,7 +92,8 @@ impl PendingAnswers {
         wait
     }
 
-    /// Lets those go that are copied, and forgets those that gave up. With `None` all are told that nobody knows.
+    /// Releases the responses that `copied` covers, and drops those whose caller has given up. With `None`, all pending
+    /// responses fail with an unknown outcome.
     fn release(&self, copied: Option<CopyProgress>) {
         let mut waiting = self.waiting.lock();
         while let Some(first) = waiting.entries.first_entry() {
@@ -101,7 +104,7 @@ impl PendingAnswers {
             let (answers, tell) = first.remove();
             waiting.answers -= answers;
             if let (Some(true), Some(copied)) = (is_copied, copied) {
-                // Whoever waited may have given up.
+                // The waiter may have given up.
                 let _ = tell.send(copied);
             }
         }
@@ -109,10 +112,10 @@ impl PendingAnswers {
 }
 
 impl HomeGuard {
-    /// Waits until so many writers may be answered for the log up to `index`.
+    /// Waits until the log up to `index` may be acknowledged. `responses` is the number of writers that are waiting.
     ///
     /// # Errors
-    /// The outcome is unknown to them: the entry is committed, and would be lost with the office.
+    /// Fails with an unknown outcome: the entry is committed, but would be lost if the office were destroyed.
     pub(super) async fn copied(&self, index: u64, answers: usize) -> Result<(), ProposeError> {
         let mut progress = self.copy_progress().ok_or(NO_COPY)?;
         if bug::is(Bug::AckNotBeyond) {
@@ -120,7 +123,7 @@ impl HomeGuard {
         }
         if progress.index < index && !progress.may_skip {
             let wait = self.pending.add(index, answers);
-            // The copy may have arrived between the look above and this entry's turn.
+            // The entry may have been replicated between the check above and joining the queue.
             self.pending.release(self.copy_progress());
             let waited = tokio::time::timeout(self.replica.inner.tuning.propose_timeout, wait).await;
             progress = waited.ok().and_then(Result::ok).ok_or(NO_COPY)?;
@@ -131,7 +134,7 @@ impl HomeGuard {
         Ok(())
     }
 
-    /// Lets answers go as their copies arrive. Runs until the shard stops.
+    /// Releases pending responses as their entries are replicated off-site. Runs until the shard stops.
     pub(super) async fn release_answers(self: Arc<Self>) {
         let (mut leadership, mut data) = (self.replica.leadership(), self.replica.inner.group.data_metrics());
         loop {
@@ -152,20 +155,21 @@ impl HomeGuard {
 }
 
 impl ShardHandle {
-    /// Waits until a writer may be told what the rows say now. Answers that come through the log have waited already.
+    /// Waits until the current state of the rows may be acknowledged to a writer. Responses to proposals have already
+    /// waited for this.
     ///
     /// # Errors
-    /// The outcome is unknown.
+    /// Fails with an unknown outcome if no off-site replica confirms in time.
     pub(crate) async fn copied(&self) -> Result<(), ProposeError> {
         self.guard.copied(self.last_index(), 1).await
     }
 
-    /// Tells whether this shard's answers are provisional.
+    /// Returns a handle that shows whether this shard's acks are provisional.
     pub(crate) fn uncopied(&self) -> Arc<Uncopied> {
         self.guard.uncopied.clone()
     }
 
-    /// Whether all that the rows say now has an off-site copy, or gets one shortly.
+    /// Whether the current state of the rows has reached an off-site replica, waiting up to `FINALITY_WAIT` for that.
     pub(crate) async fn has_off_site_copy(&self) -> bool {
         let index = self.last_index();
         let copied = async {
@@ -176,13 +180,15 @@ impl ShardHandle {
         tokio::time::timeout(FINALITY_WAIT, copied).await.is_ok()
     }
 
-    /// Rows are committed before the progress is published, so only the end of the log is sure to cover them.
+    /// Returns a log index that covers the current rows. Rows are committed before the applied index is published, so
+    /// only the end of the log is certain to cover them.
     fn last_index(&self) -> u64 {
         let applied = self.progress().applied().borrow().1;
         lag::last_index(&self.inner.group).max(applied)
     }
 
-    /// Answers a request that is not admitted: after the lease a repeated one still gets its first answer.
+    /// Responds to a request that was not admitted. If the lease has expired, a retry still gets the outcome of its
+    /// first attempt. Any other request gets `error`.
     pub(super) async fn first_answer_or(
         &self,
         request: &ProposeRequest,
@@ -194,7 +200,8 @@ impl ShardHandle {
         self.find_outcome(request, false).await?.ok_or(error)
     }
 
-    /// The outcome of an earlier attempt of a request. See [`read::retries::started_call`] for `generated_link`.
+    /// Returns the outcome of an earlier attempt of a request. See [`read::retries::started_call`] for
+    /// `generated_link`.
     pub(crate) async fn find_outcome(
         &self,
         request: &ProposeRequest,
@@ -205,7 +212,7 @@ impl ShardHandle {
             true => read::retries::started_call(&self.rows(), &unstamped(request)).map_err(unreadable)?,
             false => read::retries::outcome(&self.rows(), &unstamped(request)).map_err(unreadable)?,
         };
-        // That an id is used for something else is a new refusal, which could not be recorded.
+        // Reusing the id for a different request would be a new refusal, which could not be recorded here.
         let first = first.filter(|first| *first != Outcome::Refused(Refusal::RequestReused));
         if first.is_some() {
             self.copied().await?;
@@ -221,7 +228,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_go_with_their_copies_and_take_no_room_afterwards() {
+    fn replicated_responses_are_released_and_free_capacity() {
         let pending = PendingAnswers::default();
         let (mut late, mut early, given_up) = (pending.add(9, MAX_WAITING - 3), pending.add(7, 2), pending.add(8, 1));
         assert!(pending.is_full());

@@ -1,4 +1,5 @@
-//! Proposes what concerns branches. The caller has read the other room, which lies in another shard.
+//! Proposes the commands that connect a branch with its origin. The two rooms are in different shards, so the caller
+//! must already have read the other room.
 
 use hansard_domain::{
     Action, Content, Facts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, authorize,
@@ -15,14 +16,14 @@ use super::{
     room_policy::PolicyTime,
 };
 
-/// What is given as the reason where a branch follows its origin.
+/// The reason recorded when a branch is changed to match its origin.
 const REASON: &str = "to match the original room";
 
 impl ShardHandle {
-    /// Brings a member of a branch's origin into the branch, if the rule book lets them meet those who are in it.
+    /// Adds a member of a branch's origin to the branch, if the policy lets them communicate with its members.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub(crate) async fn enter_branch(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
         self.guard.admits()?;
@@ -41,11 +42,11 @@ impl ShardHandle {
         }
     }
 
-    /// Has a room of this shard link to its branch. The request id comes from the branch, so there is one link however
-    /// often, and by whichever node, this is asked.
+    /// Links a room of this shard to its branch. The request id is derived from the branch, so repeated calls from any
+    /// node create only one link.
     ///
     /// # Errors
-    /// Without an outcome. Saying it again changes nothing.
+    /// Fails if the proposal has no outcome. Retrying is safe.
     pub(crate) async fn link_branch(
         &self,
         room: RoomId,
@@ -53,11 +54,13 @@ impl ShardHandle {
         name: String,
     ) -> Result<Outcome, ProposeError> {
         let action = Action::LinkBranch { room };
-        // A further copy of the room's name would outlive its erasure, and would have no author for barriers.
+        // Only the office is stored. Another copy of the room's name would outlive the name's erasure, and would have
+        // no author for information barriers to check.
         let parts = read::branches::name_parts(&name).filter(|_| self.level() >= GOVERNED_CONTENT);
         let name = parts.map(|(_, office)| office.to_owned()).unwrap_or(name);
         let content = Content { name: Some(name), branch: Some(branch.to_string()), ..Content::default() };
-        // Replicas of earlier releases could not read it.
+        // Check the content at level `OFFICES` at most, because replicas of earlier releases could not read anything
+        // newer.
         if let Err(refusal) = action.takes().check(&content, self.level().min(OFFICES)) {
             return Ok(Outcome::Refused(refusal));
         }
@@ -65,19 +68,20 @@ impl ShardHandle {
         self.put(Permitted { request, ..self.own(action, &content, RuleId::BranchFollowsOrigin) }).await
     }
 
-    /// Erases a branch's copy of its origin's name, unless a legal hold or a minimum retention period keeps it.
+    /// Erases a branch's copy of its origin's name, unless a legal hold or a minimum retention period protects it.
     ///
     /// # Errors
-    /// Without an outcome. A repeated call has no further effect.
+    /// Fails if the proposal has no outcome. Retrying is safe.
     pub(crate) async fn erase_branch_name(&self, branch: RoomId) -> Result<(), ProposeError> {
         let name = ErasureTarget::Messages(vec![1]);
         self.erase(PersonId::SYSTEM, self.draw(), branch, name, REASON.to_owned()).await.map(drop)
     }
 
-    /// Does in a branch what follows from its origin. A refusal is ignored: the goal is met, or out of reach for good.
+    /// Mirrors a change of the origin in its branch. A refusal is ignored, because the change is then either already
+    /// made or permanently impossible.
     ///
     /// # Errors
-    /// Without an outcome. The origin is then compared anew.
+    /// Fails if the proposal has no outcome. The branch is then compared with its origin again.
     pub(crate) async fn follow_origin(&self, action: Action) -> Result<(), ProposeError> {
         let reason = matches!(action, Action::Remove { .. } | Action::Close { .. }).then(|| REASON.to_owned());
         let item = self.own(action, &Content { reason, ..Content::default() }, RuleId::BranchFollowsOrigin);

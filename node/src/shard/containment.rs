@@ -1,4 +1,4 @@
-//! Stops or undoes what a person has sent: messages that the brake holds back, and redactions.
+//! Blocks or undoes a user's messages: refusals by the spam throttle, and redactions.
 
 use futures_util::{StreamExt, stream};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RoomId, RuleId};
@@ -9,16 +9,16 @@ use super::error::ProposeError;
 use super::handle::ShardHandle;
 use super::request::ProposeRequest;
 
-/// Redactions under way at once.
+/// The maximum number of concurrent redactions.
 const AT_ONCE: usize = 256;
 
 impl ShardHandle {
-    /// Refuses a command that the brake holds back, unless it was already committed. The refusal goes through the log,
-    /// so that apply decides and remembers it: an earlier attempt may still be in flight, and replicas do not keep the
-    /// brake's counts.
+    /// Refuses a command that the spam throttle blocks, unless it was already committed. The refusal goes through the
+    /// log, so that apply decides and remembers it. This is needed because an earlier attempt may still be in flight,
+    /// and replicas do not keep the throttle's counts.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn hold_back(&self, request: ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         let content = Content::decode(&request.content).unwrap_or_default();
         if check(self.level(), request.actor, &request.action, &content).is_err() {
@@ -31,11 +31,11 @@ impl ShardHandle {
         self.put(Permitted { book: self.epoch().book, ..item }).await
     }
 
-    /// Redacts messages of a room for an operator, with one record entry each. Returns the seqs that were redacted,
-    /// without those that already were.
+    /// Redacts messages of a room for an operator, with one audit log entry each. Returns the seqs that were newly
+    /// redacted.
     ///
     /// # Errors
-    /// Without an outcome. Doing it again redacts what is left.
+    /// Fails if a proposal has no outcome. A retry redacts the remaining messages.
     pub async fn redact_sent(
         &self,
         operator: PersonId,

@@ -1,5 +1,5 @@
-//! The leader of a shard with a home records when its office is alone and when it is back, and notes for later leaders
-//! when `meta` was last heard.
+//! Records network partitions. The leader of a shard with a home office records when the office becomes isolated and
+//! when it reconnects. It also notes the last contact with `meta`, for later leaders.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,24 +15,25 @@ use super::home_guard::{Outside, Terms};
 use super::host::ShardHost;
 use super::office_lease::{Standing, between, micros, silence};
 
-/// How often a shard with a home looks how it stands.
+/// How often a shard with a home office checks its connectivity.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);
-/// How often any other shard looks whether it has got one.
+/// How often a shard without a home office checks whether it has been given one.
 const WITHOUT_HOME: Duration = Duration::from_secs(1);
-/// The shortest time between two `office_back`, so that a line that comes and goes does not fill the record.
+/// The minimum time between two `office_back` entries, so that a flapping WAN link does not flood the audit log.
 const FLAPPING: Duration = Duration::from_secs(60);
-/// The longest time between two notes of the lease while `meta` answers. If all nodes of an office restart as a cut
-/// begins, the lease ends this much too soon.
+/// The maximum time between two lease notes while `meta` is reachable. If all nodes of an office restart just as a
+/// partition begins, the lease expires up to this much too early.
 const NOTE_EVERY: Duration = Duration::from_secs(60);
 
-/// Follows how far the members outside the home are behind, in time.
+/// Tracks how far the off-site replicas lag behind, measured in time.
 struct CopyLag {
     term: u64,
-    /// They are waited for to have what was applied here at this moment.
+    /// The applied index that the off-site replicas must reach next, and when it was sampled.
     awaited: (u64, Moment),
-    /// The last moment of which they have everything; `None` before the first of this term.
+    /// The latest moment up to which the off-site replicas have everything, or `None` until they first catch up in this
+    /// term.
     complete: Option<Moment>,
-    /// Their index, and the last moment at which they advanced, had everything, or were unreachable.
+    /// The off-site replicas' index, and the last moment at which they advanced, were up to date, or were unreachable.
     moved: (u64, Moment),
 }
 
@@ -50,24 +51,24 @@ impl CopyLag {
         }
     }
 
-    /// Since how long ago they are waited for, and whether they have ever had what this leader waited for.
+    /// Returns the off-site replicas' lag, and whether they have caught up at least once under this leader.
     fn lag(&self, clock: &dyn Clock) -> (Duration, bool) {
         (self.complete.unwrap_or(self.awaited.1).uptime_elapsed(clock), self.complete.is_some())
     }
 }
 
-/// What the leader goes by.
+/// The observations from which the leader decides whether its office is isolated.
 #[derive(Clone, Copy)]
 struct Signs {
     now_us: i64,
-    /// How long ago this node has heard `meta`.
+    /// The time since this node's last contact with `meta`.
     meta_age: Option<Duration>,
     meta_is_silent: bool,
-    /// See [`CopyLag::lag`].
+    /// See [`OffsiteLag::lag`].
     copy: (Duration, bool),
 }
 
-/// What is to be committed now, each with its reason if it takes one.
+/// Returns the actions to commit now, each with its reason if it needs one.
 fn due(terms: &Terms, signs: Signs) -> Vec<(Action, Option<String>)> {
     let Terms { alone_s, beyond, revision, state, .. } = *terms;
     let Signs { now_us, meta_age, meta_is_silent, copy: (copy_lag, has_caught_up) } = signs;
@@ -82,7 +83,8 @@ fn due(terms: &Terms, signs: Signs) -> Vec<(Action, Option<String>)> {
     }
     let lacks_copy = beyond && copy_lag >= silence;
     if state.is_alone() {
-        // Half of the silence, so that a line which is just too slow does not make it alone again at once.
+        // Reconnecting requires half the silence threshold, so that a borderline WAN link does not isolate the office
+        // again immediately.
         let hears_meta = meta_age.is_some_and(|age| age < silence / 2);
         let has_copy = !beyond || (has_caught_up && copy_lag < silence / 2);
         if hears_meta && has_copy && apart(state.last_back_us, now_us) >= FLAPPING {
@@ -98,7 +100,7 @@ fn due(terms: &Terms, signs: Signs) -> Vec<(Action, Option<String>)> {
     due
 }
 
-/// What is to be committed in a shard that has no home any more.
+/// Returns the actions that clear the isolation and the lease of a shard that no longer has a home office.
 fn due_without_home(state: OfficeState, revision: u64) -> Vec<(Action, Option<String>)> {
     let back = state.is_alone().then_some(Action::OfficeBack { revision });
     let note = (state.alone_s > 0).then_some(Action::NoteLease { heard_us: 0, alone_s: 0, revision });
@@ -110,18 +112,18 @@ fn apart(one_us: i64, other_us: i64) -> Duration {
 }
 
 impl ShardHandle {
-    /// How the lease of this shard stands on this node, leader or not; `None` if the shard has no home.
+    /// Returns the state of this shard's lease on this node, leader or not, or `None` if the shard has no home office.
     pub fn standing(&self) -> Option<Standing> {
         self.guard.standing()
     }
 
-    /// How many answers wait for a copy outside the home.
+    /// Returns the number of responses that are waiting for off-site replication.
     pub(crate) fn waiting_answers(&self) -> usize {
         self.guard.pending.count()
     }
 
-    /// Keeps the record and the rows up with how the office stands, whenever this replica leads. Runs until the shard
-    /// stops.
+    /// Records the office's isolation and lease in the audit log and the rows, whenever this replica leads. Runs until
+    /// the shard stops.
     pub(super) async fn record_cuts(self) {
         let (mut leadership, mut copies) = (self.leadership(), None);
         loop {
@@ -144,7 +146,8 @@ impl ShardHandle {
                 }
                 _ => Vec::new(),
             };
-            // The rows say what has become of it. Its answer may wait for a copy that never comes.
+            // The results are ignored, since the next iteration reads them from the rows. The timeout is needed because
+            // a response may be waiting for an unreachable off-site replica.
             let _ = tokio::time::timeout(WITHOUT_HOME.min(pause * 2), join_all(due.into_iter().map(|it| self.say(it))))
                 .await;
             tokio::select! {
@@ -165,7 +168,8 @@ impl ShardHandle {
         self.guard.copy_is_stuck.store(is_stuck, Ordering::Relaxed);
         self.guard.is_blocked.store(terms.strict && self.guard.is_isolated(terms, outside), Ordering::Relaxed);
         Signs {
-            // Before the age, so that a pause between the two makes the confirmation older, never newer.
+            // Read the time before the age, so that a pause between the two makes the last contact seem older, never
+            // newer.
             now_us: self.now_us(),
             meta_age: lease.age(),
             meta_is_silent: lease.is_silent_for(silence(terms.alone_s)),
@@ -180,14 +184,14 @@ impl ShardHandle {
             _ => {}
         }
         let item = self.own(action, &Content { reason, ..Content::default() }, RuleId::ClusterKeepsItself);
-        // What fails is due again at the next look.
+        // A failed action is retried at the next poll.
         let _ = self.put_own(item).await;
     }
 }
 
 impl ShardHost {
-    /// How this node's office stands, by the longest lease that the node or one of the office's shards here knows of.
-    /// `None` if its site is no office.
+    /// Returns the lease state of this node's office, using the longest lease known to the node or to its replicas of
+    /// the office's shards. Returns `None` if the node's site is not an office.
     pub fn standing(&self) -> Option<Standing> {
         let (lease, view) = (self.lease(), self.lease().view());
         let own = lease.standing(view.offices.get(lease.site())?.alone_s, false, || None);
@@ -228,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn an_office_is_alone_when_meta_is_silent_or_the_copy_that_acks_wait_for() {
+    fn office_is_isolated_without_meta_or_required_offsite_replica() {
         let (ten, since_us) = (Duration::from_secs(10), NOW - 10 * SECOND);
         let alone = Action::OfficeAlone { since_us, revision: 7 };
         assert_eq!(actions(true, NOTED, WELL), []);
@@ -239,15 +243,15 @@ mod tests {
         assert_eq!(actions(true, NOTED, no_meta), [note(since_us), alone]);
         let restarted = Signs { meta_age: None, ..no_meta };
         let by_the_rows = Action::OfficeAlone { since_us: NOTED.heard_us, revision: 7 };
-        assert_eq!(actions(true, NOTED, restarted), [by_the_rows], "who has heard nothing notes nothing");
+        assert_eq!(actions(true, NOTED, restarted), [by_the_rows], "a leader without contact to meta writes no lease note");
     }
 
     #[test]
-    fn it_is_back_when_both_answer_and_at_most_once_a_minute() {
+    fn office_reconnects_when_meta_and_offsite_replica_respond() {
         let cut = Cut { index: 1, noted_us: NOW, since_us: NOW, revision: 7, back: None };
         let alone = OfficeState { cut: Some(cut), ..NOTED };
         assert_eq!(actions(true, alone, WELL), [Action::OfficeBack { revision: 7 }]);
-        assert_eq!(actions(true, alone, Signs { copy: (Duration::ZERO, false), ..WELL }), [], "a new leader");
+        assert_eq!(actions(true, alone, Signs { copy: (Duration::ZERO, false), ..WELL }), [], "a new leader first waits for the off-site replica");
         assert_eq!(actions(true, alone, Signs { meta_age: None, ..WELL }), []);
         assert_eq!(actions(true, OfficeState { last_back_us: NOW - 59 * SECOND, ..alone }, WELL), []);
         let gone: Vec<Action> = due_without_home(alone, 9).into_iter().map(|(action, _)| action).collect();
@@ -258,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_that_answers_and_falls_behind_lags_as_one_does_that_is_silent() {
+    fn lag_grows_for_slow_and_for_silent_offsite_replicas() {
         let clock = ManualClock::new(NOW);
         let mut copies = CopyLag::new(1, 10, Moment::now(&clock));
         let mut second = |index, is_heard, applied| {

@@ -1,15 +1,15 @@
-//! Proposes the entries of an office that is cut off which concern `meta`: see [`hansard_domain::meta::deferred`].
+//! Proposes the entries with which an isolated office defers changes to `meta`: see [`hansard_domain::meta::deferred`].
 
 use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RuleId};
 
 use super::{batch::Permitted, error::ProposeError, handle::ShardHandle, request::ProposeRequest};
 
 impl ShardHandle {
-    /// Proposes such an entry. It needs no permit of this shard's: a deferred command has that of `meta`'s policy, and
-    /// the others are the cluster's own.
+    /// Proposes an entry about a deferred change to `meta`. It needs no permit from this shard: a deferred command was
+    /// authorised by the rules of `meta`, and the other entries are issued by the cluster itself.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub(crate) async fn record_for_meta(
         &self,
         actor: PersonId,

@@ -1,8 +1,8 @@
-//! Removes erased data from this node's disk within a stated time, even in shards that are idle.
+//! Removes erased data from this node's disk within a deadline, even in shards that are idle.
 //!
-//! Rows change at once, but the engine keeps their former values in older files, and the log keeps the commands. So
-//! from time to time the engine rewrites those files, and the log starts a new segment, up to which all shards purge
-//! it.
+//! Rows change immediately, but the storage engine keeps their former values in older files, and the log keeps the
+//! commands. So the engine periodically rewrites those files, and the log starts a new segment, up to which all shards
+//! purge it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,18 +13,18 @@ use tokio::time::{Instant, sleep};
 use super::host::ShardHost;
 use crate::raft::blocking::blocking;
 
-/// The time between two checks, at most.
+/// The maximum interval between checks.
 const LOOK: Duration = Duration::from_secs(1);
 /// How long the data of removed replicas may stay on disk, in microseconds.
 ///
-/// It is normally overwritten in time, but this node does not learn of later erasures in those shards. Whatever may
-/// remain after a week is scrubbed, which on a node without a cluster key rewrites the whole state.
+/// It is normally overwritten in time, but this node does not learn of later erasures in those shards. Any data that
+/// may remain after a week is scrubbed, which on a node without a cluster key rewrites the whole state.
 const LEFT_BEHIND_US: i64 = 7 * 24 * 3_600 * 1_000_000;
-/// The longest that followers get to replicate the old log segments before the purge. A follower that lacks purged
+/// The maximum time that followers get to replicate the old log segments before the purge. A follower that lacks purged
 /// entries needs a snapshot.
 const FOLLOWERS: Duration = Duration::from_secs(10);
 
-/// The time between two checks, if erased data may stay on the disk for `within`.
+/// Returns the interval between checks, given that erased data may stay on disk for `within`.
 pub(crate) fn period(within: Duration) -> Duration {
     LOOK.min(within / 10)
 }

@@ -1,9 +1,9 @@
-//! Enforces the rule book in a shard: removes from rooms the people whom it keeps apart. Each removal is an entry, like
-//! any other.
+//! Enforces the policy in a shard by removing users from rooms whose members they may not communicate with. Each
+//! removal is an ordinary entry.
 //!
-//! After a new book or a new leader, all rooms are checked one by one. A room that is written to before its turn is
-//! checked first, so that nothing new passes. When only people have moved, their rooms are checked at once, and again
-//! later to catch those who were just joining.
+//! After a policy or leader change, all rooms are checked one by one. A room that is written to before its turn is
+//! checked first, so that no new message crosses a barrier. When only some users' segments have changed, their rooms
+//! are checked immediately, and again later to catch joins that were in flight.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -25,20 +25,20 @@ use super::{
     rules::Concerned,
 };
 
-/// Removals under way at once.
+/// The maximum number of concurrent removals.
 const AT_ONCE: usize = 256;
 /// The delay before a failed pass over the rooms is retried.
 const AGAIN: Duration = Duration::from_millis(500);
-/// What is given as the reason of a removal.
+/// The reason recorded with a removal.
 const REASON: &str = "company policy";
 
 impl ShardHandle {
-    /// The current term and rule book version, under which commands are evaluated.
+    /// Returns the current term and policy version, under which commands are evaluated.
     pub(super) fn epoch(&self) -> PolicyEpoch {
         PolicyEpoch { term: self.leads().term, book: self.rules.version() }
     }
 
-    /// Enforces the rule book in a room before it is written to, unless that was already done in this epoch.
+    /// Enforces the policy in a room before it is written to, unless that was already done in this epoch.
     pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
         let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };
         self.part(epoch, vec![room], false).await?;
@@ -46,13 +46,14 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Removes from `rooms` the members whom the rule book excludes.
+    /// Removes from `rooms` the members whom the policy excludes.
     ///
     /// With `use_rosters`, rooms whose roster shows no conflict are skipped. A check that runs once per epoch does not
     /// use rosters, because it would fill the cache with idle rooms.
     async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>, use_rosters: bool) -> Result<(), ProposeError> {
         let Some(book) = self.rules.book() else { return Ok(()) };
-        // A removal does not undo itself, so a contact counts as expired only once the earliest possible time says so.
+        // A removal is never undone automatically, so contact expiry is checked against a lower bound of the current
+        // time.
         let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
         let look = move |rows: &ShardRows| {
             let mut leave = Vec::new();
@@ -87,9 +88,9 @@ impl ShardHandle {
         let action = Action::Remove { room, person };
         let request =
             ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
-        // No person asks for this: the book in force does.
+        // The removal is issued by the active policy, not by a user.
         let item = Permitted { book: epoch.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
-        // A refusal is ignored: if the person has already left, the goal is met.
+        // A refusal is ignored: if the user has already left, the goal is met.
         self.propose_and_learn(epoch, item).await.map(drop)
     }
 
@@ -123,11 +124,11 @@ impl ShardHandle {
         }
     }
 
-    /// Whether a room is visible to `person`. A public room is hidden from people whom the rule book keeps apart from
-    /// its members.
+    /// Whether a room is visible to `person`. A public room is hidden from users whom the policy separates from its
+    /// members.
     ///
-    /// With `now`, this is about the room's current state, and a former member counts as a non-member. Otherwise it is
-    /// about what the person has already seen.
+    /// With `now`, the check is for the room's current state, and a former member counts as a non-member. Otherwise it
+    /// is for content that the user has already seen.
     pub(crate) fn shows(
         &self,
         rows: &ShardRows,
@@ -141,18 +142,18 @@ impl ShardHandle {
             return Ok(true);
         }
         if !self.leads().serving {
-            // A follower is not told of admissions, so what it remembers of the room's members is renewed.
+            // A follower is not notified of admissions, so it refreshes its cached view of the room's members.
             self.room_policy.current_occupancy(&self.rules, rows, self.epoch(), room, |_| true)?;
         }
         self.room_policy.is_open(&self.rules, rows, self.epoch(), (&book, room), person)
     }
 
-    /// Whether somebody from outside the company is in a room.
+    /// Whether a room has an external member.
     pub(crate) fn has_outsiders(&self, rows: &ShardRows, room: RoomId) -> Result<bool, StoreError> {
         self.room_policy.has_outsiders(&self.rules, rows, (self.epoch(), self.leads().serving), room)
     }
 
-    /// Enforces the rule book whenever this replica leads. Runs until the shard stops.
+    /// Enforces the policy whenever this replica leads. Runs until the shard stops.
     pub(super) async fn enforce_rule_book(self) {
         let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), PolicyEpoch::default());
         let mut moved: VecDeque<(Instant, Concerned)> = VecDeque::new();
@@ -194,7 +195,7 @@ impl ShardHandle {
         }
     }
 
-    /// Commits the barrier for the rule book's version, if the shard lacks it, then checks every room.
+    /// Commits the entry that activates the policy version in this shard, if it is missing, then checks every room.
     async fn look_at_all(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
         let unread = |_| ProposeError::Unknown { reason: "cannot read from storage" };
         if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < epoch.book {
@@ -217,7 +218,7 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Enforces the rule book in the rooms of the person `of`, or in all rooms if that is `None`.
+    /// Enforces the policy in the rooms of the user `of`, or in all rooms if `of` is `None`.
     async fn look_at(&self, epoch: PolicyEpoch, of: Option<PersonId>) -> Result<(), ProposeError> {
         let mut after = None;
         loop {

@@ -27,7 +27,7 @@ impl Entrants {
         self.by_expiry.insert((expiry, user));
     }
 
-    /// The users whose period has not ended.
+    /// Drops expired entrants and returns the remaining users.
     pub(super) fn unexpired(&mut self) -> &mut SegmentIndex {
         let now = Instant::now();
         while let Some((_, user)) = self.by_expiry.first().copied().filter(|(expiry, _)| *expiry < now) {

@@ -1,5 +1,6 @@
-//! Erasure and legal holds in a shard of rooms. What to erase is decided here, where contents can be read. The commands
-//! name the holds and the edit that the decision was based on, so a hold or an edit that comes in between voids them.
+//! Erasure and legal holds in a room shard. The leader decides here what to erase, because it can read the contents.
+//! Each command names the revision of the holds and the last edit that the decision was based on, so a concurrent hold
+//! or edit invalidates it.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -24,26 +25,26 @@ use super::{
     retention::Retention,
 };
 
-/// The most attempts at an erasure that concurrent holds or edits keep invalidating.
+/// The maximum number of attempts at an erasure that concurrent holds or edits keep invalidating.
 pub(super) const TRIES: usize = 20;
 /// The pause between attempts while this node's view of the holds is older than the shard's.
 pub(super) const PAUSE: Duration = Duration::from_millis(50);
-/// Rooms that one round looks at for what is due.
+/// The maximum number of rooms that one expiry round checks.
 const ROOMS: usize = 1_000;
 /// The time limit of one expiry round, so that the shard's other periodic work is not starved.
 const ROUND: Duration = Duration::from_secs(2);
 /// Expiry is batched, so that a room is not notified of each message. It may run late by the retention period divided
 /// by this number, and by a day at most.
 pub(super) const LATE: i64 = 30;
-/// See [`LATE`], microseconds.
+/// One day in microseconds, the limit on how late expiry may run. See [`EXPIRY_DELAY_DIVISOR`].
 pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// What is to be erased.
+/// The messages to erase.
 #[derive(Clone, Debug)]
 pub enum ErasureTarget {
-    /// These messages.
+    /// The messages with these seqs.
     Messages(Vec<u64>),
-    /// A person's messages after this seq, one page per call.
+    /// A user's messages after this seq, one page per call.
     Of(PersonId, u64),
 }
 
@@ -73,8 +74,8 @@ pub(super) struct Expiry {
 
 impl ShardHandle {
     /// Returns the revision and the legal holds that this node knows, after bringing the shard up to that revision.
-    /// Returns `None` if the shard already has a newer one. Fails while this node does not hear `meta`, where a hold may
-    /// have been placed.
+    /// Returns `None` if the shard already has a newer revision. Fails while this node cannot reach `meta`, where a
+    /// hold may have been placed.
     pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
         if !self.hears_of_holds() {
             return Err(ProposeError::MetaUnheard);
@@ -100,17 +101,17 @@ impl ShardHandle {
     /// Brings the shard up to the revision of legal holds that this node knows.
     ///
     /// # Errors
-    /// Without an outcome. Saying it again changes nothing.
+    /// Fails if the proposal has no outcome. Retrying is safe.
     pub async fn follow_holds(&self) -> Result<(), ProposeError> {
         self.known_holds().await?;
         self.copied().await
     }
 
-    /// Erases the requested messages that no legal hold or minimum retention protects. Reports what was erased and what
-    /// stays.
+    /// Erases the requested messages that no legal hold or minimum retention protects. Reports which were erased and
+    /// which remain.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn erase(
         &self,
         officer: PersonId,
@@ -136,7 +137,8 @@ impl ShardHandle {
                 tokio::time::sleep(PAUSE).await;
                 continue;
             };
-            // Read after the holds, whose revision grows with these rules.
+            // Read the minimum retention rules after the holds, because a change to these rules also raises the holds'
+            // revision.
             let mut early = self.early(room, &wanted)?;
             let (wanted, none_held) = (wanted.clone(), held.is_empty() && early.has_no_rules());
             let meta = self.people().meta().map_err(unreadable)?;
@@ -173,7 +175,7 @@ impl ShardHandle {
             match self.put_own(item).await? {
                 Outcome::Committed { .. } => return Ok(Ok(found)),
                 Outcome::Refused(Refusal::PolicyChanged) => {}
-                // This request id already erased some of the person's messages and there are others now, so a new id is
+                // This request id already erased some of the user's messages and there are others now, so a new id is
                 // needed.
                 Outcome::Refused(Refusal::RequestReused) if by_steps => request = self.draw(),
                 Outcome::Refused(refusal) => return Ok(Err(refusal)),
@@ -182,7 +184,7 @@ impl ShardHandle {
         Ok(Err(Refusal::PolicyChanged))
     }
 
-    /// Erases, step by step, what is older than its time. What fails is tried again in the next round.
+    /// Runs one round of erasing messages that are past their retention period. Failures are retried in the next round.
     pub(super) async fn expire(&self, expiry: &mut Expiry) {
         if !self.leads().serving || self.level() < ACCOUNTS {
             return;
@@ -261,7 +263,7 @@ impl ShardHandle {
             let outcome = self.put_own(self.own(Action::Restate { room, person }, &label, RuleId::RetentionEnds)).await;
             return matches!(outcome, Ok(Outcome::Committed { .. })).then_some(before);
         }
-        // Whatever is written from now on is due later.
+        // Messages written from now on expire after the shortest retention period at the earliest.
         let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
         if before.at.is_some() {
             wake_us = wake_us.min(before.wake_us);
@@ -272,7 +274,7 @@ impl ShardHandle {
         if waits {
             wake_us = wake_us.min(late_us);
         } else if !seqs.is_empty() {
-            // A cut may have begun since the holds were read.
+            // A network partition may have begun since the holds were read.
             if !self.hears_of_holds() {
                 return None;
             }

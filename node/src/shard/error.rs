@@ -1,4 +1,4 @@
-//! What can go wrong with a shard, in terms of what the caller may conclude.
+//! Shard errors, classified by what the caller may conclude from them.
 
 use std::time::Duration;
 
@@ -8,35 +8,36 @@ use hansard_storage::StoreError;
 use crate::clocks::WrongClock;
 use crate::raft::StartError;
 
-/// A proposal without an outcome.
+/// Why a proposal has no ordinary outcome.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 pub enum ProposeError {
-    /// Nothing was done: this replica does not lead. Ask the leader.
+    /// Not proposed, because this replica is not the leader. Retry at the leader.
     #[error("this node does not lead the shard; the leader is {}", known(.leader))]
     NotLeader {
-        /// The leader, as far as is known here.
+        /// The leader's node id, if known.
         leader: Option<u64>,
     },
-    /// Nothing was done: too much waits already. Come back later.
+    /// Not proposed, because too many requests are queued. Retry later.
     #[error("the shard is overloaded; try again in {retry_after:?}")]
     Overloaded {
-        /// When it may have room again.
+        /// The estimated time until the shard has capacity again.
         retry_after: Duration,
     },
-    /// Nothing was done: the disk of this node, which leads, is nearly full. Come back when it has room.
+    /// Not proposed, because the leader's disk is nearly full. Retry once space has been freed.
     #[error("the shard leader's disk is nearly full; messages are refused until space is freed")]
     StorageFull,
-    /// Nothing was done: the clock of this node, which leads, would date the shard's entries wrongly. Another one is
-    /// about to lead.
+    /// Not proposed, because the leader's clock would give entries wrong timestamps. Another node is about to take
+    /// over.
     #[error("{0}; another node will take over the shard")]
     WrongClock(WrongClock),
-    /// Nothing was done: the shard's office has not heard `meta` for as long as its lease runs. Come back when it does.
+    /// Not proposed, because the shard's office has had no contact with `meta` for the length of its lease. Retry once
+    /// the office reconnects.
     #[error(
         "the room's home office is isolated and its lease has expired; the room accepts no changes until the office \
          reconnects"
     )]
     LeaseOver,
-    /// Nothing was done: the shard's office is isolated and in strict mode.
+    /// Not proposed, because the shard's office is isolated and in strict mode.
     #[error(
         "the office {office} is isolated and in strict mode, so its rooms accept no changes until the link is back"
     )]
@@ -44,34 +45,33 @@ pub enum ProposeError {
         /// The office's site.
         office: String,
     },
-    /// Nothing was done: a hold may have been placed that this node has not heard of. Come back when it hears `meta`.
+    /// Not proposed, because this node cannot reach `meta` and may have missed a new legal hold. Retry once `meta` is
+    /// reachable.
     #[error(
         "erasure is unavailable while the room's home office is isolated, because a legal hold may have been placed \
          elsewhere"
     )]
     MetaUnheard,
-    /// Nothing was done: the shard was rescued, and the loss of one more node would lose what it takes. Come back when
-    /// it has its voters.
+    /// Not proposed, because the shard has too few voters after a forced failover: losing one more node would lose new
+    /// entries. Retry once it has enough voters.
     #[error("the room is being failed over from a lost office; it accepts no changes until it has enough replicas")]
     AwaitsVoters,
-    /// Nothing was done, or ever will be: a rescue may have given up a room of this id. Ask with the next one.
+    /// Permanently rejected, because a forced failover may have lost a room with this id. Retry with the next id.
     #[error(
         "this router cannot create rooms in a failed-over shard; use another router, and ask an operator to upgrade \
          this one"
     )]
     RoomIdRetired,
-    /// A rule refused the command for good, and has a note for the requester.
+    /// A rule refused the command permanently, with a note for the requester.
     #[error("{refusal}: {note}")]
     Told {
-        /// The reason for the refusal.
         refusal: Refusal,
-        /// The rule's note for the requester.
         note: String,
     },
-    /// It may have been done, or may yet be. Retry with the same request id, which gives the one true answer.
+    /// The command may have been committed, or may still be. Retry with the same request id to get the definitive
+    /// outcome.
     #[error("the outcome is unknown: {reason}; retry with the same request id")]
     Unknown {
-        /// What happened.
         reason: &'static str,
     },
 }
@@ -80,19 +80,19 @@ fn known(leader: &Option<u64>) -> String {
     leader.map_or_else(|| "unknown".to_owned(), |node| format!("node {node}"))
 }
 
-/// A read that was not served.
+/// Why a read was not served.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// This replica does not lead. Ask the leader.
+    /// This replica is not the leader. Retry at the leader.
     #[error("this node does not lead the shard; the leader is {}", known(.leader))]
     NotLeader {
-        /// The leader, as far as is known here.
+        /// The leader's node id, if known.
         leader: Option<u64>,
     },
-    /// This replica leads, but no quorum has confirmed it within the election timeout: another may lead by now.
+    /// No quorum has confirmed this replica's leadership within the election timeout, so another node may lead by now.
     #[error("the leader cannot reach a quorum; try again on this or another node")]
     NoQuorum,
-    /// Too many reads wait.
+    /// Too many reads are queued.
     #[error("the shard is overloaded; try again later")]
     Overloaded,
     /// The shard is stopping.
@@ -103,16 +103,16 @@ pub enum ReadError {
     Store(#[from] StoreError),
 }
 
-/// A membership change or a hand-over that did not happen, or not entirely.
+/// Why a membership change or a leadership transfer failed or did not complete.
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipError {
     /// Only the leader changes its shard's membership.
     #[error("this node does not lead the shard; the leader is {}", known(.leader))]
     NotLeader {
-        /// The leader, as far as is known here.
+        /// The leader's node id, if known.
         leader: Option<u64>,
     },
-    /// Another change is under way.
+    /// Another membership change is in progress.
     #[error("another membership change is in progress for the shard; try again later")]
     InProgress,
     /// The shard's placement has changed since this change began.
@@ -123,25 +123,22 @@ pub enum MembershipError {
         "cannot add a replica on node {node}, which has been unreachable for {after:?}; start it, or decommission it"
     )]
     Silent {
-        /// The new replica's node.
         node: u64,
-        /// For how long.
+        /// How long the node has been silent.
         after: Duration,
     },
-    /// A voter that is to lead lacks entries or is unreachable.
+    /// The voter that should take over the leadership lacks entries or is unreachable.
     #[error(
         "node {node} is unreachable or lacks entries of the shard; try again when it has caught up, or choose another node"
     )]
     Behind {
-        /// The voter's node id.
         node: u64,
     },
-    /// It took too long. Repeating it continues where it stopped.
+    /// The operation timed out. A retry resumes where it stopped.
     #[error("{what} took longer than {after:?}; try again")]
     Late {
         /// The step that timed out.
         what: &'static str,
-        /// The timeout that passed.
         after: Duration,
     },
     /// The change is invalid.
@@ -152,39 +149,32 @@ pub enum MembershipError {
     Stopped(String),
 }
 
-/// A shard that cannot be hosted.
+/// Why this node cannot host a shard.
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
     /// The shard's store cannot be opened or removed.
     #[error("shard {shard}: {source}")]
     Store {
-        /// The shard.
         shard: ShardId,
-        /// What storage says.
         source: StoreError,
     },
     /// The stored state cannot be loaded.
     #[error("shard {shard}: {source}")]
     State {
-        /// The shard.
         shard: ShardId,
-        /// What is wrong.
         source: StartError,
     },
     /// The shard's Raft group cannot be started.
     #[error("shard {shard} cannot start its Raft group: {reason}")]
     Group {
-        /// The shard.
         shard: ShardId,
-        /// What is wrong.
         reason: String,
     },
-    /// The shard is being rescued, and its replica can't run yet.
+    /// A forced failover of the shard is in progress, and this replica cannot run yet.
     #[error("shard {shard} is being failed over: {why}")]
     Rescue {
-        /// The shard.
         shard: ShardId,
-        /// What it waits for.
+        /// The condition that the replica is waiting for.
         why: String,
     },
     /// The configured consensus timing is invalid.

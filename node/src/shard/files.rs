@@ -1,4 +1,4 @@
-//! Files: which ones the rule book keeps out of rooms, and scanners' verdicts.
+//! The policy's restrictions on files, and virus scanners' verdicts.
 
 use hansard_domain::meta::book::Segments;
 use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId};
@@ -9,10 +9,10 @@ use super::{
 };
 
 impl ShardHandle {
-    /// Records a scanner's verdict on a file, or its release by a records officer.
+    /// Records a scanner's verdict on a file, or the file's release by a records officer.
     ///
     /// # Errors
-    /// Without an outcome. Saying it again changes nothing.
+    /// Fails if the proposal has no outcome. Retrying is safe.
     pub async fn judge_file(
         &self,
         who: PersonId,
@@ -27,12 +27,11 @@ impl ShardHandle {
             _ => RuleId::ScannersJudge,
         };
         let request = ProposeRequest { actor: who, operator: false, request, action, content };
-        // No permit is needed: the caller has checked the worker's certificate, or that the person is a records
-        // officer.
+        // No permit is needed: the caller has checked the worker's certificate, or that the user is a records officer.
         self.put_own(Permitted::new(request, self.level(), rule.number())).await
     }
 
-    /// Returns the note for the sender if the rule book bars the message's files from the room.
+    /// Returns the note for the sender if the policy forbids the message's files in the room.
     pub(super) fn bars_files(
         &self,
         epoch: PolicyEpoch,
@@ -62,7 +61,7 @@ impl ShardHandle {
         sender: PersonId,
         wanted: Segments,
     ) -> Result<bool, StoreError> {
-        // Most rooms are known to have none.
+        // Fast path: the cached segments of most rooms rule out such a member.
         if !self.room_policy.everybody(&self.rules, rows, epoch, room)?.meets(wanted) {
             return Ok(false);
         }

@@ -10,8 +10,8 @@ use hansard_domain::{Action, Content, Outcome, PersonId, RoomId, RuleId};
 use super::{batch::Permitted, erasure::ErasureTarget, error::ProposeError, handle::ShardHandle};
 
 impl ShardHandle {
-    /// Erases the next such texts of a user from the index `from` on, and reports those that must be kept. `address` is
-    /// the id under which an early erasure is approved.
+    /// Erases the next page of a user's level 1 texts, starting at index `from`, and reports those that must be kept.
+    /// `address` is the id under which an early erasure is approved.
     pub(crate) async fn erase_first_level(
         &self,
         officer: PersonId,

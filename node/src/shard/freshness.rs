@@ -1,8 +1,8 @@
-//! Bounds the staleness of a replica, for readers that accept some.
+//! Bounds the staleness of a replica, for readers that tolerate stale data.
 //!
 //! A replica asks the leader how far the shard is applied, and the leader has a quorum confirm it. Once the replica has
-//! applied as much, it shows everything acknowledged before it asked, and can serve any reader that accepts the time
-//! passed since. Only this machine's clocks are used, and time in which it was suspended counts.
+//! applied as much, it contains everything that was acknowledged before the request. Its staleness is then at most the
+//! time since the request. Only this machine's clocks are used, and time in which the machine was suspended counts.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -10,30 +10,31 @@ use std::time::Duration;
 use hansard_runtime::{Clock, Moment};
 use tokio::time::Instant;
 
-/// What a replica knows of its own age.
+/// Tracks an upper bound on a replica's staleness.
 pub(super) struct Freshness {
     clock: Arc<dyn Clock>,
     /// When the replica requested the newest confirmation that it has caught up with.
     as_of: Mutex<Option<Moment>>,
-    /// When a leader last gave a confirmation, whether or not the replica caught up with it; at first, its start.
+    /// When a leader last gave a confirmation, whether or not the replica caught up with it. Initially the replica's
+    /// start time.
     reached: Mutex<Instant>,
-    /// One reader asks at a time.
+    /// Ensures that only one reader requests a confirmation at a time.
     asking: tokio::sync::Mutex<()>,
 }
 
 impl Freshness {
-    /// Nothing is confirmed yet.
+    /// Creates the tracker without any confirmation.
     pub(super) fn new(clock: Arc<dyn Clock>) -> Freshness {
         let reached = Mutex::new(Instant::now());
         Freshness { clock, as_of: Mutex::default(), reached, asking: tokio::sync::Mutex::default() }
     }
 
-    /// A leader has just given a confirmation.
+    /// Records that a leader has just given a confirmation.
     pub(super) fn note_reached(&self) {
         *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
     }
 
-    /// For how long no leader has.
+    /// Returns the time since a leader last gave a confirmation.
     pub(super) fn unreached_for(&self) -> Duration {
         self.reached.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
@@ -56,7 +57,7 @@ impl Freshness {
         self.age(max)
     }
 
-    /// The bound that is known without asking, if it is within `max`.
+    /// Returns the cached bound on the staleness, if it is within `max`.
     pub(super) fn age(&self, max: Duration) -> Option<Duration> {
         let as_of = *self.as_of.lock().unwrap_or_else(PoisonError::into_inner);
         as_of.map(|as_of| as_of.elapsed(&*self.clock)).filter(|age| *age <= max)
@@ -82,7 +83,7 @@ mod tests {
 
     // Promise reads-are-fresh.
     #[tokio::test]
-    async fn age_counts_from_before_the_question_and_one_answer_serves_many() {
+    async fn staleness_is_measured_from_the_confirmation_request() {
         let (clock, fresh) = fresh();
         let slowly = async |confirmed| {
             pass(&clock, SECOND);
@@ -91,36 +92,36 @@ mod tests {
         assert_eq!(fresh.within(SECOND * 9, slowly(false)).await, None, "no quorum confirmed it");
         assert_eq!(fresh.within(SECOND * 9, slowly(true)).await, Some(SECOND));
         pass(&clock, SECOND * 2);
-        let unasked = async { unreachable!("it is fresh enough") };
+        let unasked = async { unreachable!("the cached bound is fresh enough") };
         assert_eq!(fresh.within(SECOND * 3, unasked).await, Some(SECOND * 3));
         assert_eq!(fresh.within(SECOND * 2, slowly(true)).await, Some(SECOND));
-        assert_eq!(fresh.within(SECOND / 2, slowly(true)).await, None, "the answer came too late for so little");
+        assert_eq!(fresh.within(SECOND / 2, slowly(true)).await, None, "the confirmation took longer than the bound");
     }
 
-    // Promise reads-are-fresh: The age of a page includes the time in which the machine slept, or its hypervisor had it
-    // paused.
-    /// The clock that timers go by stands still all the while.
+    // Promise reads-are-fresh: A page's age includes the time in which the machine was asleep or paused by its
+    // hypervisor.
+    /// The timer clock does not advance during this test.
     #[tokio::test(start_paused = true)]
-    async fn the_time_in_which_the_machine_slept_or_was_paused_counts() {
+    async fn staleness_includes_time_the_machine_was_suspended() {
         let (clock, fresh) = fresh();
         assert_eq!(fresh.within(SECOND * 9, async { true }).await, Some(Duration::ZERO));
         let hour = SECOND * 3_600;
         pass(&clock, hour);
-        assert_eq!(fresh.within(SECOND * 60, async { false }).await, None, "it slept for an hour");
+        assert_eq!(fresh.within(SECOND * 60, async { false }).await, None, "the machine slept for an hour");
         assert_eq!(fresh.within(SECOND * 60, async { true }).await, Some(Duration::ZERO));
         clock.set(clock.now_us() + hour.as_micros() as i64);
-        assert_eq!(fresh.within(SECOND * 60, async { false }).await, None, "its hypervisor had it paused for an hour");
+        assert_eq!(fresh.within(SECOND * 60, async { false }).await, None, "the hypervisor paused the machine for an hour");
     }
 
     #[tokio::test(start_paused = true)]
-    async fn readers_wait_for_the_question_that_another_has_asked() {
+    async fn concurrent_readers_share_one_confirmation() {
         let (clock, fresh) = fresh();
         let asked = async {
             tokio::time::sleep(SECOND).await;
             pass(&clock, SECOND);
             true
         };
-        let unasked = async { unreachable!("another asks") };
+        let unasked = async { unreachable!("another reader requests the confirmation") };
         let (first, second) = tokio::join!(fresh.within(SECOND * 9, asked), fresh.within(SECOND * 9, unasked));
         assert_eq!((first, second), (Some(SECOND), Some(SECOND)));
     }
