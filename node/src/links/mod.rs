@@ -1,4 +1,5 @@
-//! The routers that are linked to this node: what they are sent without asking, and what they share through it.
+//! The routers that are linked to this node: the updates that they are sent, and the state that they share through the
+//! node.
 
 pub(crate) mod directory;
 mod presence;
@@ -13,7 +14,7 @@ use std::sync::Arc;
 
 use crate::fanout::Fanout;
 
-/// What a node keeps for the routers that are linked to it.
+/// The state that a node keeps for its linked routers.
 pub(crate) struct Routers {
     pub(crate) fanout: Arc<Fanout>,
     pub(crate) links: Arc<Links>,
@@ -23,7 +24,6 @@ pub(crate) struct Routers {
 }
 
 impl Routers {
-    /// No router is linked yet.
     pub(crate) fn new(fanout: Arc<Fanout>) -> Self {
         let links = Arc::new(Links::default());
         let directory = DirectoryHub::new(links.clone());

@@ -1,5 +1,5 @@
-//! People's presence as this node's links reported it. It is kept in memory, ends with the link, and expires sooner
-//! unless it is renewed.
+//! Users' presence, as reported over this node's links. A presence is kept in memory until its link closes, or until it
+//! expires without being renewed.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -8,20 +8,20 @@ use hansard_domain::RoomId;
 use hansard_proto::cluster::v1::Signal;
 use tokio::time::Instant;
 
-/// People whose presence is kept for routers that link later.
+/// The maximum number of users whose presence is kept for routers that link later.
 const PRESENCES: usize = 131_072;
 
-/// How often a full table is searched for presences that have expired.
+/// The minimum interval between scans of a full table for expired presences.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);
 
-/// `hansard.v1.Availability`: the person is gone.
+/// The `hansard.v1.Availability` value for an offline user.
 const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
 
-/// The latest presence reported for a person.
+/// The latest presence reported for a user.
 struct Presence {
-    /// The link that told it.
+    /// The link that reported the presence.
     link: u64,
-    /// When it expires unless it is refreshed. `None` for routers that report presence only once.
+    /// When the presence expires unless it is refreshed. `None` for routers that report presence only once.
     until: Option<Instant>,
     signal: Signal,
 }
@@ -32,21 +32,22 @@ impl Presence {
     }
 }
 
-/// The latest presence of each person.
+/// The latest presence of each user.
 #[derive(Default)]
 pub(super) struct Presences {
     people: HashMap<Bytes, Presence>,
-    /// A full table is not searched before this.
+    /// The earliest time at which a full table is scanned again.
     next_sweep: Option<Instant>,
 }
 
-/// The room of typing or of a read mark, `Some(None)` for presence, `None` for a signal that is neither.
+/// Classifies a signal. Returns the room of a typing indicator or read mark, `Some(None)` for presence, and `None` for
+/// an invalid signal.
 pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
     if signal.person.len() != 16 {
         return None;
     }
     if signal.room.is_empty() {
-        // A read mark needs a room; one without a room must not pass as presence.
+        // A read mark without a room is invalid, and must not be mistaken for presence.
         return (signal.read_seq == 0).then_some(None);
     }
     let room: [u8; 16] = signal.room.as_ref().try_into().ok()?;
@@ -54,7 +55,7 @@ pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
 }
 
 impl Presences {
-    /// Stores a person's latest presence. Returns whether the signal is to be passed on.
+    /// Stores a user's latest presence. Returns whether the signal should be relayed.
     pub(super) fn note(&mut self, link: u64, signal: &Signal, now: Instant) -> bool {
         if signal.availability == OFFLINE {
             let told = self.people.get(&signal.person).filter(|told| told.holds(now)).map(|told| told.link);
@@ -64,10 +65,10 @@ impl Presences {
             return told.is_none_or(|owner| owner == link);
         }
         if !self.people.contains_key(&signal.person) && !self.make_room(now) {
-            // Nobody would take this presence back when its link ends, so it passes only if it expires by itself.
+            // An untracked presence cannot be withdrawn when its link closes, so relay it only if it expires by itself.
             return signal.holds_s > 0;
         }
-        // Copy the id so that the incoming frame is not kept alive. The rooms are left out: they are most of the signal
+        // Copy the id so that the incoming frame is not kept alive. Omit the rooms, which make up most of the signal
         // and are sent again soon.
         let person = Bytes::copy_from_slice(&signal.person);
         let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
@@ -77,7 +78,7 @@ impl Presences {
         true
     }
 
-    /// Whether one more person fits.
+    /// Evicts expired presences if the table is full, and returns whether another user fits.
     fn make_room(&mut self, now: Instant) -> bool {
         if self.people.len() >= PRESENCES && self.next_sweep.is_none_or(|at| at <= now) {
             self.next_sweep = Some(now + SWEEP_PAUSE);
@@ -91,7 +92,7 @@ impl Presences {
         self.people.values().filter(move |told| told.holds(now)).map(|told| told.signal.clone())
     }
 
-    /// Forgets the presence that a link reported, and returns signals for the people who are offline as a result.
+    /// Removes the presences that a link reported, and returns signals for the users who are offline as a result.
     pub(super) fn drop_link(&mut self, link: u64, now: Instant) -> Vec<Signal> {
         let mut gone = Vec::new();
         self.people.retain(|person, told| {
@@ -113,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn presence_dies_with_the_link_that_told_it() {
+    fn presence_is_removed_when_its_link_closes() {
         let (mut presences, now) = (Presences::default(), Instant::now());
         assert!(presences.note(1, &presence(7, 1), now));
         assert!(presences.note(2, &presence(8, 1), now));
@@ -123,7 +124,7 @@ mod tests {
 
     // Promise presence-is-current.
     #[test]
-    fn presence_that_is_not_told_again_is_told_to_nobody() {
+    fn presence_expires_unless_refreshed() {
         let (mut presences, now) = (Presences::default(), Instant::now());
         let rooms = vec![Bytes::copy_from_slice(&[2; 16])];
         let for_a_while = Signal { holds_s: 15, ..presence(7, 1) };
@@ -136,7 +137,7 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[test]
-    fn a_full_table_passes_on_what_expires_and_is_searched_once_in_a_while() {
+    fn full_table_relays_only_expiring_presence_until_next_sweep() {
         let (mut presences, now) = (Presences::default(), Instant::now());
         let of = |number: usize, holds_s| Signal {
             person: (number as u128).to_be_bytes().to_vec().into(),
@@ -146,14 +147,14 @@ mod tests {
         assert!((0..PRESENCES).all(|number| presences.note(1, &of(number, 15), now)));
         let expired = now + Duration::from_secs(15);
         assert!(presences.note(1, &of(PRESENCES, 15), expired - SWEEP_PAUSE / 2));
-        assert!(!presences.note(1, &of(PRESENCES, 0), expired), "it would hold for ever");
+        assert!(!presences.note(1, &of(PRESENCES, 0), expired), "it would never expire");
         assert_eq!(presences.people.len(), PRESENCES);
         assert!(presences.note(1, &of(PRESENCES, 0), expired + SWEEP_PAUSE));
         assert_eq!(presences.people.len(), 1);
     }
 
     #[test]
-    fn a_router_that_lost_a_person_to_another_does_not_say_offline() {
+    fn offline_signal_from_previous_router_is_ignored() {
         let (mut presences, now) = (Presences::default(), Instant::now());
         assert!(presences.note(1, &presence(7, 1), now));
         assert!(presences.note(2, &presence(7, 1), now));
@@ -162,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn takes_typing_presence_and_nothing_else() {
+    fn only_valid_typing_and_presence_signals_are_accepted() {
         assert_eq!(check(&presence(1, 1)), Some(None));
         let typing = Signal { room: vec![2; 16].into(), ..presence(1, 0) };
         assert_eq!(check(&typing), Some(Some(RoomId::from_bytes([2; 16]))));

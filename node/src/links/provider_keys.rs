@@ -9,7 +9,7 @@ use std::{
 use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 
-/// The most key origins cached. A company's routers share one origin, or have one per office.
+/// The maximum number of key origins to cache. A company's routers share one origin, or have one per office.
 const ORIGINS: usize = 32;
 
 /// The newest key set of each provider.
@@ -17,7 +17,7 @@ const ORIGINS: usize = 32;
 pub(crate) struct ProviderKeyCache(Mutex<HashMap<String, wire::ProviderKeys>>);
 
 impl ProviderKeyCache {
-    /// Stores a router's key set if it is newer, and returns the newest one.
+    /// Stores a router's key set if it is newer than the cached set, and returns the newest set for that origin.
     pub(crate) fn share(&self, told: &wire::ProviderKeys, now_us: i64) -> wire::ProviderKeys {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Clamp the time, so that a router with a fast clock cannot block keys that others fetch later.
@@ -42,7 +42,7 @@ mod tests {
 
     // Promise tokens-are-checked.
     #[test]
-    fn the_newest_keys_of_each_provider_are_remembered() {
+    fn newest_keys_of_each_provider_are_cached() {
         let kept = ProviderKeyCache::default();
         let told = |origin: &str, keys: &'static str, told_us| wire::ProviderKeys {
             origin: origin.to_owned(),
@@ -52,15 +52,15 @@ mod tests {
         let keys = |told: wire::ProviderKeys| String::from_utf8(kept.share(&told, 100).keys.to_vec()).unwrap();
         assert_eq!(keys(told("a", "", 0)), "", "the first router receives no keys");
         assert_eq!(keys(told("a", "one", 10)), "one");
-        assert_eq!(keys(told("a", "", 0)), "one", "who starts while the provider is away");
+        assert_eq!(keys(told("a", "", 0)), "one", "a router that starts while the provider is down");
         assert_eq!(keys(told("a", "older", 9)), "one");
-        assert_eq!(keys(told("b", "", 0)), "", "of another provider");
+        assert_eq!(keys(told("b", "", 0)), "", "another provider");
         assert_eq!(keys(told("a", "ahead", i64::MAX)), "ahead");
-        assert_eq!(kept.share(&told("a", "two", 101), 101).keys, "two", "a clock that was ahead keeps nothing out");
+        assert_eq!(kept.share(&told("a", "two", 101), 101).keys, "two", "a fast clock does not block later keys");
         for origin in 0..2 * ORIGINS {
             kept.share(&told(&origin.to_string(), "x", 50 + origin as i64), 200);
         }
         assert_eq!(kept.0.lock().unwrap().len(), ORIGINS);
-        assert_eq!(keys(told("a", "", 0)), "two", "the oldest are forgotten first");
+        assert_eq!(keys(told("a", "", 0)), "two", "the oldest are evicted first");
     }
 }

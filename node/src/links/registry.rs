@@ -14,26 +14,26 @@ use tokio::time::Instant;
 use super::presence::Presences;
 use crate::{fanout::LinkFeed, outbox::Outbox, sync::Mutex};
 
-/// Routers that may be linked at once: each costs bounded queues, and a cluster has tens.
+/// The maximum number of linked routers. Each link has its own bounded queues, and a cluster has tens of routers.
 pub(crate) const MAX_LINKS: usize = 256;
 
 /// One router's link.
 pub(crate) struct Link {
-    /// Unique in this process.
+    /// The link's id, unique in this process.
     pub(crate) id: u64,
     /// The router's name.
     pub(crate) router: String,
     /// The router's site.
     pub(crate) site: String,
-    /// Where clients reach the router over gRPC; empty if it did not say.
+    /// The router's gRPC address for clients. Empty if the router reported none.
     pub(crate) client_address: String,
-    /// The same over WebSocket.
+    /// The router's WebSocket address for clients. Empty if the router reported none.
     pub(crate) client_ws_address: String,
-    /// What waits to be sent.
+    /// The queue of messages to the router.
     pub(crate) outbox: Arc<Outbox>,
-    /// The rooms that it is fed.
+    /// The link's room subscriptions.
     pub(crate) feed: Arc<LinkFeed>,
-    /// When the office's revocations that it was last sent had changed, microseconds UTC.
+    /// The change time of the office revocations that were last sent on this link, in microseconds UTC.
     pub(super) office_revoked_us: AtomicI64,
 }
 
@@ -75,7 +75,7 @@ impl Links {
         Some(link)
     }
 
-    /// Removes a link, and tells the other routers that the people it reported are offline.
+    /// Removes a link, and notifies the other routers that the users it reported are offline.
     pub(crate) fn close(&self, link: &Link) {
         let mut state = self.state.lock();
         state.links.remove(&link.id);
@@ -86,10 +86,10 @@ impl Links {
         }
     }
 
-    /// Relays typing to the links that follow the room, presence and own news to all: the person's sessions may be
-    /// anywhere. Never back to where it came from.
+    /// Relays a signal to the other links. Typing goes to the links that follow the room. Presence and updates to a
+    /// user's own state go to all links, because the user's sessions may be on any router.
     pub(crate) fn signal(&self, from: &Link, signal: Signal) {
-        // Routers up to 0.2 say their own news as read marks.
+        // Routers up to release 0.2 send updates to a user's own state as read marks.
         let is_own = signal.own.is_some() || signal.read_seq > 0;
         let room = if signal.own.is_some() { Some(None) } else { super::presence::check(&signal) };
         let Some(room) = room else { return };
@@ -104,12 +104,11 @@ impl Links {
         }
     }
 
-    /// All links, for news that concern every router.
+    /// Returns all open links.
     pub(crate) fn all(&self) -> Vec<Arc<Link>> {
         self.state.lock().links.values().cloned().collect()
     }
 
-    /// How many there are.
     pub(crate) fn count(&self) -> usize {
         self.state.lock().links.len()
     }

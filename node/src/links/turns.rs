@@ -1,5 +1,5 @@
-//! Leases on tasks that one router does on behalf of all. Only the leader of meta grants them, from memory: a new
-//! leader starts with none.
+//! Leases on tasks that one router performs on behalf of all routers. Only the leader of `meta` grants leases. It keeps
+//! them in memory, so a new leader starts with none.
 
 use std::{
     collections::HashMap,
@@ -11,17 +11,17 @@ use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
-/// The most tasks that can be leased to a single router; more than exist.
+/// The maximum number of leased tasks, which exceeds the number of tasks that exist.
 const TURNS: usize = 64;
-/// The longest that a lease lasts without renewal.
+/// The maximum duration of a lease without renewal.
 const LONGEST: Duration = Duration::from_secs(600);
 
-/// For each task, the router whose turn it is, and until when.
+/// The router that holds each task's lease, and when the lease expires.
 #[derive(Default)]
 pub(crate) struct Turns(Mutex<HashMap<String, (Bytes, Instant)>>);
 
 impl Turns {
-    /// Takes or renews a task's lease. Returns true if it was free or this router already held it.
+    /// Acquires or renews a task's lease. Returns `true` if the lease was free or this router already held it.
     pub(crate) fn take(&self, wanted: &wire::TakeTurn, now: Instant) -> bool {
         let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         turns.retain(|_, (_, until)| *until > now);
@@ -43,7 +43,7 @@ mod tests {
 
     // Promise directory-is-followed.
     #[test]
-    fn a_turn_is_one_routers_until_it_is_silent() {
+    fn router_holds_task_lease_until_it_stops_renewing() {
         let (turns, start) = (Turns::default(), Instant::now());
         let take = |router: u8, after_s: u64| {
             let wanted = wire::TakeTurn { what: "ldap".to_owned(), router: vec![router; 16].into(), holds_s: 20 };

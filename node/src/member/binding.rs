@@ -1,11 +1,11 @@
-//! The cluster that this node belongs to: none at first, then one for good.
+//! The cluster that this node belongs to. A node starts without a cluster, and is then bound to one permanently.
 
 use hansard_domain::ClusterId;
 use hansard_storage::Store;
 
 use crate::{error::HandshakeError, raft::handshake::Handshake, sync::Mutex};
 
-/// The cluster's id, kept equal on the disk and in the handshake of outgoing streams.
+/// The cluster's id, kept in sync between the disk and the handshake of outgoing streams.
 pub(crate) struct Binding {
     store: Store,
     handshake: Handshake,
@@ -15,7 +15,7 @@ pub(crate) struct Binding {
 #[derive(Clone, Copy)]
 struct State {
     bound: Option<ClusterId>,
-    /// The id offered by a founder that has not started the cluster yet. It is not persisted.
+    /// The id offered by the bootstrapping node, which has not started the cluster yet. It is not persisted.
     offered: Option<ClusterId>,
 }
 
@@ -29,18 +29,18 @@ impl Binding {
         Self { store, handshake, state: Mutex::new(State { bound, offered: None }) }
     }
 
-    /// The cluster, once there is one.
+    /// Returns the cluster's id, or `None` if this node is not bound yet.
     pub(crate) fn cluster(&self) -> Option<ClusterId> {
         self.state.lock().bound
     }
 
-    /// What the wire says for [`Binding::cluster`]: 16 bytes, or none.
+    /// Returns the wire form of [`Binding::cluster`]: 16 bytes, or empty.
     pub(crate) fn to_wire(&self) -> bytes::Bytes {
         self.cluster().map(|cluster| bytes::Bytes::copy_from_slice(cluster.as_bytes())).unwrap_or_default()
     }
 
-    /// Accepts a cluster id offered by a founder that has asked all seeds. Nothing is bound yet, because the founding
-    /// may fail and be offered again.
+    /// Accepts a cluster id from the bootstrapping node, which has contacted all seeds. This node is not bound yet,
+    /// because the bootstrap may fail and be retried with another id.
     pub(crate) fn offer(&self, cluster: ClusterId) -> Result<(), HandshakeError> {
         let mut state = self.state.lock();
         match state.bound {
@@ -68,8 +68,8 @@ impl Binding {
         }
     }
 
-    /// Checks that a peer of this cluster may talk to this node. An offered id is bound durably on its first use, so
-    /// that no log exists whose cluster id is not on disk.
+    /// Checks that a peer belongs to this node's cluster. An offered id is bound durably on its first use, so that no
+    /// log exists whose cluster id is not on disk.
     pub(crate) fn admit(&self, wire: &[u8]) -> Result<(), HandshakeError> {
         let theirs = ClusterId::from_slice(wire).map_err(|_| HandshakeError::NoCluster)?;
         let state = *self.state.lock();

@@ -1,4 +1,4 @@
-//! Which nodes this node reaches, and whether it needs a relay for that.
+//! Tracks which nodes this node can reach, and which of them need a relay.
 
 use hansard_proto::v1::FailedLink;
 use hansard_runtime::net::RemoteNode;
@@ -7,7 +7,7 @@ use super::ClusterMember;
 use crate::raft::NodeInfo;
 
 impl ClusterMember {
-    /// The cluster's other nodes at their current addresses, without those that are retired.
+    /// Returns the cluster's other nodes at their current addresses, except for retired nodes.
     pub(crate) fn other_nodes(&self) -> Vec<NodeInfo> {
         let Some(view) = self.view() else { return Vec::new() };
         let ids = view.living().map(|row| row.info.id).filter(|id| *id != self.local.id && !view.is_fenced(*id));
@@ -25,7 +25,7 @@ impl ClusterMember {
         self.relays.maintain(&nodes).await;
     }
 
-    /// The nodes that this node does not reach directly.
+    /// Returns the links to the nodes that this node cannot reach directly.
     pub(crate) fn failed_links(&self) -> Vec<FailedLink> {
         let nodes = self.other_nodes();
         let failed = |node: &NodeInfo| {

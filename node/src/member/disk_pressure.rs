@@ -1,5 +1,5 @@
-//! Whether this node's disk is nearly full, with hysteresis: a disk that hovers at its threshold must not make
-//! leaderships move back and forth.
+//! Tracks whether this node's disk is nearly full, with hysteresis, so that a disk near its threshold does not make
+//! leadership move back and forth.
 
 use std::time::Duration;
 
@@ -7,7 +7,8 @@ use tokio::time::Instant;
 
 use crate::sync::Mutex;
 
-/// How long a disk must have had room again before its node leads anything new. It takes messages meanwhile.
+/// How long a disk must have had free space again before its node may become a leader. The node accepts messages
+/// meanwhile.
 const RELIEF: Duration = Duration::from_secs(60);
 
 /// When the store last refused messages for lack of space.
@@ -15,7 +16,8 @@ const RELIEF: Duration = Duration::from_secs(60);
 pub(crate) struct DiskPressure(Mutex<Option<Instant>>);
 
 impl DiskPressure {
-    /// Whether the node counts as full, given whether its store takes messages now. To be looked at every second or so.
+    /// Whether the disk counts as full, given whether the store currently accepts messages. Call this about once per
+    /// second.
     pub(crate) fn is_full(&self, accepting: bool, now: Instant) -> bool {
         let mut last = self.0.lock();
         if !accepting {
@@ -31,12 +33,12 @@ mod tests {
 
     // Promise full-disk-loses-nothing.
     #[test]
-    fn a_disk_is_full_until_it_has_had_room_for_a_minute() {
+    fn disk_counts_as_full_until_space_lasts_a_minute() {
         let (pressure, start) = (DiskPressure::default(), Instant::now());
         let at = |s| start + Duration::from_secs(s);
         assert!(!pressure.is_full(true, at(0)));
         assert!(pressure.is_full(false, at(1)) && pressure.is_full(true, at(60)));
-        assert!(pressure.is_full(false, at(60)) && pressure.is_full(true, at(119)), "once more");
+        assert!(pressure.is_full(false, at(60)) && pressure.is_full(true, at(119)), "full again");
         assert!(!pressure.is_full(true, at(120)) && !pressure.is_full(true, at(1_000)));
     }
 }

@@ -1,5 +1,5 @@
-//! Asks shards' leaders how far they have applied. Where the cluster has offices every replica does so all the time, so
-//! that it knows when it has lost its leader, and how old its rows were then.
+//! Requests the applied index from shard leaders. In a cluster with offices, every replica polls its leader
+//! continuously, so that it can detect a lost leader and knows how stale its rows are.
 
 use std::time::Duration;
 
@@ -11,13 +11,13 @@ use tokio::time::MissedTickBehavior;
 use super::ClusterMember;
 use crate::shard::{ReadError, Replica};
 
-/// How often each replica asks, and how long it waits for the answer.
+/// The polling interval, which is also the timeout of each poll.
 pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
-/// A shard is out of reach when no leader has answered for so long: two rounds, and more than an election takes.
+/// A shard is unreachable when no leader has responded for this long: two polls, and longer than an election takes.
 const OUT_OF_REACH: Duration = Duration::from_secs(5);
 
-/// Keeps the age of this node's replicas known.
+/// Polls the leaders periodically to track how stale this node's replicas are.
 pub(crate) async fn run(member: &ClusterMember) {
     let mut rounds = tokio::time::interval(PERIOD);
     rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -32,26 +32,29 @@ pub(crate) async fn run(member: &ClusterMember) {
     }
 }
 
-/// Whether a replica has lost its shard's leader for longer than a failover takes.
+/// Whether a replica has had no contact with a leader for longer than an election takes. Always `false` without
+/// offices.
 pub(crate) fn is_out_of_reach(view: &MetaView, replica: &Replica) -> bool {
     !view.offices.is_empty() && replica.unreached_for() > OUT_OF_REACH
 }
 
-/// The time, microseconds UTC, before which a replica has all that was acknowledged; `None` once that is longer ago than
-/// the lease of this node's office or, at a site that has none, than that of the shard's home.
+/// Returns the time up to which a replica has all acknowledged writes, in microseconds UTC. Returns `None` if that time
+/// is older than the lease of this node's office or, at a site without an office, the lease of the shard's home office.
 pub(crate) fn as_of_us(member: &ClusterMember, view: &MetaView, replica: &Replica) -> Option<i64> {
     let home = || view.offices.get(&view.place(replica.id())?.home.as_ref()?.site);
     let lease = Duration::from_secs(view.offices.get(&member.config.site).or_else(home)?.alone_s);
     let now_us = member.seams.clock.now_us();
     let age = replica.known_age().or_else(|| {
-        // It was started without a leader, and goes by its newest entry. A clock that is behind that shows nothing.
+        // The replica has had no leader since it started, so use its newest entry's time. If the clock is behind that
+        // time, the age is unknown.
         let age_us = now_us.checked_sub(read::last_us(&replica.rows()).ok()?)?;
         u64::try_from(age_us).ok().map(Duration::from_micros)
     });
     Some(now_us - i64::try_from(age.filter(|age| *age <= lease)?.as_micros()).ok()?)
 }
 
-/// How far the shard's leader has applied, a quorum having confirmed it. Another node is waited for `within` that time.
+/// Returns the applied index of the shard's leader, after a quorum has confirmed its leadership. If another node leads,
+/// waits for at most `timeout`.
 pub(crate) async fn confirmed_index(member: &ClusterMember, replica: &Replica, within: Duration) -> Option<u64> {
     match own_index(replica).await {
         Ok(index) => Some(index),
@@ -62,10 +65,10 @@ pub(crate) async fn confirmed_index(member: &ClusterMember, replica: &Replica, w
     }
 }
 
-/// How far this replica has applied, a quorum having confirmed that it leads.
+/// Returns this replica's applied index, after a quorum has confirmed that it is the leader.
 ///
 /// # Errors
-/// Those of [`Replica::read_index`].
+/// Fails if [`Replica::read_index`] fails.
 pub(crate) async fn own_index(replica: &Replica) -> Result<u64, ReadError> {
     replica.read_index().await?;
     let (_, index) = *replica.progress().applied().borrow();

@@ -43,9 +43,9 @@ pub(crate) struct ClusterMember {
     pub(crate) host: Arc<ShardHost>,
     /// The consensus streams to the other nodes.
     pub(crate) peers: Arc<Peers>,
-    /// Clients for all other calls to them.
+    /// The clients for all other calls to the other nodes.
     pub(crate) peer_clients: PeerClients,
-    /// The transport under both, which routes around failed links.
+    /// The transport used by `peers` and `peer_clients`, which routes around failed links.
     pub(crate) relays: Arc<Relayed>,
     pub(crate) binding: Binding,
     pub(crate) registry: NodeRegistry,
@@ -54,61 +54,62 @@ pub(crate) struct ClusterMember {
     pub(crate) lifecycle: Lifecycle,
 }
 
-/// Where the process stands between its start and its end.
+/// The process's health and shutdown state.
 pub(crate) struct Lifecycle {
     pub(crate) health: Health,
     pub(crate) draining: AtomicBool,
     pub(crate) started: Instant,
-    /// The node took part in its cluster before this start.
+    /// Whether the node took part in its cluster before this start.
     pub(crate) has_served: bool,
-    /// Another node seals with a key that this one lacks, and the log has said so once.
+    /// Set once the warning has been logged that another node encrypts with a key that this node lacks.
     pub(crate) lacks_key: AtomicBool,
     /// Set when the node must stop, with the reason.
     pub(crate) fatal_error: watch::Sender<Option<RunError>>,
 }
 
 impl ClusterMember {
-    /// Random bytes from the entropy seam.
+    /// Returns random bytes from the configured entropy source.
     pub(crate) fn random_bytes<const N: usize>(&self) -> [u8; N] {
         let mut bytes = [0; N];
         self.seams.entropy.fill(&mut bytes);
         bytes
     }
 
-    /// Whether this node's replica of meta has a log: the cluster is founded as far as it is concerned.
+    /// Whether this node is part of a bootstrapped cluster, which is the case once its replica of `meta` has voters.
     pub(crate) fn is_founded(&self) -> bool {
         self.host.meta().is_some_and(|meta| !meta.status().voters.is_empty())
     }
 
-    /// The cluster's id for `Greet`; empty until it is founded.
+    /// Returns the cluster id to send in `Greet`. Empty until the cluster is bootstrapped.
     pub(crate) fn greeted_cluster(&self) -> Bytes {
         if self.is_founded() { self.binding.to_wire() } else { Bytes::new() }
     }
 
-    /// The replica of meta, opened if need be.
+    /// Returns the replica of `meta`, opening it if necessary.
     pub(crate) async fn start_meta(&self) -> Result<MetaShard, String> {
         self.host.start_meta().await.map_err(|error| error.to_string())
     }
 
-    /// Meta's state as applied here.
+    /// Returns the state of `meta` as applied on this node.
     pub(crate) fn view(&self) -> Option<Arc<MetaView>> {
         self.host.meta().map(|meta| meta.view().borrow().clone())
     }
 
-    /// Looks up a node's address, preferring its own report, then meta, then what other nodes report.
+    /// Looks up a node's address, preferring the node's own report, then `meta`, then the reports of other nodes.
     pub(crate) fn lookup(&self, id: u64) -> Option<NodeInfo> {
         let placed = || self.view().and_then(|view| view.nodes.get(&id).map(crate::member::info_of));
         self.registry.self_reported(id).or_else(placed).or_else(|| self.registry.get(id))
     }
 
-    /// Whether the locally applied state shows a node as decommissioned or as fenced by a rescue, which is permanent.
+    /// Whether the locally applied state shows a node as decommissioned, or as fenced by a forced failover. Both are
+    /// permanent.
     pub(crate) fn has_retired(&self, id: u64) -> bool {
         let is_gone = |view: &MetaView| view.nodes.get(&id).is_some_and(|row| row.state == NodeState::Decommissioned);
         self.view().is_some_and(|view| is_gone(&view) || view.is_fenced(id))
     }
 
-    /// Records a node's own report of its identity and address. Returns false if it is this node or a copy of another,
-    /// whose reports must be ignored.
+    /// Records a node's own report of its identity and address. Returns `false` if the sender is this node or a
+    /// duplicate of another node, whose reports must be ignored.
     pub(crate) fn note_identity(&self, info: NodeInfo) -> bool {
         let id = info.id;
         let counts =
@@ -119,30 +120,31 @@ impl ClusterMember {
         counts
     }
 
-    /// Whether a caller from that cluster (16 bytes; empty: none) is foreign, so that its reports are not about our
-    /// nodes.
+    /// Whether `cluster` (16 bytes, or empty for none) is the id of another cluster. Reports from such a caller are not
+    /// about our nodes.
     pub(crate) fn is_foreign(&self, cluster: &[u8]) -> bool {
         !cluster.is_empty() && self.binding.cluster().is_some_and(|ours| ours.as_bytes() != cluster)
     }
 
-    /// Whether a node is active or being decommissioned. Only those clocks count: many new nodes may start at once from
-    /// one image.
+    /// Whether a node is active or being decommissioned. Only the clocks of such nodes count, because many new nodes
+    /// may start at once from one image.
     pub(crate) fn holds_shards(&self, id: u64) -> bool {
         let holds = |row: &NodeRow| matches!(row.state, NodeState::Active | NodeState::Decommissioning);
         self.view().is_some_and(|view| view.nodes.get(&id).is_some_and(holds))
     }
 
-    /// Whether a node was heard from lately, or is this one.
+    /// Whether `id` is this node or a node that was in contact recently.
     pub(crate) fn reachable(&self, id: u64) -> bool {
         id == self.local.id || self.registry.is_heard(id)
     }
 
-    /// Whether this node's disk is nearly full, or was a moment ago.
+    /// Whether this node's disk is nearly full, or was within the last minute.
     pub(crate) fn is_full(&self) -> bool {
         self.disk_pressure.is_full(self.store.accepting(), Instant::now())
     }
 
-    /// Whether a node may lead: not while its disk is nearly full or its clock is wrong, nor right after its start.
+    /// Whether a node may lead shards. It may not while its disk is nearly full or its clock is wrong, or right after
+    /// its start.
     pub(crate) fn may_lead(&self, id: u64) -> bool {
         match id == self.local.id {
             true => {

@@ -8,10 +8,10 @@ use tonic::transport::Channel;
 
 use crate::{raft::NodeInfo, sync::Mutex};
 
-/// Addresses whose channels are kept.
+/// The maximum number of cached channels.
 const CHANNELS: usize = 1_024;
 
-/// How long the opening of a shard may take.
+/// The timeout for a `HostShard` call.
 const HOST_SHARD: Duration = Duration::from_secs(5);
 
 /// A bounded cache of channels, by address.
@@ -27,13 +27,13 @@ impl PeerClients {
         Self { transport, tls, channels: Mutex::default() }
     }
 
-    /// Whether the certificate that this node shows had ended at that time, Unix time in seconds.
+    /// Whether this node's certificate has expired at `now_s`, a Unix time in seconds.
     pub(crate) fn has_expired(&self, now_s: i64) -> bool {
         let end_s = self.tls.as_ref().and_then(|tls| tls.ends().own_s);
         end_s.is_some_and(|end_s| i64::try_from(end_s).is_ok_and(|end_s| end_s <= now_s))
     }
 
-    /// A client of the node at this address.
+    /// Returns a client for the node at this address.
     pub(crate) fn client(&self, address: &str) -> io::Result<PeerServiceClient<Channel>> {
         let mut channels = self.channels.lock();
         if let Some(kept) = channels.get(address) {

@@ -1,7 +1,7 @@
-//! The other nodes: their addresses, when they were last heard from, and what they report about themselves.
+//! The registry of other nodes: their addresses, the time of their last contact, and their reports about themselves.
 //!
-//! Only a node's own report of its address is authoritative. Addresses from memberships, from meta's rows or from other
-//! nodes may be out of date, and are merely tried while it does not answer. The node that answers at an address
+//! Only a node's own report of its address is authoritative. Addresses from Raft memberships, from `meta` or from other
+//! nodes may be out of date, and are tried only while the node is unreachable. Any node that responds at an address
 //! identifies itself.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -13,27 +13,29 @@ use tokio::time::Instant;
 use super::reports::{LeadershipReport, LevelSupport, ReplicaReport};
 use crate::{raft::NodeInfo, sync::Mutex};
 
-/// The most nodes remembered. It exceeds any real cluster and bounds the memory that unknown callers can consume.
+/// The maximum number of nodes to track. It exceeds any real cluster, and bounds the memory that unknown callers can
+/// consume.
 const MAX_NODES: usize = 1_024;
 
-/// The most second-hand addresses kept for a node: enough for the stale ones that peers hold after a move, plus a few.
+/// The maximum number of second-hand addresses to keep for a node: enough for the stale addresses that peers hold after
+/// a move, plus a few.
 const HEARSAY: usize = 4;
 
-/// Every node that this one has heard of, by id.
+/// All nodes that this node knows of, by id.
 pub(crate) struct NodeRegistry {
     nodes: Mutex<BTreeMap<u64, NodeEntry>>,
-    /// A node that has been silent for this long may have moved to another address.
+    /// A node that has been silent for this long counts as unreachable, and may have moved to another address.
     silence: Duration,
 }
 
-/// A node that was heard of.
+/// Everything that is known about one node.
 struct NodeEntry {
     info: NodeInfo,
-    /// `info` was reported by the node itself, since this process began.
+    /// Whether the node itself has reported `info` since this process started.
     own: bool,
-    /// When it was last heard from there.
+    /// The time of the last contact with the node at this address.
     heard: Option<Instant>,
-    /// The addresses that other nodes report for it, newest last.
+    /// The addresses that other nodes report for the node, newest last.
     hearsay: Vec<String>,
     leadership: LeadershipReport,
     replicas: Option<(Instant, BTreeMap<ShardId, ReplicaReport>)>,
@@ -44,14 +46,14 @@ struct NodeEntry {
 }
 
 impl NodeRegistry {
-    /// An empty registry. A node is unreachable once it has been silent for `silence`.
+    /// Creates an empty registry. A node counts as unreachable once it has been silent for `silence`.
     pub(crate) fn new(silence: Duration) -> Self {
         Self { nodes: Mutex::default(), silence }
     }
 
-    /// Records a node's own report of its identity and address. Returns false if another process with the same id was
-    /// heard from a moment ago at another address, and is not `lost`. One of the two is a copy; the first is believed
-    /// until it falls silent.
+    /// Records a node's own report of its identity and address. Returns `false` if a process with the same id was
+    /// recently in contact from another address, and is not `lost`. One of the two processes is a duplicate, and the
+    /// first is trusted until it falls silent.
     pub(crate) fn note_identity(&self, node: NodeInfo, lost: impl FnOnce() -> bool) -> bool {
         let mut nodes = self.nodes.lock();
         let Some(one) = entry(&mut nodes, &node) else { return false };
@@ -73,7 +75,7 @@ impl NodeRegistry {
         true
     }
 
-    /// Records an address of a node from a third party.
+    /// Records a node's address as reported by a third party.
     pub(crate) fn hear_of(&self, node: NodeInfo) {
         let mut nodes = self.nodes.lock();
         let Some(one) = entry(&mut nodes, &node) else { return };
@@ -83,65 +85,65 @@ impl NodeRegistry {
         }
     }
 
-    /// Records what a node leads, and whether it may.
+    /// Records which shards a node leads, and whether it may lead.
     pub(crate) fn note_leadership(&self, id: u64, leadership: LeadershipReport) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.leadership = leadership;
         }
     }
 
-    /// Records which feature levels a node can serve.
+    /// Records which feature levels a node supports.
     pub(crate) fn note_levels(&self, id: u64, serves: LevelSupport) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.serves = Some(serves);
         }
     }
 
-    /// Which feature levels a node can serve, by its last answer.
+    /// Returns the feature levels that a node last reported to support.
     pub(crate) fn level_support(&self, id: u64) -> Option<LevelSupport> {
         self.nodes.lock().get(&id).and_then(|one| one.serves.clone())
     }
 
-    /// Records the round trip of a greeting.
+    /// Records the round-trip time of a `Greet` call.
     pub(crate) fn note_round_trip(&self, id: u64, time: Duration) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.round_trip = Some(time);
         }
     }
 
-    /// How long its last answer took.
+    /// Returns the round-trip time of the last `Greet` call to a node.
     pub(crate) fn round_trip(&self, id: u64) -> Option<Duration> {
         self.nodes.lock().get(&id).and_then(|one| one.round_trip)
     }
 
-    /// Records a node's replicas, and the free bytes of its disk.
+    /// Records the state of a node's replicas, and its free disk space in bytes.
     pub(crate) fn note_replicas(&self, id: u64, held: BTreeMap<ShardId, ReplicaReport>, disk_free: Option<u64>) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             (one.replicas, one.disk_free) = (Some((Instant::now(), held)), disk_free);
         }
     }
 
-    /// Records which nodes a node does not reach directly.
+    /// Records the links that a node reports as failed.
     pub(crate) fn note_failed_links(&self, id: u64, links: Vec<FailedLink>) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.failed_links = links;
         }
     }
 
-    /// The failed links that reachable nodes have reported.
+    /// Returns the failed links that reachable nodes have reported.
     pub(crate) fn failed_links(&self) -> Vec<FailedLink> {
         let is_heard = |one: &&NodeEntry| one.heard.is_some_and(|heard| heard.elapsed() <= self.silence);
         self.nodes.lock().values().filter(is_heard).flat_map(|one| one.failed_links.clone()).collect()
     }
 
-    /// Free bytes of a node's disk, if it said so within that time.
+    /// Returns a node's free disk space in bytes, unless its report is older than `max_age`.
     pub(crate) fn disk_free(&self, id: u64, within: Duration) -> Option<u64> {
         let nodes = self.nodes.lock();
         let one = nodes.get(&id)?;
         one.disk_free.filter(|_| one.replicas.as_ref().is_some_and(|(at, _)| at.elapsed() <= within))
     }
 
-    /// What other nodes have of a shard, if they said so within that time.
+    /// Returns the other nodes' reports on their replicas of a shard, except for reports older than `max_age`.
     pub(crate) fn replica_reports(&self, shard: ShardId, within: Duration) -> BTreeMap<u64, ReplicaReport> {
         let nodes = self.nodes.lock();
         let held = |(id, one): (&u64, &NodeEntry)| {
@@ -151,48 +153,49 @@ impl NodeRegistry {
         nodes.iter().filter_map(held).collect()
     }
 
-    /// Whether a node should lead nothing, by its last answer.
+    /// Whether a node last reported that it must not lead any shard.
     pub(crate) fn must_not_lead(&self, id: u64) -> bool {
         self.nodes.lock().get(&id).is_some_and(|one| one.leadership.full)
     }
 
-    /// What a node leads, by its last answer.
+    /// Returns the shards that a node last reported to lead, with their terms.
     pub(crate) fn leads(&self, id: u64) -> Vec<(ShardId, u64)> {
         self.nodes.lock().get(&id).map(|one| one.leadership.leads.clone()).unwrap_or_default()
     }
 
-    /// Whether a node was heard from lately.
+    /// Whether a node has been in contact within the `silence` period.
     pub(crate) fn is_heard(&self, id: u64) -> bool {
         self.heard_within(id, self.silence)
     }
 
-    /// Whether a node was heard from so recently.
+    /// Whether a node has been in contact within the last `time`.
     pub(crate) fn heard_within(&self, id: u64, time: Duration) -> bool {
         let heard = self.nodes.lock().get(&id).and_then(|one| one.heard);
         heard.is_some_and(|heard| heard.elapsed() <= time)
     }
 
-    /// How long ago a node was last heard from; `None` if it has not been since this process began.
+    /// Returns the time since the last contact with a node, or `None` if there has been none since this process
+    /// started.
     pub(crate) fn silent_for(&self, id: u64) -> Option<Duration> {
         self.nodes.lock().get(&id).and_then(|one| one.heard).map(|heard| heard.elapsed())
     }
 
-    /// A node's identity, if it reported that itself.
+    /// Returns a node's identity, if the node reported it directly.
     pub(crate) fn self_reported(&self, id: u64) -> Option<NodeInfo> {
         self.nodes.lock().get(&id).filter(|one| one.own).map(|one| one.info.clone())
     }
 
-    /// A node's identity, from any source.
+    /// Returns a node's identity, from any source.
     pub(crate) fn get(&self, id: u64) -> Option<NodeInfo> {
         self.nodes.lock().get(&id).map(|one| one.info.clone())
     }
 
-    /// Other addresses at which a node may be found.
+    /// Returns the second-hand addresses at which a node may be reachable.
     pub(crate) fn other_addresses(&self, id: u64) -> Vec<String> {
         self.nodes.lock().get(&id).map(|one| one.hearsay.clone()).unwrap_or_default()
     }
 
-    /// All of them.
+    /// Returns the identities of all known nodes.
     pub(crate) fn all(&self) -> Vec<NodeInfo> {
         self.nodes.lock().values().map(|one| one.info.clone()).collect()
     }
@@ -239,7 +242,7 @@ mod tests {
 
     // Promise heals-itself.
     #[tokio::test(start_paused = true)]
-    async fn a_nodes_own_newest_word_counts_whatever_others_say() {
+    async fn self_reported_address_overrides_second_hand_reports() {
         let registry = NodeRegistry::new(SILENCE);
         registry.hear_of(at("old:1"));
         assert_eq!((registry.self_reported(7), registry.get(7)), (None, Some(at("old:1"))));
@@ -247,12 +250,12 @@ mod tests {
         registry.hear_of(at("old:1"));
         assert_eq!(registry.self_reported(7), Some(at("new:1")));
         assert_eq!(registry.other_addresses(7), ["old:1"]);
-        assert!(registry.note_identity(at("newer:1"), || true), "it has ended where it was");
+        assert!(registry.note_identity(at("newer:1"), || true), "the node is lost at its old address");
         assert_eq!(registry.get(7), Some(at("newer:1")));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn of_two_that_say_to_be_one_node_the_first_is_believed_until_it_is_silent() {
+    async fn duplicate_node_is_ignored_until_the_first_falls_silent() {
         let registry = NodeRegistry::new(SILENCE);
         assert!(registry.note_identity(at("here:1"), || false) && !registry.note_identity(at("copy:1"), || false));
         tokio::time::advance(SILENCE).await;
@@ -263,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_remembered_is_bounded() {
+    fn node_and_address_counts_are_bounded() {
         let registry = NodeRegistry::new(SILENCE);
         for port in 0..10 {
             registry.hear_of(at(&format!("n:{port}")));

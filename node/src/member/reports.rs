@@ -1,4 +1,4 @@
-//! What other nodes report about themselves.
+//! The reports that other nodes send about themselves.
 
 use std::time::Duration;
 
@@ -6,43 +6,43 @@ use bytes::Bytes;
 use hansard_domain::{ShardId, level::FIRST};
 use hansard_proto::cluster::v1 as wire;
 
-/// What a node reports about leading when it is greeted.
+/// The leadership state that a node reports in its `Greet` response.
 #[derive(Default)]
 pub(crate) struct LeadershipReport {
-    /// It should lead nothing: its disk is nearly full, or its clock is wrong.
+    /// The node must not lead any shard, for example because its disk is nearly full or its clock is wrong.
     pub(crate) full: bool,
-    /// The shards that it leads, and in which terms.
+    /// The shards that the node leads, with their terms.
     pub(crate) leads: Vec<(ShardId, u64)>,
 }
 
-/// A node's release, and the feature levels that it can serve.
+/// A node's release, and the feature levels that it supports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LevelSupport {
     /// The node's release. Empty for nodes of the first feature level, which do not report it.
     pub(crate) release: String,
-    /// The newest level that it can serve.
+    /// The newest level that the node supports.
     pub(crate) newest: u64,
-    /// How long it had been running when it said so.
+    /// The node's uptime at the time of the report.
     pub(crate) up: Duration,
 }
 
 impl LevelSupport {
-    /// As `Greet` tells it.
+    /// Parses the release and levels from a `Greet` message.
     pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> LevelSupport {
         let wire::Levels { newest, up_s, .. } = levels.unwrap_or_default();
         LevelSupport { release, newest: u64::from(newest).max(FIRST), up: Duration::from_secs(up_s) }
     }
 }
 
-/// How far a replica on some node has applied.
+/// The progress of a replica on some node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplicaReport {
-    /// The newest entry that it has applied.
+    /// The index of the last applied entry.
     pub(crate) applied: u64,
-    /// Entries of the record there.
+    /// The number of entries in the replica's audit log.
     pub(crate) size: u64,
-    /// The record's root there.
+    /// The Merkle root of the replica's audit log.
     pub(crate) root: Bytes,
-    /// How many entries the replica is behind what this node had applied one round earlier.
+    /// The number of entries by which the replica lags behind what this node had applied one round earlier.
     pub(crate) lacks: u64,
 }

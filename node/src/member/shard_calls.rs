@@ -8,10 +8,11 @@ use tonic::{Status, transport::Channel};
 
 use super::ClusterMember;
 
-/// How long another node is waited for.
+/// The timeout for a call to another node.
 const ANSWER: Duration = Duration::from_secs(4);
 
-/// Those of these nodes that were heard from lately: this one, those of its site, then by their round trips.
+/// Returns the reachable nodes among `nodes`, nearest first: this node, then the nodes at its site, then by round-trip
+/// time.
 pub(crate) fn nearest_first(member: &ClusterMember, nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = nodes.filter(|node| member.reachable(*node)).collect();
     nodes.sort_by_cached_key(|node| {

@@ -1,4 +1,4 @@
-//! Builds commands for meta, stamped and salted by this node.
+//! Builds commands for `meta`, with a timestamp and salt from this node.
 
 use hansard_domain::{
     PersonId, RequestId, Salt,
@@ -7,7 +7,7 @@ use hansard_domain::{
 
 use crate::{member::ClusterMember, raft::NodeInfo};
 
-/// A node as meta has it.
+/// Converts a node's identity to the form that `meta` stores.
 pub(crate) fn listed(info: NodeInfo) -> Listed {
     let NodeInfo { id, name, site, address } = info;
     Listed { id, name, site, address }
@@ -18,7 +18,7 @@ pub(crate) fn by_system(node: &ClusterMember, action: MetaAction) -> MetaCommand
     command(node, PersonId::SYSTEM, RequestId::from_bytes(node.random_bytes()), action)
 }
 
-/// A person's command, stamped and salted here.
+/// Builds a command for `actor`, with a timestamp and salt from this node.
 pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId, action: MetaAction) -> MetaCommand {
     MetaCommand {
         request,
@@ -31,7 +31,7 @@ pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId,
     }
 }
 
-/// The fallback name of a node whose own name is taken.
+/// Returns the fallback name for a node whose own name is taken, and logs a warning.
 pub(crate) fn other_name(node: &NodeInfo) -> String {
     let name = format!("{}-{:08x}", node.name, node.id >> 32);
     tracing::warn!(
@@ -43,7 +43,7 @@ pub(crate) fn other_name(node: &NodeInfo) -> String {
     name
 }
 
-/// Whether the node is not gone.
+/// Whether the node has not been decommissioned.
 pub(crate) fn is_present(row: &NodeRow) -> bool {
     row.state != NodeState::Decommissioned
 }

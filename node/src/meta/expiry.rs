@@ -1,5 +1,5 @@
-//! Carries out what falls due in meta: two-person acts for which there is no second person, and the end of contacts and
-//! accounts that have an expiry date.
+//! Handles deadlines in `meta`: applies approval requests that take effect after a delay because there is no second
+//! approver, and ends expired contacts and accounts.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::{member::ClusterMember, shard::MetaShard};
 /// The interval between checks. A deadline that was set a day ahead may be handled a minute late.
 pub(crate) const PERIOD: Duration = Duration::from_secs(30);
 
-/// Runs until it is aborted; idles while another node leads meta.
+/// Handles due deadlines periodically while this node leads `meta`. Runs until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
         tokio::time::sleep(PERIOD).await;
@@ -58,8 +58,8 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     }
 }
 
-/// Ends expired contacts, a limited number per round, so that the record's followers learn of it. Contacts older than
-/// the index are added to it first.
+/// Ends expired contacts, one page per round, so that the expiry appears in the audit log. Contacts that predate the
+/// expiry index are added to the index first.
 async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let has_book = meta.view().borrow().book_version > 0;
     while has_book && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {

@@ -1,5 +1,5 @@
-//! Renews this node's lease, and keeps on its disk what an office needs of `meta` when it is cut off. Neither does
-//! anything in a cluster without offices.
+//! Renews this node's office lease, and keeps the state of `meta` on disk for use during a network partition. Neither
+//! job does anything in a cluster without offices.
 
 use std::time::Duration;
 
@@ -11,12 +11,13 @@ use crate::{
     shard::{MetaShard, silence},
 };
 
-/// The time between two questions, unless a lease is so short that it needs more.
+/// The interval between lease renewals. A very short lease is renewed more often.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
-/// How long one question may take: to the leader, from there to its quorum, and back with what is to be applied.
+/// The timeout for one renewal, which covers the call to the leader, its quorum check, and applying the outstanding
+/// entries.
 const ANSWER: Duration = Duration::from_secs(3);
 
-/// Asks `meta` again and again. Runs until it is aborted.
+/// Renews the lease periodically by contacting the leader of `meta`. Runs until the task is aborted.
 pub(crate) async fn renew(node: &ClusterMember) {
     let (lease, mut was_silent) = (node.host.lease(), false);
     loop {
@@ -35,23 +36,25 @@ pub(crate) async fn renew(node: &ClusterMember) {
     }
 }
 
-/// Waits until all is applied here that `meta` had committed before the call.
+/// Waits until this node has applied everything that `meta` had committed before the call.
 async fn catch_up(node: &ClusterMember, meta: &MetaShard) -> Option<()> {
     let index = confirmed_index(node, meta, ANSWER).await?;
     let mut applied = meta.progress().applied();
     applied.wait_for(|(_, applied)| *applied >= index).await.map(drop).ok()
 }
 
-/// Flushes the rows of a node in an office soon after `meta` has changed. A node that was killed starts with the rows
-/// of its last flush, and only a leader can tell it what else of its log is committed: in a cut it would have forgotten
-/// people, revocations and the rule book. Runs until it is aborted.
+/// Flushes the state to disk soon after `meta` has changed, if this node is in an office. Runs until the task is
+/// aborted.
+///
+/// A killed node restarts from its last flush, and needs a leader to learn which later log entries are committed.
+/// During a network partition it would otherwise lose recent users, revocations and policy changes.
 pub(crate) async fn keep_durable(node: &ClusterMember) {
     let mut flushed = 0;
     loop {
         let mut pause = node.host.tick(PERIOD);
         let alone_s = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.alone_s));
         let applied = node.host.meta().map_or(0, |meta| meta.progress().applied().borrow().1);
-        // A failure ends the node, and is told there.
+        // A failed flush stops the node, and the store reports the error.
         if let Some(alone_s) = alone_s
             && applied > flushed
             && blocking(|| node.store.flush()).is_ok()

@@ -1,4 +1,4 @@
-//! Feature levels: which ones each node can serve, and when the cluster rises to the next.
+//! Feature levels: which levels each node supports, and when the cluster is raised to the next level.
 
 use std::time::Duration;
 
@@ -22,10 +22,10 @@ pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 /// previous release is possible.
 const SETTLED: Duration = Duration::from_secs(24 * 3_600);
 
-/// The time between two checks.
+/// The interval between checks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// What this node tells in `Greet`.
+/// Returns the levels that this node reports in `Greet`.
 pub(crate) fn to_wire(node: &ClusterMember) -> wire::Levels {
     let in_force = node.store.level();
     wire::Levels {
@@ -36,12 +36,12 @@ pub(crate) fn to_wire(node: &ClusterMember) -> wire::Levels {
     }
 }
 
-/// A level on the wire.
+/// Converts a level to its wire type.
 pub(crate) fn number(level: u64) -> u32 {
     u32::try_from(level).expect("levels are small")
 }
 
-/// Checks a peer's levels. This node must stop if the cluster is at a level that it cannot serve.
+/// Checks a peer's levels, and stops this node if the cluster is at a level that it does not support.
 pub(crate) fn check(node: &ClusterMember, levels: Option<&wire::Levels>) {
     if let Some(levels) = levels.filter(|levels| u64::from(levels.in_force) > node.config.newest_level) {
         let error = RunError::NewerLevel { level: levels.in_force.into(), release: levels.needs.clone() };
@@ -49,7 +49,7 @@ pub(crate) fn check(node: &ClusterMember, levels: Option<&wire::Levels>) {
     }
 }
 
-/// Checks that a node serving levels up to `newest` may take part. The error names the release that it needs.
+/// Checks that a node that supports levels up to `newest` may join. The error names the required release.
 pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
     let level = node.view().map_or(FIRST, |view| view.level());
     if u64::from(newest).max(FIRST) >= level {
@@ -59,8 +59,8 @@ pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
     Err(format!("this cluster is at feature level {level}: start Hansard {release} or later on the joining node"))
 }
 
-/// Raises the level once all nodes can serve a higher one, and have been running for a day. Runs until it is aborted;
-/// idles while another node leads meta.
+/// Raises the level once all nodes support a higher level and have been running for a day. Idles while another node
+/// leads `meta`, and runs until the task is aborted.
 pub(crate) async fn rise(node: &ClusterMember) {
     let mut said = None;
     loop {
@@ -86,11 +86,11 @@ pub(crate) async fn rise(node: &ClusterMember) {
     }
 }
 
-/// Returns the newest level that all nodes can serve, for an operator who raises it without waiting. Returns `None` if
-/// that level is already in force.
+/// Returns the newest level that all nodes support, for an operator who raises the level without waiting. Returns
+/// `None` if the cluster is already at the newest level that this node supports.
 ///
 /// # Errors
-/// Names the nodes that cannot serve the next one.
+/// Names the nodes that are unreachable or do not support the next level.
 pub(crate) fn at_once(node: &ClusterMember, view: &MetaView) -> Result<Option<u64>, String> {
     match next(node, view, Duration::ZERO) {
         Next::Newest => Ok(None),
@@ -99,7 +99,8 @@ pub(crate) fn at_once(node: &ClusterMember, view: &MetaView) -> Result<Option<u6
     }
 }
 
-/// What the rise to the next level waits for, as `cluster status` shows it; empty if this node knows none.
+/// Returns the reason why the level has not been raised yet, as shown by `cluster status`. Empty if this node knows no
+/// higher level.
 pub(crate) fn waits_for(node: &ClusterMember, view: &MetaView) -> String {
     match next(node, view, SETTLED) {
         Next::Wait(why) => why,
@@ -108,8 +109,8 @@ pub(crate) fn waits_for(node: &ClusterMember, view: &MetaView) -> String {
     }
 }
 
-/// Proposes a level rise locally and never forwards it, because this node is the one that checked the others. The
-/// command already carries the new level, so a replica that cannot serve that level rejects the entry.
+/// Proposes a higher level locally, and never forwards the proposal, because this node has checked the other nodes. The
+/// command already carries the new level, so a replica that does not support that level rejects the entry.
 pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<MetaOutcome, ProposeError> {
     let MetaAction::RaiseLevel(level) = command.action else { unreachable!("only levels are raised") };
     let outcome = meta.propose(MetaCommand { level, ..command }).await?;
@@ -124,9 +125,9 @@ pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<Meta
 enum Next {
     /// The level is the newest that this node knows.
     Newest,
-    /// The level cannot rise yet, for this reason.
+    /// The level cannot be raised yet, for this reason.
     Wait(String),
-    /// All nodes can serve this one.
+    /// All nodes support this level.
     Rise(u64),
 }
 
@@ -197,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_level_rises_when_all_nodes_can_serve_it_and_have_for_a_day() {
+    fn level_is_raised_after_a_day_of_full_support() {
         let nodes = |b, up| vec![("a", serves(2, DAY)), ("b", serves(b, up))];
         assert_eq!(decide(1, 2, nodes(2, DAY), DAY), Next::Rise(2));
         assert_eq!(decide(2, 2, nodes(1, DAY), DAY), Next::Newest);
@@ -215,13 +216,13 @@ mod tests {
     }
 
     #[test]
-    fn several_levels_are_one_rise_as_far_as_all_nodes_go() {
+    fn level_jumps_to_newest_that_all_nodes_support() {
         let nodes = vec![("a", serves(5, DAY)), ("b", serves(4, DAY))];
         assert_eq!(decide(2, 5, nodes, DAY), Next::Rise(4));
     }
 
     #[test]
-    fn who_says_nothing_is_of_the_first_level() {
+    fn node_reporting_no_levels_supports_only_the_first() {
         assert_eq!(LevelSupport::read(String::new(), None).newest, FIRST);
     }
 }

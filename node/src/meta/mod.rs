@@ -1,5 +1,5 @@
-//! Commands for the `meta` group, and the loops that propose the cluster's own: feature levels, the believed time, and
-//! expiry.
+//! Commands for the `meta` group, and the background jobs that propose the cluster's own commands: feature levels, the
+//! trusted cluster time, and expiry.
 
 mod commands;
 pub(crate) mod expiry;

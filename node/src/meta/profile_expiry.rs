@@ -12,7 +12,8 @@ use crate::member::ClusterMember;
 /// The interval between steps.
 pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
-/// Runs until it is aborted, and idles while another node leads `meta`. The next pass repeats a failed erasure.
+/// Erases expired profile content while this node leads `meta`, until the task is aborted. The next pass retries a
+/// failed erasure.
 pub(crate) async fn run(node: &ClusterMember) {
     let (mut known, mut next, mut next_us) = (Vec::new(), 0, 0);
     loop {

@@ -1,4 +1,4 @@
-//! Proposes commands to meta, here or on the node that leads it.
+//! Proposes commands to `meta`, locally or through the node that leads it.
 
 use std::time::Duration;
 
@@ -12,16 +12,16 @@ use tokio::time::Instant;
 use super::{commands::other_name, levels::number};
 use crate::{error::MetaError, member::ClusterMember, raft::NodeInfo};
 
-/// How long a command looks for a leader.
+/// How long a proposal keeps trying to find a leader.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// How long one node may take for one attempt.
+/// The timeout for one attempt on one node.
 const ATTEMPT: Duration = Duration::from_secs(3);
 
-/// Between two attempts.
+/// The delay between rounds of attempts.
 const PAUSE: Duration = Duration::from_millis(150);
 
-/// Proposes a command that may be proposed twice without harm.
+/// Proposes a command, with retries. The command must be idempotent.
 pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Result<MetaOutcome, MetaError> {
     let until = Instant::now() + PATIENCE;
     let mut why = "meta has no leader".to_owned();
@@ -56,7 +56,7 @@ async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Res
     }
 }
 
-/// The leader first, if it is known; then all other nodes.
+/// Returns the nodes to try: the leader first, if it is known, and then all other nodes.
 pub(crate) fn targets(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
     let led = node.host.meta().and_then(|meta| meta.leadership().borrow().leader);
     let leader = hint.or(led).filter(|id| *id != node.local.id).and_then(|id| node.lookup(id));
@@ -64,7 +64,7 @@ pub(crate) fn targets(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> 
     leader.into_iter().chain(others).collect()
 }
 
-/// Proposes on another node. `Ok(Err(leader))` means that it does not lead, and carries its leader hint.
+/// Proposes on another node. `Ok(Err(leader))` means that the node is not the leader, and carries its leader hint.
 async fn propose_at(
     node: &ClusterMember,
     target: &NodeInfo,
@@ -82,8 +82,8 @@ async fn propose_at(
     MetaOutcome::decode(&answer.outcome).map(Ok).map_err(|error| error.to_string())
 }
 
-/// Makes this node known to meta under its name, or, where another node has it, under the name and a part of its id: a
-/// wiped node comes back as a new one beside its former self.
+/// Registers this node in `meta` under its name. If the name is taken, appends part of the node's id, because a wiped
+/// node returns as a new node while its old registration remains.
 pub(crate) async fn register(node: &ClusterMember) -> Result<(), MetaError> {
     match propose(node, command(node, node.local.name.clone())).await? {
         MetaOutcome::Refused(Refusal::NodeNameTaken) => {

@@ -1,4 +1,4 @@
-//! Reads what people need of `meta` to come in and to talk, also in an office that is cut off from it.
+//! Reads the state of `meta` that users need to sign in and send messages, even in an isolated office.
 
 use hansard_storage::{ShardRows, StoreError};
 
@@ -7,16 +7,16 @@ use crate::{
     shard::{ReadError, Standing},
 };
 
-/// Whether this node's office is cut off from `meta`, and within its lease.
+/// Whether this node's office is isolated from `meta` and its lease has not expired.
 pub(crate) fn is_alone(node: &ClusterMember) -> bool {
     matches!(node.host.standing(), Some(Standing::Alone { .. }))
 }
 
-/// Reads `meta`'s rows as a quorum has confirmed them; while the office is alone, as they were last heard of. Whatever
-/// erases, or shows the record, must not go by rows that old, and reads the replica itself.
+/// Reads the rows of `meta` with a quorum check or, while the office is isolated, from the possibly stale local state.
+/// Code that erases data or shows the audit log must not use stale rows, and reads the replica directly.
 ///
 /// # Errors
-/// Those of [`Replica::read`](crate::shard::Replica::read).
+/// Fails if [`Replica::read`](crate::shard::Replica::read) fails.
 pub(crate) async fn read<T: Send + 'static>(
     node: &ClusterMember,
     read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,

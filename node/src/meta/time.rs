@@ -1,5 +1,4 @@
-//! Maintains the time that the cluster believes: every node evaluates the clocks, and the leader of meta records the
-//! result.
+//! Maintains the trusted cluster time. Every node evaluates the clocks, and the leader of `meta` stores the result.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -20,7 +19,7 @@ use crate::{clocks::TimeBelief, member::ClusterMember, shard::MetaShard};
 /// The interval between checks of the clocks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// Runs until it is aborted.
+/// Updates the trusted cluster time periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut believes = true;
     loop {
@@ -38,8 +37,9 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// Returns the time that the cluster last recorded. If there is none, the newest entry from before this node's start
-/// stands in. Later entries cannot, because they are dated by the very clocks being judged.
+/// Returns the trusted time that the cluster last stored. If there is none, uses the time of the newest entry from
+/// before this node's start. Later entries cannot be used, because their timestamps come from the clocks being
+/// evaluated.
 async fn noted(node: &ClusterMember, meta: &MetaShard) -> Result<Option<BelievedTime>, StoreError> {
     if let Some(noted) = believed(&meta.rows())?.or_else(|| node.clocks.noted()) {
         return Ok(Some(noted));
@@ -65,7 +65,7 @@ async fn judge(node: &ClusterMember, meta: &MetaShard, noted: BelievedTime) {
     }
 }
 
-/// Says in the log when the clocks are not believed, and when they are again.
+/// Logs when the clocks stop being trusted, and when they are trusted again.
 fn log_doubt(node: &ClusterMember, believes: &mut bool) {
     let disbelieved = node.clocks.disbelieved();
     match disbelieved {

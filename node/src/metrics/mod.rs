@@ -1,4 +1,4 @@
-//! The node's Prometheus metrics. Shards are the finest label: never a room or a person.
+//! The node's Prometheus metrics. The finest label is the shard, never a room or a user.
 
 use std::{
     fmt,
@@ -55,7 +55,7 @@ impl Collector for NodeState {
         let store = node.member.store.stats().view();
         let fanout = node.routers.fanout.gauges();
         let transfers = node.member.host.transfers();
-        // A failure ends the node, and is told there.
+        // A failed read stops the node, and the store reports the error.
         let state_bytes = node.member.store.state_bytes().unwrap_or(0);
         for (name, help, value) in [
             ("node_fsyncs", "Log fsyncs, across all shards", store.fsyncs),

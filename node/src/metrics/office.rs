@@ -1,4 +1,4 @@
-//! Metrics of this node's office and its lease. A node that is in no office has no samples of them.
+//! Metrics of this node's office and its lease. They have no samples on a node that is not in an office.
 
 use std::fmt;
 

@@ -20,7 +20,7 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
     let mut samples = encoder.encode_descriptor("node_hears", help, None, kind)?;
     for row in present() {
         let heard = ConstGauge::new(i64::from(node.reachable(row.info.id)));
-        // Label by id: names may be duplicated from before nodes enforced unique ones.
+        // Label by id too, because nodes that registered before names had to be unique may share a name.
         let id = row.info.id.to_string();
         let labels = [("node", row.info.name.as_str()), ("id", id.as_str()), ("site", row.info.site.as_str())];
         heard.encode(samples.encode_family(&labels)?)?;

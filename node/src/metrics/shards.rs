@@ -14,7 +14,7 @@ use crate::{
     state::Node,
 };
 
-/// How many shards this node leads.
+/// Returns the number of shards that this node leads.
 pub(super) fn led(node: &Node) -> usize {
     node.member
         .host
@@ -25,7 +25,7 @@ pub(super) fn led(node: &Node) -> usize {
         .count()
 }
 
-/// A figure of a replica; none where it says nothing.
+/// Reads one metric from a replica. Returns `None` if the metric does not apply to the replica.
 type Reading = fn(&Node, &Replica) -> Option<i64>;
 
 const READINGS: [(&str, &str, Reading); 10] = [
@@ -115,7 +115,7 @@ fn one_each(
     Ok(())
 }
 
-/// What each shard here takes on this disk.
+/// Returns the estimated disk usage of each hosted shard, in bytes.
 pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
     let hosted: Vec<Replica> =
         node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
@@ -123,7 +123,7 @@ pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
     hosted.iter().map(Replica::id).zip(bytes.into_iter().map(|bytes| bytes.unsigned_abs())).collect()
 }
 
-/// Estimates each shard's bytes from its number of entries and the size of its recent ones, since all shards' rows
+/// Estimates each shard's size from its number of entries and the size of its recent entries, since all shards' rows
 /// share the same files.
 fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
     let weighed = hosted.iter().map(|replica| {
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_are_spread_by_what_entries_weigh() {
+    fn bytes_are_divided_by_entry_count_and_size() {
         assert_eq!(spread(1_000, &[(10, None), (30, None), (0, None)]), [250, 750, 0]);
         assert_eq!(spread(900, &[(10, Some(200.0)), (10, Some(100.0))]), [600, 300]);
         assert_eq!(spread(900, &[(10, Some(200.0)), (10, Some(100.0)), (20, None)]), [300, 150, 450]);

@@ -1,4 +1,4 @@
-//! Metrics on how far workers and search indexes lag behind the record.
+//! Metrics on how far workers and search indexes lag behind the audit log.
 
 use std::fmt;
 
@@ -10,15 +10,15 @@ use prometheus_client::{
 
 use crate::{raft::blocking::blocking, shard::Replica, state::Node};
 
-/// Reports how long each worker with pending work has been stalled. The leader of the shard that keeps a worker's
-/// cursor reports it.
+/// Reports how long each worker with pending work has been stalled. Only the leader of the shard that stores a worker's
+/// cursor reports the value.
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) =
         ("node_worker_still_seconds", "How long a worker has had pending entries without making progress");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
     let replicas = node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard));
     for replica in replicas.filter(|replica| replica.id() != ShardId::META && replica.is_leader()) {
-        // They are a few rows.
+        // Blocking is acceptable, because there are only a few cursor rows.
         for (still_us, cursor) in blocking(|| standing(node, &replica)) {
             let gauge = ConstGauge::new(still_us / 1_000_000);
             gauge.encode(descriptor.encode_family(&[("worker", cursor.name), ("shard", cursor.of.to_string())])?)?;
@@ -27,8 +27,8 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
     Ok(())
 }
 
-/// Returns a replica's cursors, each with how long its worker has been stalled with work pending. Read errors are
-/// ignored because they end the process anyway.
+/// Returns the cursors that a replica stores, each with how long its worker has been stalled with work pending. Read
+/// errors are ignored because they stop the process anyway.
 pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
     let now_us = node.member.seams.clock.now_us();
     let next_us = |cursor: &Cursor| {
@@ -45,7 +45,8 @@ fn still_us(now_us: i64, moved_us: i64, next_us: Option<i64>) -> i64 {
     next_us.map_or(0, |next_us| now_us.saturating_sub(next_us.max(moved_us)).max(0))
 }
 
-/// Reports the indexing lag of each search worker that has connected to this node, including those that have left.
+/// Reports the indexing lag of each search worker that has connected to this node, including workers that have since
+/// disconnected.
 pub(super) fn searches(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) =
         ("node_search_behind_seconds", "Upper bound on how far a search index lags behind the audit log");
@@ -62,12 +63,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_worker_stands_still_since_it_has_something_to_do() {
+    fn worker_stall_is_measured_from_first_pending_entry() {
         let (evening, night, morning) = (100, 200, 900);
-        assert_eq!(still_us(morning, evening, None), 0, "it is at the end");
+        assert_eq!(still_us(morning, evening, None), 0, "the worker has caught up");
         assert_eq!(still_us(morning, evening, Some(morning - 1)), 1, "the first message after a quiet night");
         assert_eq!(still_us(morning, evening, Some(night)), morning - night);
-        assert_eq!(still_us(morning, night, Some(evening)), morning - night, "it works on what has waited for long");
-        assert_eq!(still_us(morning, evening, Some(morning + 1)), 0, "the clock of the leader before was ahead");
+        assert_eq!(still_us(morning, night, Some(evening)), morning - night, "the worker is processing a backlog");
+        assert_eq!(still_us(morning, evening, Some(morning + 1)), 0, "the previous leader's clock was ahead");
     }
 }
