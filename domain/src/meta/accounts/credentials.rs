@@ -385,7 +385,7 @@ pub(super) fn accept(
     if operator { acts::invited_operator(cx, found.person, guest) } else { Ok(Ok(())) }
 }
 
-/// Somebody came in by this credential today.
+/// Records that the credential was used today.
 pub(super) fn note_use(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     let Some(mut found) = credential(cx.stage, id)? else { return Ok(Err(Refusal::CredentialUnknown)) };
     let now_s = cx.time_us.div_euclid(1_000_000);

@@ -1,4 +1,4 @@
-//! What an operator can do with a directory's token, and what needs a second person.
+//! Tests what an operator can do with a directory token, and what needs a second approval.
 
 use super::audit::{AuditAction, Extent, Grant};
 use super::directory::SIGN_INS_OPEN_US;
@@ -15,7 +15,7 @@ const ISSUER: &str = "https://id";
 const BOT: PersonId = PersonId::from_bytes([0xd1; 16]);
 const NEW: PersonId = PersonId::from_bytes([0xe1; 16]);
 
-/// Olga and Ben are operators, and the directory's bot is Ben's.
+/// Returns a world in which Olga and Ben are operators, and Ben owns the directory's bot.
 fn with_directory() -> World {
     let mut world = two_operators();
     let attributes = Attributes::default().with(Attribute::Bot, [1]).with(Attribute::Owner, BEN.as_bytes());
@@ -42,7 +42,7 @@ fn comes_by(world: &World, subject: &str) -> Option<PersonId> {
 
 // Promise two-person-rule.
 #[test]
-fn who_has_never_come_has_one_subject_and_keeps_the_one_that_they_came_by() {
+fn directory_may_replace_subject_only_before_first_sign_in() {
     let mut world = with_directory();
     world.ok(BOT, DIRECTORY, make(NEW, "nickname", Attributes::default().with(Attribute::UserName, "new")));
     world.ok(BOT, DIRECTORY, link(NEW, "spare"));
@@ -56,16 +56,16 @@ fn who_has_never_come_has_one_subject_and_keeps_the_one_that_they_came_by() {
 }
 
 #[test]
-fn another_subject_for_somebody_who_has_come_takes_two_people_and_no_auditor_gets_one() {
+fn linking_second_subject_needs_approval_and_excludes_auditors() {
     let mut world = with_directory();
     assert_eq!(world.refused(BOT, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson);
     let ask = AccountAction::AskAct(Deed::ChangeSignIns(BOT));
-    assert_eq!(world.refused(OLGA, OPERATE, ask.clone()), Refusal::InvalidAction, "Ben would be the second person");
+    assert_eq!(world.refused(OLGA, OPERATE, ask.clone()), Refusal::InvalidAction, "Ben could approve it for his own directory");
     world.ok(BOT, DIRECTORY, ask.clone());
-    assert_eq!(world.refused(BOT, DIRECTORY, ask), Refusal::SecondPerson, "it waits");
+    assert_eq!(world.refused(BOT, DIRECTORY, ask), Refusal::SecondPerson, "already pending");
     assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(2)), Refusal::OwnAct);
     world.ok(OLGA, OPERATE, AccountAction::ConfirmAct(2));
-    assert_eq!(world.refused(BEN, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson, "it is another directory");
+    assert_eq!(world.refused(BEN, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson, "approved for another directory");
     world.ok(BOT, DIRECTORY, link(ANN, "spare"));
     assert_eq!(comes_by(&world, "spare"), Some(ANN));
 
@@ -80,18 +80,18 @@ fn another_subject_for_somebody_who_has_come_takes_two_people_and_no_auditor_get
     assert_eq!(world.refused(BOT, DIRECTORY, link(CID, "another")), Refusal::IsOperator);
 
     world.now_us += SIGN_INS_OPEN_US;
-    assert_eq!(world.refused(BOT, DIRECTORY, link(ANN, "another")), Refusal::SecondPerson, "for a day");
+    assert_eq!(world.refused(BOT, DIRECTORY, link(ANN, "another")), Refusal::SecondPerson, "the approval lasts a day");
 }
 
 #[test]
-fn an_operator_whom_a_token_switches_off_is_signed_out_once_and_locked_out_by_a_second_person() {
+fn directory_token_needs_approval_to_lock_out_operator() {
     let mut world = with_directory();
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: CID, operator: true }));
     world.ok(BEN, OPERATE, AccountAction::ConfirmAct(2));
     world.ok(BOT, DIRECTORY, change(ANN, Attribute::Inactive, [1]));
     assert_eq!(world.refused(BOT, DIRECTORY, change(OLGA, Attribute::Inactive, [1])), Refusal::IsOperator);
     assert_eq!(world.refused(BOT, DIRECTORY, change(OLGA, Attribute::UserName, "nobody")), Refusal::SecondPerson);
-    world.ok(BOT, DIRECTORY, change(CID, Attribute::UserName, "who has no password types no name"));
+    world.ok(BOT, DIRECTORY, change(CID, Attribute::UserName, "renamed, as Cid has no password"));
 
     let epoch = |world: &World| world.meta.view().epoch_of(OLGA).epoch;
     let (before, ask) = (epoch(&world), AccountAction::AskAct(Deed::LockOut(OLGA)));
@@ -109,7 +109,7 @@ fn an_operator_whom_a_token_switches_off_is_signed_out_once_and_locked_out_by_a_
 }
 
 #[test]
-fn the_directory_that_routers_read_locks_an_operator_out_at_once() {
+fn ldap_sync_locks_out_operator_without_approval() {
     let mut world = with_directory();
     let by_ldap = make(NEW, "directory by LDAP", Attributes::default().with(Attribute::Bot, [1]));
     world.ok(PersonId::SYSTEM, DIRECTORY, by_ldap);
@@ -118,7 +118,7 @@ fn the_directory_that_routers_read_locks_an_operator_out_at_once() {
 
 // Promise two-person-rule.
 #[test]
-fn no_link_for_a_password_goes_to_an_address_that_the_asker_has_put_there() {
+fn reset_link_is_not_mailed_to_address_set_by_requester() {
     let mut world = with_directory();
     world.ok(BOT, DIRECTORY, change(ANN, Attribute::Email, "ben@example.com"));
     world.now_us += EMAIL_SETTLED_S * 1_000_000;

@@ -1,4 +1,4 @@
-//! Accounts with an end date, such as those of guests. The leader of `meta` locks them when it has passed.
+//! Accounts with an expiry date, such as guest accounts. The leader of `meta` deactivates them when they expire.
 
 use super::attributes::{Attribute, Attributes};
 use super::rows::Account;
@@ -13,8 +13,8 @@ fn is_over(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)
 }
 
-/// At most `limit` accounts that have come to their end and are not locked yet, each with its revision. Whoever has
-/// become an operator or a records officer since stays, as it takes two people to get rid of them.
+/// Returns up to `limit` expired accounts that are still active, with their revisions. Skips operators and records
+/// officers, since removing them needs a second approval.
 pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<(PersonId, u64)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
@@ -28,8 +28,8 @@ pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<
     Ok(found)
 }
 
-/// Judges what a change says of an account's end, and makes the account fit it. `is_second`: others need this person's
-/// yes.
+/// Validates a change to an account's expiry, and adjusts `after` if the change reactivates an expired account.
+/// `is_approver` is true for users who can approve requests.
 pub(super) fn settle(
     cx: &Cx<'_, '_>,
     changes: &Attributes,
@@ -45,8 +45,8 @@ pub(super) fn settle(
     }
     let lets_in = changes.speaks_of(Attribute::Inactive) && !after.has(Attribute::Inactive);
     if lets_in && is_over(after, cx.time_us) {
-        // An operator who lets somebody in again takes the end away. The company's directory knows nothing of it, and
-        // can't.
+        // Reactivation by an operator removes the expiry. The company's directory does not know about the expiry, so it
+        // cannot reactivate the account.
         let change = if by_operator { (Attribute::Ends, &[][..]) } else { (Attribute::Inactive, &[1][..]) };
         *after = after.changed(&Attributes::default().with(change.0, change.1));
     }
@@ -68,13 +68,13 @@ mod tests {
 
     // Promise revoked-within-a-second.
     #[test]
-    fn an_account_ends_when_an_operator_says_and_no_directory_brings_it_back() {
+    fn only_operators_set_expiry_or_reactivate_expired_accounts() {
         let mut world = World::with_operator();
         world.level = ACCOUNTS_END;
         let (operate, directory) = (RuleId::OperatorsOperate, RuleId::DirectoryKeepsPeople);
         let ends_us = world.now_us + 1_000_000;
         let end = |person| change(person, Attribute::Ends, &ends_us.to_be_bytes());
-        assert_eq!(end(BEN).since(), ACCOUNTS_END, "no earlier release knows of it");
+        assert_eq!(end(BEN).since(), ACCOUNTS_END, "earlier releases cannot decode it");
         assert_eq!(world.refused(BEN, operate, end(OLGA)), Refusal::IsOperator);
         world.ok(OLGA, operate, end(BEN));
         let never = || change(BEN, Attribute::Ends, &[]);

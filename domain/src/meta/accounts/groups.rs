@@ -1,4 +1,4 @@
-//! Groups of people, such as a department, used for mentions and permissions. They come from the company's directory.
+//! Groups of users, such as a department, used for mentions and permissions. They come from the company's directory.
 
 use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
@@ -15,12 +15,12 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// Who brought somebody into a group, and when. Of the levels before it is not known.
+/// The user who added a member to a group, and the time. It is recorded since feature level 3.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Added {
-    /// Whose word it was: of a directory's token that of the bot's owner.
+    /// The responsible user. For a directory token, the owner of its bot.
     pub(super) by: PersonId,
-    /// When, microseconds UTC.
+    /// When the member was added, in microseconds UTC.
     pub(super) time_us: i64,
 }
 
@@ -32,7 +32,7 @@ impl Added {
         out
     }
 
-    /// What the row of a member says; none if it is one of the levels before.
+    /// Decodes a member row. Returns `None` for a row written before feature level 3, which is empty.
     pub(super) fn decode(row: &[u8]) -> Result<Option<Self>, CodecError> {
         if row.is_empty() {
             return Ok(None);
@@ -58,7 +58,6 @@ fn uniques(group: &Attributes) -> Vec<[u8; 32]> {
     unique_keys(group, &wanted)
 }
 
-/// Makes a group.
 pub(super) fn make(cx: &mut Cx<'_, '_>, id: GroupId, attributes: &Attributes) -> Checked {
     if group(cx.stage, id)?.is_some() {
         return Ok(Err(Refusal::NameTaken));
@@ -66,7 +65,7 @@ pub(super) fn make(cx: &mut Cx<'_, '_>, id: GroupId, attributes: &Attributes) ->
     put(cx, id, &Account::default(), attributes)
 }
 
-/// Changes a group. `revision`: the one that was read; 0 for any.
+/// Changes a group. `revision` is the expected revision, or 0 to accept any.
 pub(super) fn change(cx: &mut Cx<'_, '_>, id: GroupId, revision: u64, changes: &Attributes) -> Checked {
     let Some(before) = group(cx.stage, id)? else { return Ok(Err(Refusal::GroupUnknown)) };
     if revision != 0 && revision != before.revision {
@@ -94,7 +93,7 @@ fn put_row(stage: &mut Stage<'_>, id: GroupId, row: &Account) {
     stage.put(Table::Group, id.as_bytes(), Some(row.encode()));
 }
 
-/// Adds people to a group, and takes others out. Who is there already stays, and who is not there is out.
+/// Adds and removes members. Adding an existing member or removing a non-member has no effect.
 pub(super) fn change_members(cx: &mut Cx<'_, '_>, id: GroupId, add: &[PersonId], remove: &[PersonId]) -> Checked {
     let Some(mut row) = group(cx.stage, id)? else { return Ok(Err(Refusal::GroupUnknown)) };
     if add.len() > MAX_PAGE || remove.len() > MAX_PAGE || add.iter().any(|person| remove.contains(person)) {
@@ -130,14 +129,14 @@ pub(super) fn change_members(cx: &mut Cx<'_, '_>, id: GroupId, add: &[PersonId],
     Ok(Ok(()))
 }
 
-/// Ends a group that has no members any more: so no command is long.
+/// Deletes a group. The group must be empty, so that no single command has to remove many members.
 pub(super) fn end(cx: &mut Cx<'_, '_>, id: GroupId) -> Checked {
     let Some(row) = group(cx.stage, id)? else { return Ok(Err(Refusal::GroupUnknown)) };
     if row.members > 0 {
         return Ok(Err(Refusal::GroupInUse));
     }
     if !cx.view.book.of_group(id).is_none() {
-        // A wall would fall without anybody's word.
+        // Deleting a group that the policy names could remove an information barrier without approval.
         return Ok(Err(Refusal::GroupInBook));
     }
     replace_uniques(cx.stage, &uniques(&row.attributes), &[], id.as_bytes());

@@ -1,4 +1,4 @@
-//! Joined accounts count as one person, and a person whom an operator has cut off stays out.
+//! Tests that merged accounts count as one user, and that a suspended user stays locked out.
 
 use super::tests::{ANN, BEN, CID, OLGA, World};
 use super::*;
@@ -20,12 +20,12 @@ fn change(person: PersonId, changes: Attributes) -> AccountAction {
 }
 
 #[test]
-fn what_an_account_asked_for_is_not_confirmed_by_the_one_that_it_was_joined_to() {
+fn merged_account_cannot_approve_its_predecessors_request() {
     let mut world = World::with_operator();
     world.ok(CID, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
     world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, link(BEN, "id-cid"));
     assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(1)), Refusal::OwnAct);
-    // Also one that was nobody's account, and over several steps.
+    // The same applies to an id without an account, and across several merges.
     let nobody = PersonId::from_bytes([0xd1; 16]);
     let enroll = MetaAction::EnrollPerson { person: nobody, issuer: "https://id".into(), subject: "old".into() };
     world.run(PersonId::SYSTEM, 18, enroll);
@@ -43,7 +43,7 @@ fn what_an_account_asked_for_is_not_confirmed_by_the_one_that_it_was_joined_to()
 
 // Promise brake-stops-spread.
 #[test]
-fn whom_an_operator_cuts_off_only_an_operator_lets_in_again() {
+fn only_an_operator_can_lift_a_suspension() {
     let mut world = World::with_operator();
     let cut = Attributes::default().with(Attribute::Cut, "a stolen account");
     for rule in [RuleId::DirectoryKeepsPeople, RuleId::PeopleKeepAccounts] {
@@ -52,22 +52,22 @@ fn whom_an_operator_cuts_off_only_an_operator_lets_in_again() {
     assert_eq!(world.refused(BEN, OPERATE, change(OLGA, cut.clone())), Refusal::IsOperator);
     let told = world.meta.view().revision;
     world.ok(OLGA, OPERATE, change(ANN, cut.clone()));
-    assert_eq!(world.meta.view().revision, told + 1, "routers hear of it");
+    assert_eq!(world.meta.view().revision, told + 1, "routers are notified");
     let epoch = |world: &World| world.meta.view().epoch_of(ANN).epoch;
     assert_eq!((epoch(&world), world.account(ANN).attributes.has(Attribute::Inactive)), (1, true));
     let there = Attributes::default().with(Attribute::Inactive, []).with(Attribute::Title, "Boss");
     world.ok(CID, RuleId::DirectoryKeepsPeople, change(ANN, there.clone()));
     let known = world.account(ANN).attributes;
-    assert!(known.has(Attribute::Inactive) && known.text(Attribute::Title) == "Boss", "the rest is taken over");
+    assert!(known.has(Attribute::Inactive) && known.text(Attribute::Title) == "Boss", "only the title changes");
     world.ok(OLGA, OPERATE, change(ANN, cut));
-    assert_eq!(epoch(&world), 2, "whatever has come in meanwhile ends");
+    assert_eq!(epoch(&world), 2, "suspending again revokes newer tokens");
     world.ok(OLGA, OPERATE, change(ANN, there));
     let known = world.account(ANN).attributes;
     assert!(!known.has(Attribute::Inactive) && !known.has(Attribute::Cut));
 }
 
 #[test]
-fn only_operators_say_to_how_many_somebody_may_send_the_same() {
+fn only_operators_set_a_users_throttle_limit() {
     let mut world = World::with_operator();
     let mut reach = Attributes::default();
     reach.set_number(Attribute::Reach, Some(5_000));
@@ -81,7 +81,7 @@ fn only_operators_say_to_how_many_somebody_may_send_the_same() {
     assert_eq!(world.account(ANN).attributes.number(Attribute::Reach), Some(5_000));
 }
 
-/// The company says that somebody is an operator.
+/// Returns the action that records the identity provider's operator claim for a user.
 fn claimed(world: &World, person: PersonId) -> AccountAction {
     let mut changes = Attributes::default();
     changes.set_number(Attribute::Claimed, Some(world.now_us / 1_000_000));
@@ -89,18 +89,18 @@ fn claimed(world: &World, person: PersonId) -> AccountAction {
 }
 
 #[test]
-fn an_operator_by_the_companys_word_is_a_second_person() {
+fn operator_by_role_claim_counts_as_approver() {
     let mut world = World::with_operator();
     world.ok(ANN, RuleId::PeopleKeepAccounts, claimed(&world, ANN));
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: true }));
-    let Ok(Some(waits)) = act(&world.rows, 1) else { panic!("asked for") };
-    assert_eq!(waits.alone_us, 0, "it waits for Ann, and takes no effect by itself");
+    let Ok(Some(waits)) = act(&world.rows, 1) else { panic!("no request") };
+    assert_eq!(waits.alone_us, 0, "the request needs Ann's approval");
     world.ok(ANN, OPERATE, AccountAction::ConfirmAct(1));
     assert!(world.account(BEN).attributes.has(Attribute::Operator));
 }
 
 #[test]
-fn no_operator_alone_ends_what_another_one_comes_in_by() {
+fn operator_cannot_revoke_another_operators_password() {
     let mut world = World::with_operator();
     world.ok(ANN, RuleId::PeopleKeepAccounts, claimed(&world, ANN));
     let password = AccountAction::MakeCredential {
@@ -117,7 +117,7 @@ fn no_operator_alone_ends_what_another_one_comes_in_by() {
 }
 
 #[test]
-fn nobody_but_those_who_answer_acts_learns_which_there_are() {
+fn non_approvers_cannot_learn_which_requests_exist() {
     let mut world = World::with_operator();
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: true }));
     for number in [1, 2] {
@@ -127,7 +127,7 @@ fn nobody_but_those_who_answer_acts_learns_which_there_are() {
 }
 
 #[test]
-fn the_entry_of_an_account_names_whoever_came_before_it_was_made() {
+fn account_creation_entry_names_the_already_enrolled_id() {
     let mut world = World::with_operator();
     let [came, drawn] = [0xd1, 0xd2].map(|byte| PersonId::from_bytes([byte; 16]));
     let (issuer, subject) = ("https://id".to_owned(), "ravi".to_owned());
@@ -161,7 +161,7 @@ fn the_entry_of_an_account_names_whoever_came_before_it_was_made() {
     assert_eq!(world.account(came).attributes.text(Attribute::Name), "Ravi Kumar");
     let Ok(size) = crate::lookup::record::record_size(&world.rows);
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, size - 1) else { panic!("an entry") };
-    let Body::Kept { content, .. } = &entry.body else { panic!("it is kept") };
+    let Body::Kept { content, .. } = &entry.body else { panic!("the content is missing") };
     assert_eq!(entry.header.person, Some(came));
     assert_eq!(content.open(), make(came).content());
 }

@@ -1,5 +1,5 @@
-//! A link to reset a password that is sent to the person's own e-mail address. Only they receive it, so it needs no
-//! second person's approval.
+//! Password reset links that are sent to the user's own e-mail address. Only that user receives the link, so it needs
+//! no second approval.
 
 use super::acts::{self, Act, ActState};
 use super::attributes::{Attribute, Attributes};
@@ -14,16 +14,16 @@ use crate::level::{GOVERNED_CONTENT, SECOND_PEOPLE};
 use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US};
 use crate::store::rows::{Table, expect_intact};
 
-/// Whether an account has had its e-mail address for so long that nobody can have put another one there to get the
-/// link. Of an address that is as it was when the feature level came it is known since then.
+/// Whether the account's e-mail address is too old to have been changed in order to intercept the link. An address
+/// without a timestamp counts from the account's creation or the last feature level raise, whichever is later.
 fn is_settled(cx: &Cx<'_, '_>, known: &Attributes, created_us: i64) -> bool {
     let since_s = known.number(Attribute::EmailSince);
     let since_s = since_s.unwrap_or_else(|| created_us.max(cx.view.raised_us).div_euclid(1_000_000));
     known.has(Attribute::Email) && since_s <= cx.time_us.div_euclid(1_000_000) - EMAIL_SETTLED_S
 }
 
-/// Answers an act that asks for such a link by one whose secret has this hash; whoever has the secret sends it to that
-/// address alone.
+/// Resolves a password reset request by creating a link whose secret has this hash. The holder of the secret sends it
+/// only to the user's address.
 pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checked {
     if cx.level < SECOND_PEOPLE || cx.actor != PersonId::SYSTEM {
         return Ok(Err(Refusal::NotAllowed));
@@ -44,7 +44,7 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
     if known.attributes.has(Attribute::Inactive) {
         return Ok(Err(Refusal::PersonInactive));
     }
-    // Whoever has put an address there may be the one who reads it.
+    // A requester who set the address may be able to read its mail.
     let by_asker = known.attributes.id(Attribute::EmailBy) == Some(acts::voice(cx.stage, act.asked_by)?);
     // Earlier levels did not record whose SCIM token chose the address of a new account.
     let by_unknown = known.attributes.has(Attribute::Awaited) && !known.attributes.has(Attribute::EmailBy);
@@ -62,7 +62,7 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
         .with(Attribute::SecretHash, hash)
         .with(Attribute::Guest, guest.as_bytes())
         .with(Attribute::Name, name);
-    // The link's page asks as whom one signs in, and offers what stands here.
+    // The reset page prompts for a user name, and suggests this attribute's value.
     let signs_in_as = known.attributes.get(Attribute::UserName);
     if Attribute::Email.takes(signs_in_as) {
         attributes.set(Attribute::Email, signs_in_as);

@@ -1,7 +1,7 @@
-//! Accounts, credentials and groups, and the acts that need the approval of a second person.
+//! Accounts, credentials, groups and approval requests.
 //!
-//! Rows are looked up, never held in memory as lists. What every router must learn at once, such as an ended credential
-//! or a locked account, is published as a revocation.
+//! Rows are looked up, never held in memory as lists. Changes that every router must learn immediately, such as a
+//! revoked credential or a locked account, are published as revocations.
 
 mod action;
 mod acts;
@@ -73,19 +73,19 @@ pub(super) struct Cx<'a, 'b> {
     pub(super) rule: u16,
     pub(super) stamp_us: i64,
     pub(super) time_us: i64,
-    /// The feature level that the command was made at.
+    /// The feature level at which the command was proposed.
     pub(super) level: u64,
 }
 
 impl<'a, 'b> Cx<'a, 'b> {
-    /// `time_us`: that of the command's entry.
+    /// `time_us` is the timestamp of the command's entry.
     pub(super) fn new(stage: &'a mut Stage<'b>, view: &'a mut MetaView, command: &MetaCommand, time_us: i64) -> Self {
         let &MetaCommand { actor, rule, stamp_us, level, .. } = command;
         Self { stage, view, actor, rule, stamp_us, time_us, level }
     }
 }
 
-/// Changes the state, or not at all.
+/// Applies an account action. A refused action changes nothing.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     view: &mut MetaView,

@@ -7,16 +7,16 @@ use sha2::{Digest, Sha256};
 
 use super::attributes::{Attribute, Attributes};
 
-/// Bytes of a word that it is found by; longer ones are told apart by the accounts themselves.
+/// The number of leading bytes of a word that are indexed. Longer words are distinguished by reading the accounts.
 pub(super) const WORD_BYTES: usize = 16;
-/// Words that a person is found by.
+/// The maximum number of indexed words per account.
 const MAX_WORDS: usize = 16;
-/// Up to here all letters are assigned, and their capitals can't change any more: Latin, Greek, Cyrillic.
+/// All letters below this code point (Latin, Greek, Cyrillic) are assigned, so their case mappings are stable.
 const SETTLED: char = '\u{530}';
-/// Marks that stand above or below the letter before them.
+/// The combining diacritical marks.
 const MARKS: std::ops::RangeInclusive<char> = '\u{300}'..='\u{36f}';
 
-/// Letters that people type without their marks.
+/// Maps accented letters and ligatures to the ASCII that users type for them.
 const PLAIN: [(&str, &str); 23] = [
     ("àáâãäåāăą", "a"),
     ("çćĉċč", "c"),
@@ -43,7 +43,7 @@ const PLAIN: [(&str, &str); 23] = [
     ("þ", "th"),
 ];
 
-/// What is unique in a cluster.
+/// The kinds of values that must be unique in a cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Unique {
     UserName = 1,
@@ -54,7 +54,7 @@ pub(super) enum Unique {
 }
 
 impl Unique {
-    /// The key of the row that says whose it is.
+    /// Returns the key of the row that maps this value to its owner.
     pub(super) fn key(self, text: &str) -> [u8; 32] {
         let mut hash = Sha256::new();
         hash.update([self as u8]);
@@ -66,7 +66,7 @@ impl Unique {
     }
 }
 
-/// The text in small letters.
+/// Converts the letters that have a stable case mapping to lower case.
 fn small(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
@@ -78,7 +78,7 @@ fn small(text: &str) -> String {
     out
 }
 
-/// The words of a text, in small letters without marks.
+/// Splits a text into lower-case words without diacritics.
 pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
     let mut plain = String::with_capacity(text.len());
     for letter in small(text).chars().filter(|letter| !MARKS.contains(letter)) {
@@ -91,13 +91,13 @@ pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
     plain.split(parts).filter(|word| !word.is_empty()).map(str::to_owned).collect::<Vec<_>>().into_iter()
 }
 
-/// What a person is found by.
+/// Returns the words under which an account or group is indexed.
 pub(super) fn words_of(account: &Attributes) -> BTreeSet<String> {
     let texts = [Attribute::Name, Attribute::UserName, Attribute::Email].map(|attribute| account.text(attribute));
     texts.into_iter().flat_map(words).take(MAX_WORDS).collect()
 }
 
-/// A word's part of a row's key.
+/// Returns a word's index key prefix: the word, truncated or zero-padded.
 pub(super) fn word_key(word: &str) -> [u8; WORD_BYTES] {
     let mut key = [0; WORD_BYTES];
     let len = word.len().min(WORD_BYTES);
@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_are_found_as_they_are_typed() {
+    fn search_words_ignore_case_diacritics_and_punctuation() {
         let found = |text| words(text).collect::<Vec<_>>();
         assert_eq!(found("Jörg Müller-Weiß"), ["jorg", "muller", "weiss"]);
         assert_eq!(found("Zoe\u{308} O'Brien <zoe@example.com>"), ["zoe", "o", "brien", "zoe", "example", "com"]);
@@ -118,9 +118,9 @@ mod tests {
         assert_eq!(found(" . "), [""; 0]);
     }
 
-    // Promise one-person-one-account: User names and the directory's ids are unique, whatever the case of names.
+    // Promise one-person-one-account: User names, ignoring case, and directory ids are unique.
     #[test]
-    fn user_names_are_one_whatever_their_case_and_marks_tell_them_apart() {
+    fn user_name_uniqueness_ignores_case_but_not_diacritics() {
         let key = |text| Unique::UserName.key(text);
         assert_eq!(key("Jörg@Example.COM"), key("jÖrg@example.com"));
         assert_ne!(key("jörg"), key("jorg"));

@@ -1,4 +1,4 @@
-//! Creates and changes accounts, indexes their unique attributes, and joins two accounts that belong to one person.
+//! Creates and changes accounts, indexes their unique attributes, and merges two accounts that belong to one user.
 
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
@@ -18,7 +18,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
 
-/// What an account can have.
+/// The attributes that a command may set on an account.
 pub(super) const OF_PERSON: &[Attribute] = &[
     Attribute::Name,
     Attribute::UserName,
@@ -49,13 +49,13 @@ pub(super) const OF_PERSON: &[Attribute] = &[
     Attribute::Ends,
 ];
 
-/// What only operators say of a person.
+/// The attributes that only operators may set.
 const OF_OPERATORS: [Attribute; 2] = [Attribute::Cut, Attribute::Reach];
 
-/// What people change themselves, unless the company's directory keeps it.
+/// The attributes that users may change themselves, unless the company's directory manages their account.
 const OWN_UNLESS_MANAGED: &[Attribute] = &[Attribute::Name, Attribute::Title, Attribute::Email];
 
-/// What people always change themselves.
+/// The attributes that users may always change themselves.
 const OWN: &[Attribute] = &[
     Attribute::Office,
     Attribute::TimeZone,
@@ -66,26 +66,26 @@ const OWN: &[Attribute] = &[
     Attribute::AbsenceAnswer,
     Attribute::AbsentFrom,
     Attribute::Digest,
-    // Only who is an operator can say so: policy asks for it.
+    // The policy check allows only operators to set this.
     Attribute::Claimed,
 ];
 
-/// For how long the company's word that somebody is an operator protects them, seconds: nobody is away for longer and
-/// still one.
+/// How long an operator claim from the identity provider protects a user. A user who is away for longer is assumed to
+/// be no longer an operator.
 const CLAIM_LIFE_S: i64 = 60 * 24 * 3_600;
 
-/// A person's account; one without revision if the person has none.
+/// Returns a user's account, or an empty account with revision 0 if the user has none.
 pub(in crate::meta) fn account(stage: &Stage<'_>, person: PersonId) -> Result<Account, ReadFailed> {
     let row = stage.get(Table::Account, person.as_bytes())?;
     Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
-/// Whether there is such a person.
+/// Whether a user with this id is enrolled.
 pub(in crate::meta) fn is_known(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(stage.get(Table::Person, person.as_bytes())?.is_some())
 }
 
-/// Gives a person an account, and an id too, unless the person has one.
+/// Creates an account. Enrols the subject under `person`, unless the subject already has an id.
 pub(super) fn make(
     cx: &mut Cx<'_, '_>,
     person: PersonId,
@@ -100,7 +100,7 @@ pub(super) fn make(
     if own && !(attributes.has(Attribute::Bot) && attributes.id(Attribute::Owner) == Some(cx.actor)) {
         return Ok(Err(Refusal::NotAllowed));
     }
-    // A bot is where its owner is, whom a bot's bots would hide.
+    // A bot inherits its owner's place in the policy. Bots that own bots would hide that owner.
     if own && account(cx.stage, cx.actor)?.attributes.has(Attribute::Bot) {
         return Ok(Err(Refusal::NotAllowed));
     }
@@ -139,13 +139,13 @@ pub(super) fn make(
         return people::revoke(cx.stage, cx.view, id, 0, cx.time_us);
     }
     if known.is_some() && attributes.has(Attribute::Zone) {
-        // Which routers the person signs in at is another matter now.
+        // The zone determines at which routers the user may sign in.
         people::renew(cx.stage, cx.view, id);
     }
     Ok(Ok(()))
 }
 
-/// Changes a person's account. `revision`: the one that was read; 0 for any.
+/// Changes a user's account. `revision` is the expected revision, or 0 to accept any.
 pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, changes: &Attributes) -> Checked {
     if !is_known(cx.stage, person)? {
         return Ok(Err(Refusal::PersonUnknown));
@@ -170,7 +170,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if let Err(refusal) = check_zone(cx, changes) {
         return Ok(Err(refusal));
     }
-    // Only two people take the role from whom the company names an operator, and only they give it back.
+    // Only an approval request can revoke an operator claim, or restore a revoked one.
     let taken = |known: &Attributes| known.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0);
     if changes.speaks_of(Attribute::Claimed) && (taken(&before.attributes) || taken(changes)) {
         return Ok(Err(Refusal::NotOperator));
@@ -187,14 +187,14 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     }
     let (is_cut, cuts) = (before.attributes.has(Attribute::Cut), changes.has(Attribute::Cut));
     if cuts || is_cut && cx.rule == RuleId::DirectoryKeepsPeople.number() {
-        // Whatever the company's directory says.
+        // A suspension overrides the company's directory.
         after.set_flag(Attribute::Inactive, true);
     } else if is_cut && !after.has(Attribute::Inactive) {
         after = after.changed(&Attributes::default().with(Attribute::Cut, []));
     }
-    // Who is cut off was perhaps locked out before, and has found a way in.
+    // A suspension revokes tokens even if the account was inactive, since the user may have found a way in.
     let locked_out = after.has(Attribute::Inactive) && (cuts || !before.attributes.has(Attribute::Inactive));
-    // Or one operator could get rid of the second person that acts ask for.
+    // Otherwise a single operator could remove the second approver.
     let officer = cx.level >= SECOND_PEOPLE && after.has(Attribute::Officer);
     let is_operator = officer || after.has(Attribute::Operator) || is_claimed(&after, cx.time_us);
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
@@ -203,7 +203,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if let Err(refusal) = expiry::settle(cx, changes, is_operator, &mut after) {
         return Ok(Err(refusal));
     }
-    // People from outside sign in at the routers of the DMZ alone, which a company need not have.
+    // External users can sign in only at DMZ routers, which a company may not have, so this could lock the user out.
     let is_outside = |known: &Attributes| known.number(Attribute::Zone) == Some(Zone::Outside as i64);
     if is_outside(&after) && !is_outside(&before.attributes) && two_person::is_protected(cx, person)? {
         return Ok(Err(Refusal::IsOperator));
@@ -226,25 +226,25 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     }
     let other_owner = cx.level >= SECOND_PEOPLE && changes.speaks_of(Attribute::Owner);
     if after.get(Attribute::Zone) != before.attributes.get(Attribute::Zone) || other_owner {
-        // Which routers the person signs in at is another matter now.
+        // The change affects at which routers the user may sign in.
         people::renew(cx.stage, cx.view, person);
     }
     Ok(Ok(()))
 }
 
-/// What is noted of who gives somebody another e-mail address.
+/// Returns the attribute change that records who set the user's e-mail address.
 fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, ReadFailed> {
     let by = acts::voice(cx.stage, cx.actor)?;
     let by_other = by != person && (cx.level >= GOVERNED_CONTENT || !before.has(Attribute::Awaited));
     Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
 }
 
-/// Whether somebody else says what only operators say of a person.
+/// Whether a non-operator tries to set an attribute that is reserved for operators.
 fn speaks_for_operators(cx: &Cx<'_, '_>, told: &Attributes) -> bool {
     cx.rule != RuleId::OperatorsOperate.number() && OF_OPERATORS.iter().any(|attribute| told.speaks_of(*attribute))
 }
 
-/// Without a book nobody keeps people from outside apart, so there are none.
+/// Validates the zone attribute. A zone needs an active policy, since nothing else restricts external users.
 pub(super) fn check_zone(cx: &Cx<'_, '_>, told: &Attributes) -> Result<(), Refusal> {
     match told.number(Attribute::Zone).map(Zone::from_number) {
         None => Ok(()),
@@ -254,8 +254,8 @@ pub(super) fn check_zone(cx: &Cx<'_, '_>, told: &Attributes) -> Result<(), Refus
     }
 }
 
-/// This subject is this person from now on. If somebody else was enrolled for it, who then is nobody else, that one's
-/// account becomes the person's.
+/// Links a subject to a user. If the subject was enrolled under another id, that id's account is merged into the user's
+/// account.
 pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject: &str) -> Checked {
     if issuer.is_empty() || subject.is_empty() {
         return Ok(Err(Refusal::InvalidContent));
@@ -266,7 +266,7 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
     let person = joined_to(cx.stage, person)?;
     let other = people::enrolled(cx.stage, issuer, subject)?.filter(|other| *other != person);
     if cx.rule == RuleId::DirectoryKeepsPeople.number() {
-        // It says by what name those come whom nobody else knows, and nothing else.
+        // A directory may only link unclaimed subjects. It cannot merge accounts.
         if other.is_some() {
             return Ok(Err(Refusal::NameTaken));
         }
@@ -278,12 +278,12 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
         }
     }
     if let Some(other) = other {
-        // No erasure would find a picture under the id that is given up.
+        // A later erasure would not find an avatar under the abandoned id.
         social::remove_face(cx, other)?;
         let (theirs, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
         if !theirs.attributes.has(Attribute::Joined) {
-            // What is unique in it must be free before it is somebody else's. What was done by it stays this person's
-            // doing.
+            // Clear the old account first, to free its unique attributes. `Joined` attributes its past actions to this
+            // user.
             let left = Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Joined, person.as_bytes());
             put(cx, other, &theirs, &left)?;
             if theirs.revision > 0 {
@@ -298,22 +298,22 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
         }
     }
     if cx.actor == PersonId::SYSTEM {
-        // The cluster links subjects when somebody signs in by them.
+        // The cluster links a subject when the user signs in with it.
         directory::note_arrival(cx, person)?;
     }
     people::link(cx.stage, person, issuer, subject);
     Ok(Ok(()))
 }
 
-/// Accounts that were joined one after the other, as far as they are followed.
+/// The maximum length of a chain of merged accounts that is followed.
 const MOST_JOINED: usize = 16;
 
-/// Who somebody is by now, whose account may have been joined to another one.
+/// Returns a user's current id, following account merges.
 pub(super) fn joined_to(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     joined(&|person| account(stage, person), person)
 }
 
-/// The same, wherever accounts are looked up.
+/// Like `merged_id`, but with a custom account lookup.
 pub(super) fn joined<E>(
     account: &impl Fn(PersonId) -> Result<Account, E>,
     mut person: PersonId,
@@ -327,7 +327,7 @@ pub(super) fn joined<E>(
     Ok(person)
 }
 
-/// Keeps a text with an account. `revision`: the one that was read; 0 for any.
+/// Stores a text with an account. `revision` is the expected revision, and is ignored for directory notes.
 pub(super) fn note(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revision: u64, text: &str) -> Checked {
     if text.len() > MAX_NOTES_BYTES {
         return Ok(Err(Refusal::TextTooLong));
@@ -338,7 +338,7 @@ pub(super) fn note(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revis
     let key = notes_key(person, kind);
     let row = cx.stage.get(Table::Notes, &key)?;
     let known = row.map_or(0, |row| expect_intact(decode_notes(&row), Table::Notes).0);
-    // Who has seen none says 0, and must not wipe out what another client has kept meanwhile.
+    // Revision 0 is no wildcard here: a client that has seen no notes must not overwrite another client's notes.
     if revision != known && kind != NotesKind::Directory {
         return Ok(Err(Refusal::RevisionStale));
     }
@@ -353,18 +353,18 @@ pub(super) fn notes_key(person: PersonId, kind: NotesKind) -> [u8; 17] {
     key
 }
 
-/// Whether the company said lately that somebody is an operator, and nobody has taken the role since.
+/// Whether the user has a recent operator claim from the identity provider that has not been revoked.
 pub(super) fn is_claimed(account: &Attributes, time_us: i64) -> bool {
     let now_s = time_us.div_euclid(1_000_000);
     account.number(Attribute::Claimed).is_some_and(|at_s| at_s >= 0 && at_s > now_s - CLAIM_LIFE_S)
 }
 
-/// Whether somebody says yes to what others ask for: whoever alone could come in as them would be two people.
+/// Whether the user can approve requests. An operator who could sign in as this user could approve their own requests.
 pub(super) fn is_second(account: &Attributes) -> bool {
     account.has(Attribute::Operator) || account.has(Attribute::Officer)
 }
 
-/// Somebody comes as an operator by the company's word: noted by the day.
+/// Records a sign-in with an operator claim from the identity provider, at most once a day.
 pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let (before, now_s) = (account(cx.stage, person)?, cx.time_us.div_euclid(1_000_000));
     let today_s = now_s - now_s.rem_euclid(24 * 3_600);
@@ -377,7 +377,7 @@ pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Re
     acts::list_claimed(cx, person)
 }
 
-/// Gives a role that attributes from outside can't give, or takes it; tokens and sessions learn of it at once.
+/// Grants or revokes a role, which commands cannot set as an attribute. Tokens and sessions are updated immediately.
 pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), ReadFailed> {
     let before = account(cx.stage, person)?;
     let mut changes = Attributes::default();
@@ -390,7 +390,7 @@ pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, h
     Ok(())
 }
 
-/// Writes an account in the place of the one before, with the rows by which it is found.
+/// Replaces an account's row and updates its indexes.
 pub(super) fn put(
     cx: &mut Cx<'_, '_>,
     person: PersonId,
@@ -420,7 +420,7 @@ pub(super) fn put(
     Ok(())
 }
 
-/// Has somebody or something found by the words that it has now, and not by those that it had before.
+/// Updates the word index of an account or group from its old attributes to its new ones.
 pub(super) fn replace_words(
     stage: &mut Stage<'_>,
     table: Table,
@@ -458,7 +458,7 @@ fn check_unique(stage: &Stage<'_>, person: PersonId, account: &Attributes) -> Ch
     are_free(stage, person.as_bytes(), &uniques(account))
 }
 
-/// Whether nobody else has any of these.
+/// Checks that none of the unique keys belongs to another owner.
 pub(super) fn are_free(stage: &Stage<'_>, owner: &[u8; 16], keys: &[[u8; 32]]) -> Checked {
     for key in keys {
         let taken = stage.get(Table::Unique, key)?.map(|row| expect_intact(decode_owner(&row), Table::Unique));

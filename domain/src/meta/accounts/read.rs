@@ -1,4 +1,4 @@
-//! Looks up people, groups, credentials and acts.
+//! Looks up users, groups, credentials and approval requests.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use crate::meta::read::{PersonView, person};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Index rows that one search looks at: it ends in milliseconds, whatever is searched for.
+/// The maximum number of index rows scanned for one page, so that any search takes only milliseconds.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
 
 /// The bots that a user owns, including deactivated ones. Below feature level 4, this reads all accounts.
@@ -39,12 +39,12 @@ pub fn owned_bots<R: Rows>(rows: &R, owner: PersonId) -> Result<Vec<PersonId>, R
     Ok(bots)
 }
 
-/// The person with this user name, whatever its case.
+/// Returns the user with this user name, ignoring case.
 pub fn person_by_user_name<R: Rows>(rows: &R, name: &str) -> Result<Option<PersonView>, R::Error> {
     person_of(rows, Unique::UserName, name)
 }
 
-/// The person whom the company's directory calls so.
+/// Returns the user with this id in the company's directory.
 pub fn person_by_external_id<R: Rows>(rows: &R, id: &str) -> Result<Option<PersonView>, R::Error> {
     person_of(rows, Unique::ExternalId, id)
 }
@@ -61,17 +61,17 @@ fn owner<R: Rows>(rows: &R, unique: Unique, text: &str) -> Result<Option<[u8; 16
     Ok(row.map(|row| expect_intact(decode_owner(&row), Table::Unique)))
 }
 
-/// A page of a search.
+/// A page of search results.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SearchPage<T> {
-    /// What was found, by the word that it is found by.
+    /// The results, ordered by the matching word.
     pub items: Vec<T>,
-    /// Where the next page goes on; empty after the last.
+    /// The cursor for the next page. It is empty after the last page.
     pub next: Vec<u8>,
 }
 
-/// People of whose names, user names and addresses some words begin so, as far as whoever asks `sees` them. `after`:
-/// where the page before ended.
+/// Searches users by prefixes of the words in their name, user name and e-mail address. Returns only users for whom
+/// `is_visible` is true. `after` is the previous page's cursor.
 pub fn find_people<R: Rows>(
     rows: &R,
     query: &str,
@@ -87,13 +87,14 @@ pub fn find_people<R: Rows>(
     find(rows, Table::PersonWord, query, (after, limit), look)
 }
 
-/// Groups of whose names some words begin so. `after`: where the page before ended.
+/// Searches groups by prefixes of the words in their name. `after` is the previous page's cursor.
 pub fn find_groups<R: Rows>(rows: &R, query: &str, after: &[u8], limit: usize) -> Result<SearchPage<Group>, R::Error> {
     let look = |id| Ok(group(rows, GroupId::from_bytes(id))?.map(|found| (words_of(&found.1.attributes), found)));
     find(rows, Table::GroupWord, query, (after, limit), look)
 }
 
-/// What some words of the query begin; `look` has the words that something is found by, and the thing itself.
+/// Returns the items for which every query word is a prefix of one of their words. `load` returns an item's indexed
+/// words and the item.
 fn find<R: Rows, T>(
     rows: &R,
     table: Table,
@@ -103,7 +104,7 @@ fn find<R: Rows, T>(
 ) -> Result<SearchPage<T>, R::Error> {
     let (mut found, limit) = (SearchPage { items: Vec::new(), next: Vec::new() }, limit.clamp(1, MAX_PAGE));
     let wanted: Vec<String> = words(query).collect();
-    // By the longest beginning the fewest are found.
+    // Scan by the longest query word, which is likely to match the fewest rows.
     let Some(rarest) = wanted.iter().max_by_key(|word| word.len()) else { return Ok(found) };
     let prefix = &word_key(rarest)[..rarest.len().min(WORD_BYTES)];
     let from = if after.starts_with(prefix) { keys::after(after) } else { prefix.to_vec() };
@@ -124,7 +125,7 @@ fn find<R: Rows, T>(
         let id = *key.last_chunk().expect("keys of these tables end with an id");
         last = key;
         let Some((theirs, item)) = look(id)? else { continue };
-        // Whoever has two such words is shown at the first of them.
+        // An item with several matching words is returned only at the first of them.
         let first = theirs.iter().map(|word| word_key(word)).find(|word| word.starts_with(prefix));
         if first.is_some_and(|first| last.starts_with(&first)) && fits(&theirs, &wanted) {
             found.items.push(item);
@@ -140,24 +141,23 @@ fn fits(theirs: &BTreeSet<String>, wanted: &[String]) -> bool {
     wanted.iter().all(|wanted| theirs.iter().any(|word| word.starts_with(wanted.as_str())))
 }
 
-/// The credential with this id.
 pub fn credential<R: Rows>(rows: &R, id: CredentialId) -> Result<Option<Credential>, R::Error> {
     let row = rows.get(Table::Credential, id.as_bytes())?;
     Ok(row.map(|row| expect_intact(Credential::decode(&row), Table::Credential)))
 }
 
-/// The browser's session that the company's sign-in calls so.
+/// Returns the browser session that has this session id at the identity provider.
 pub fn credential_by_session<R: Rows>(rows: &R, session: &str) -> Result<Option<CredentialId>, R::Error> {
     Ok(owner(rows, Unique::Session, session)?.map(CredentialId::from_bytes))
 }
 
-/// How many people there are with a user name who are no bots.
+/// Returns the number of accounts that have a user name and are not bots.
 pub fn count_users<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let row = rows.get(Table::Board, keys::SINGLE)?;
     Ok(row.map_or(0, |row| expect_intact(Board::decode(&row), Table::Board).users))
 }
 
-/// A person's credentials, the oldest first.
+/// Returns a user's credentials, the oldest first.
 pub fn credentials_of<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<(CredentialId, Credential)>, R::Error> {
     let Some(row) = rows.get(Table::Keyring, person.as_bytes())? else { return Ok(Vec::new()) };
     let mut found = Vec::new();
@@ -167,16 +167,14 @@ pub fn credentials_of<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<(Creden
     Ok(found)
 }
 
-/// A group.
 pub type Group = (GroupId, Account);
 
-/// The group with this id.
 pub fn group<R: Rows>(rows: &R, id: GroupId) -> Result<Option<Group>, R::Error> {
     let row = rows.get(Table::Group, id.as_bytes())?;
     Ok(row.map(|row| (id, expect_intact(Account::decode(&row), Table::Group))))
 }
 
-/// The group with this name, whatever its case, or, if none is given, whom the company's directory calls so.
+/// Returns the group with this name, ignoring case. If `name` is empty, looks up `external_id` instead.
 pub fn find_group<R: Rows>(rows: &R, name: &str, external_id: &str) -> Result<Option<Group>, R::Error> {
     let found = match name.is_empty() {
         false => owner(rows, Unique::GroupName, name)?,
@@ -188,7 +186,7 @@ pub fn find_group<R: Rows>(rows: &R, name: &str, external_id: &str) -> Result<Op
     }
 }
 
-/// Groups above `after`, at most `limit`.
+/// Returns up to `limit` groups with ids greater than `after`.
 pub fn groups<R: Rows>(rows: &R, after: Option<GroupId>, limit: usize) -> Result<Listing<Group>, R::Error> {
     let after = after.as_ref().map(GroupId::as_bytes);
     let ids = ids_after(rows, Table::Group, &[], after, limit.clamp(1, MAX_PAGE))?;
@@ -199,7 +197,7 @@ pub fn groups<R: Rows>(rows: &R, after: Option<GroupId>, limit: usize) -> Result
     Ok(Listing { items, more: ids.more })
 }
 
-/// A group's members above `after`, at most `limit`.
+/// Returns up to `limit` of a group's members with ids greater than `after`.
 pub fn members_of<R: Rows>(
     rows: &R,
     group: GroupId,
@@ -209,7 +207,7 @@ pub fn members_of<R: Rows>(
     ids_after(rows, Table::GroupMember, group.as_bytes(), after, limit.clamp(1, MAX_PAGE))
 }
 
-/// A person's groups above `after`, at most `limit`.
+/// Returns up to `limit` of a user's groups with ids greater than `after`.
 pub fn groups_of<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -219,12 +217,12 @@ pub fn groups_of<R: Rows>(
     ids_after(rows, Table::PersonGroup, person.as_bytes(), after, limit.clamp(1, MAX_PAGE))
 }
 
-/// The act with this number.
 pub fn act<R: Rows>(rows: &R, number: u64) -> Result<Option<Act>, R::Error> {
     Ok(rows.get(Table::Act, &number.to_be_bytes())?.map(|row| expect_intact(Act::decode(&row), Table::Act)))
 }
 
-/// The number of the act that was asked for at this time, microseconds UTC: times increase with numbers.
+/// Returns the number of the approval request made at this time, in microseconds UTC. A binary search works because
+/// request times increase with their numbers.
 pub fn act_asked_at<R: Rows>(rows: &R, asked_us: i64) -> Result<Option<u64>, R::Error> {
     let Some(row) = rows.get(Table::Board, keys::SINGLE)? else { return Ok(None) };
     let (mut low, mut high) = (1, expect_intact(Board::decode(&row), Table::Board).last_act + 1);
@@ -240,7 +238,7 @@ pub fn act_asked_at<R: Rows>(rows: &R, asked_us: i64) -> Result<Option<u64>, R::
     Ok(None)
 }
 
-/// Acts below this number, the newest first, at most `limit`; from the newest if none is said.
+/// Returns up to `limit` approval requests with numbers below `before`, the newest first. 0 starts at the newest.
 pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64, Act)>, R::Error> {
     let end = if before == 0 { u64::MAX } else { before };
     let limit = limit.clamp(1, MAX_PAGE);
@@ -256,7 +254,7 @@ pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64
     Ok(listing)
 }
 
-/// All acts that wait, the newest first.
+/// Returns all open approval requests, the newest first.
 pub fn open_acts<R: Rows>(rows: &R) -> Result<Vec<(u64, Act)>, R::Error> {
     let Some(row) = rows.get(Table::Board, keys::SINGLE)? else { return Ok(Vec::new()) };
     let mut open = Vec::new();
@@ -266,7 +264,7 @@ pub fn open_acts<R: Rows>(rows: &R) -> Result<Vec<(u64, Act)>, R::Error> {
     Ok(open)
 }
 
-/// What is kept with an account, with its revision; 0 if there is nothing.
+/// Returns the revision and text of an account's notes. The revision is 0 if there are none.
 pub fn notes<R: Rows>(rows: &R, person: PersonId, kind: NotesKind) -> Result<(u64, String), R::Error> {
     let row = rows.get(Table::Notes, &notes_key(person, kind))?;
     Ok(row.map_or_else(Default::default, |row| expect_intact(decode_notes(&row), Table::Notes)))

@@ -1,5 +1,5 @@
-//! Lists people by name, for the directory that everybody sees. No index has titles, offices or this order, so accounts
-//! are scanned, up to a bound.
+//! Lists users by name, for the user directory that clients show. No index covers titles, offices or this order, so
+//! accounts are scanned, up to a limit.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -12,34 +12,33 @@ use crate::meta::rows::decode_person;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// What people are found by, besides the name that is shown.
+/// The attributes that are searched in addition to the display name.
 const SEARCHED: [Attribute; 4] = [Attribute::UserName, Attribute::Title, Attribute::Office, Attribute::Department];
 
-/// A request for a page of people.
+/// A request for a page of users.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterQuery<'a> {
-    /// Beginnings of words; all must fit.
+    /// Word prefixes, all of which must match.
     pub words: &'a str,
-    /// The last person of the page before.
+    /// The last user of the previous page.
     pub after: Option<PersonId>,
-    /// The most people on the page.
+    /// The maximum number of users on the page.
     pub limit: usize,
-    /// The most people that are scanned. Those beyond are found by the index of names alone.
+    /// The maximum number of users to scan. Further users can only be found through the name index.
     pub scanned: usize,
 }
 
-/// A page of people, by name.
+/// A page of users, sorted by name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Roster {
-    /// The people.
     pub people: Vec<PersonView>,
-    /// There is another page.
+    /// Whether there is another page.
     pub more: bool,
-    /// Not everybody was scanned.
+    /// Whether the scan limit was reached, so that matches may be missing.
     pub incomplete: bool,
 }
 
-/// The active people who fit the query and whom the caller `sees`, without bots.
+/// Returns the active users who match the query and are visible to the caller. Bots are excluded.
 pub fn roster<R: Rows>(
     rows: &R,
     query: RosterQuery<'_>,
@@ -75,7 +74,7 @@ pub fn roster<R: Rows>(
     Ok(page)
 }
 
-/// Visits the first `most` people with their subjects and accounts. Returns whether there are more.
+/// Visits the first `limit` users with their subjects and accounts. Returns whether there are more.
 fn scan<R: Rows>(rows: &R, most: usize, mut visit: impl FnMut(PersonId, &str, &Attributes)) -> Result<bool, R::Error> {
     let id_of = |key: &[u8]| PersonId::from_slice(key).expect("keys of these tables are people");
     let (mut subjects, mut beyond, end) = (HashMap::new(), None, keys::end_of(&[]));
@@ -99,7 +98,7 @@ fn scan<R: Rows>(rows: &R, most: usize, mut visit: impl FnMut(PersonId, &str, &A
     Ok(beyond.is_some())
 }
 
-/// The words of the name that clients show.
+/// Returns the words of the user's display name.
 fn name_words(subject: &str, account: &Attributes) -> Vec<String> {
     let names = [Attribute::Name, Attribute::UserName].map(|attribute| account.text(attribute));
     words(names.into_iter().find(|name| !name.is_empty()).unwrap_or(subject)).collect()
@@ -146,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn active_people_come_by_name_and_are_found_by_what_they_do_and_where() {
+    fn active_users_are_sorted_by_name_and_searchable_by_profile() {
         let world = world();
         let found = |words| ids(roster(&world.rows, RosterQuery { words, ..ALL }, |_| Ok(true))).0;
         assert_eq!(found(""), [BEN, OLGA, PAT, ANN]);
@@ -156,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_pass_over_those_who_are_hidden() {
+    fn pagination_skips_hidden_users() {
         let world = world();
         let page = |after| ids(roster(&world.rows, RosterQuery { after, limit: 2, ..ALL }, |id| Ok(id != OLGA)));
         assert_eq!(page(None), (vec![BEN, PAT], true, false));
@@ -164,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn beyond_the_bound_people_are_found_by_name() {
+    fn users_past_scan_limit_are_found_through_name_index() {
         let world = world();
         let found = |words| ids(roster(&world.rows, RosterQuery { words, scanned: 2, ..ALL }, |_| Ok(true)));
         assert_eq!(found(""), (vec![OLGA, PAT], false, true));

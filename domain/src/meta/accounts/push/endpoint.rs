@@ -1,10 +1,11 @@
-//! The allow-list of push services. Endpoints come from browsers: without it anybody could have the worker post anywhere.
+//! The allow-list of push services. Browsers supply the endpoints, so without the list any user could make the worker
+//! post to any URL.
 
 use super::PushTarget;
 use crate::limits::MAX_PUSH_ENDPOINT_BYTES;
 
-/// The place in `hosts` of the first pattern that allows an endpoint. A pattern is a host, or `*.` and a domain, with
-/// `:PORT` if endpoints name one.
+/// Returns the index of the first pattern in `hosts` that allows the endpoint. A pattern is a host, or `*.` and a
+/// domain, followed by `:PORT` if the endpoints have a port.
 pub fn service_of(endpoint: &str, hosts: &[String]) -> Option<usize> {
     let authority = authority(endpoint)?;
     hosts.iter().position(|pattern| match pattern.strip_prefix('*') {
@@ -13,13 +14,13 @@ pub fn service_of(endpoint: &str, hosts: &[String]) -> Option<usize> {
     })
 }
 
-/// Whether this can stand in the allow-list.
+/// Whether `pattern` is a valid allow-list entry.
 pub fn is_host_pattern(pattern: &str) -> bool {
     is_authority(pattern.strip_prefix("*.").unwrap_or(pattern))
 }
 
 impl PushTarget {
-    /// The host of its endpoint, with the port if it names one.
+    /// Returns the endpoint's host, and its port if it has one.
     pub fn authority(&self) -> &str {
         authority(&self.endpoint).unwrap_or_default()
     }
@@ -31,7 +32,7 @@ fn authority(endpoint: &str) -> Option<&str> {
     (is_plain && is_authority(authority)).then_some(authority)
 }
 
-/// Only what every parser of URLs reads in the same way passes.
+/// Accepts only a host and port that all URL parsers interpret the same way.
 fn is_authority(authority: &str) -> bool {
     let (host, port) = authority.split_once(':').unwrap_or((authority, "443"));
     let is_label =
@@ -44,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_https_at_a_listed_host_passes() {
+    fn only_https_endpoints_on_listed_hosts_are_allowed() {
         let hosts = ["one.example", "*.two.example", "three.example:8443"].map(String::from);
         for (at, endpoint) in ["one.example/a:b", "a.b.two.example/w/?t=%2b", "three.example:8443/"].iter().enumerate()
         {

@@ -1,4 +1,4 @@
-//! Subscriptions to Web Push. Each belongs to the credential of a browser that is signed in, and ends with it.
+//! Web Push subscriptions. Each belongs to the credential of a browser session, and ends with that session.
 
 mod endpoint;
 mod rows;
@@ -31,45 +31,40 @@ wanted! {
 
     /// The worker publishes its key and the push services that it posts to.
     SetSender {
-        /// The worker.
         sender: PushSender,
     } makes PushSenderSet;
 
-    /// A browser gets pushes from now on.
+    /// Subscribes a browser to push notifications.
     Subscribe {
-        /// Whose it is.
         person: PersonId,
-        /// By what it is signed in.
+        /// The browser's session.
         credential: CredentialId,
-        /// The record does not keep this.
+        /// The endpoint and keys. They are left out of the audit log.
         target: PushTarget,
     } makes PushSubscribed;
 
-    /// A person ends the pushes to a browser.
+    /// Unsubscribes a browser.
     Unsubscribe {
-        /// Whose it is.
         person: PersonId,
-        /// By what it is signed in.
+        /// The browser's session.
         credential: CredentialId,
     } makes PushUnsubscribed;
 
-    /// A push service has given a subscription up.
+    /// Removes a subscription that its push service reports as expired.
     Expire {
-        /// Whose it was.
         person: PersonId,
-        /// When it was made, so that a newer one of the same browser stays.
+        /// The subscription's creation time, so that a newer subscription of the same browser is not removed.
         created_us: i64,
     } makes PushExpired;
 
-    /// A person asks for a test, which the worker finds in the record.
+    /// Requests a test notification. The worker finds the request in the audit log.
     Test {
-        /// Who.
         person: PersonId,
     } makes PushTested;
 }
 
 impl PushAction {
-    /// Whom it is about.
+    /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
             Self::SetSender { .. } => None,
@@ -80,13 +75,13 @@ impl PushAction {
         }
     }
 
-    /// Whether the worker does it, and no person.
+    /// Whether the action comes from the push worker instead of a user.
     pub const fn is_of_worker(&self) -> bool {
         matches!(self, Self::SetSender { .. } | Self::Expire { .. })
     }
 }
 
-/// Changes the state, or not at all.
+/// Applies a push action. A refused action changes nothing.
 pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &PushAction) -> Checked {
     if cx.level < PUSH {
         return Ok(Err(Refusal::LevelTooLow));
@@ -107,7 +102,7 @@ fn subscribe(cx: &mut Cx<'_, '_>, person: PersonId, id: CredentialId, target: &P
         return Ok(Err(Refusal::NoPushWorker));
     };
     let is_signed_in = credential(cx.stage, id)?.is_some_and(|found| {
-        // A request may have been under way while its browser was revoked.
+        // The browser's session may have been revoked while the request was in flight.
         let is_revoked = found.created_us.div_euclid(1_000_000) < cx.view.epoch_of(person).not_before_s
             || cx.view.tokens.contains_key(&id.to_string());
         (found.kind, found.person) == (CredentialKind::Browser, person) && !is_revoked
@@ -140,12 +135,12 @@ fn end(stage: &mut Stage<'_>, person: PersonId, ends: impl Fn(&Subscription) -> 
     Ok(())
 }
 
-/// Ends all of a person's subscriptions.
+/// Removes all of a user's subscriptions.
 pub(in crate::meta) fn end_all(stage: &mut Stage<'_>, person: PersonId) -> Result<(), ReadFailed> {
     end(stage, person, |_| true)
 }
 
-/// Ends the subscription of the browser with this credential, if there is one.
+/// Removes the subscription of the browser with this credential, if it has one.
 pub(in crate::meta) fn end_of_browser(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     credential(stage, id)?.map_or(Ok(()), |found| end(stage, found.person, |it| it.credential == id))
 }

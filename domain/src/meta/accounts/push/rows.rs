@@ -1,4 +1,4 @@
-//! The rows of Web Push, and how they are looked up.
+//! The Web Push rows and their queries.
 
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -9,35 +9,34 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
-    /// What the push worker has published.
+    /// The configuration that the push worker has published.
     struct PushSender {
-        /// Its public VAPID key (RFC 8292).
+        /// The worker's public VAPID key (RFC 8292).
         key: Vec<u8>,
-        /// The push services that it posts to: see [`super::service_of`].
+        /// The allow-list of push services: see [`super::service_of`].
         hosts: Vec<String>,
     }
 
-    /// What a browser says when it subscribes.
+    /// The endpoint and keys that a browser provides when it subscribes.
     struct PushTarget {
-        /// Where pushes are posted.
+        /// The URL to which notifications are posted.
         endpoint: String,
         /// The browser's public key (RFC 8291).
         p256dh: Vec<u8>,
-        /// Its authentication secret.
+        /// The browser's authentication secret.
         auth: Vec<u8>,
-        /// The IANA name of its time zone, for quiet hours.
+        /// The IANA name of the browser's time zone, for quiet hours.
         time_zone: String,
     }
 
-    /// A browser that gets pushes.
+    /// A browser's push subscription.
     struct Subscription {
-        /// By what it is signed in.
+        /// The browser's session.
         credential: CredentialId,
-        /// When it subscribed, microseconds UTC.
+        /// The creation time, in microseconds UTC.
         created_us: i64,
-        /// The worker's key of that time. Push services take no other for it.
+        /// The worker's key when the subscription was created. Push services accept no other key for this subscription.
         server_key: Vec<u8>,
-        /// Where and how to push.
         target: PushTarget,
     }
 }
@@ -55,31 +54,31 @@ impl Field for CredentialId {
 }
 
 impl Subscription {
-    /// Its bytes, for the worker.
+    /// Encodes the subscription for the push worker.
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         decode(bytes)
     }
 }
 
-/// What the worker has published; empty if none has ever run.
+/// Returns the push worker's configuration, which is empty if no worker has ever run.
 pub fn sender<R: Rows>(rows: &R) -> Result<PushSender, R::Error> {
     get(rows, Table::PushSender, keys::SINGLE)
 }
 
-/// A person's subscriptions as they are stored, the oldest first.
+/// Returns all of a user's stored subscriptions, the oldest first.
 pub fn stored<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<Subscription>, R::Error> {
     get(rows, Table::PushSubscriptions, person.as_bytes())
 }
 
-/// Those of them that were made for the worker's present key, by a browser whose sign-in has not run out.
+/// Returns the user's subscriptions that use the worker's current key and whose browser session has not expired.
 pub fn subscriptions<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -93,7 +92,7 @@ pub fn subscriptions<R: Rows>(
     Ok(live)
 }
 
-/// Whether anybody has a subscription.
+/// Whether any user has a subscription.
 pub fn in_use<R: Rows>(rows: &R) -> Result<bool, R::Error> {
     let mut found = false;
     rows.scan(Table::PushSubscriptions, &[], &keys::end_of(&[]), false, &mut |_, _| {
@@ -107,7 +106,7 @@ fn get<R: Rows, T: Field + Default>(rows: &R, table: Table, key: &[u8]) -> Resul
     Ok(rows.get(table, key)?.map(|row| expect_intact(decode(&row), table)).unwrap_or_default())
 }
 
-/// Reads a row of these tables and writes it again; see [`crate::fuzzing`]. `None`: it is none of them.
+/// Decodes and re-encodes a row for [`crate::fuzzing`]. Returns `None` if the table is not a push table.
 pub(in crate::meta::accounts) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
     Some(match table {
         Table::PushSender => decode::<PushSender>(bytes).map(|row| encode(&row)),

@@ -1,4 +1,4 @@
-//! Subscriptions: who makes them, what ends them, and their bytes.
+//! Tests the creation, removal and encoding of push subscriptions.
 
 use super::*;
 use crate::meta::accounts::social::SocialAction;
@@ -22,7 +22,7 @@ fn subscribe_at(host: &str, browser: u8) -> AccountAction {
     AccountAction::Push(PushAction::Subscribe { person: ANN, credential: id_of_hash(&[browser; 32]), target })
 }
 
-/// Ann has so many browsers subscribed.
+/// Returns a world in which Ann has subscribed this many browsers.
 fn world(browsers: u8) -> World {
     let mut world = World::with_operator();
     world.level = PUSH;
@@ -63,7 +63,7 @@ fn sign_out_revocation_lock_out_and_erasure_leave_no_secret_in_any_row() {
 }
 
 #[test]
-fn subscriptions_are_bounded_and_last_as_long_as_their_sign_in_and_the_key() {
+fn subscriptions_are_limited_and_end_with_session_or_key() {
     let mut world = world(11);
     assert_eq!(live(&world, world.now_us), (101..111).collect::<Vec<_>>());
     assert!(live(&world, i64::MAX).is_empty());
@@ -73,7 +73,7 @@ fn subscriptions_are_bounded_and_last_as_long_as_their_sign_in_and_the_key() {
 }
 
 #[test]
-fn only_ones_own_browser_subscribes_and_only_at_an_allowed_service() {
+fn subscribing_needs_own_browser_session_and_allowed_service() {
     let mut world = world(1);
     assert_eq!(world.refused(ANN, OWN, subscribe_at("other.example", 100)), Refusal::PushServiceRefused);
     world.ok(BEN, OWN, token([101; 32], BEN, CredentialKind::Browser));
@@ -88,7 +88,7 @@ fn only_ones_own_browser_subscribes_and_only_at_an_allowed_service() {
 
 // Promise rolling-upgrades.
 #[test]
-fn the_formats_are_fixed_and_wait_for_their_level() {
+fn push_formats_match_golden_file_and_need_feature_level() {
     assert_eq!(World::with_operator().refused(ANN, OWN, set_sender(1)), Refusal::LevelTooLow);
     let examples = PushAction::EXAMPLES.iter().cloned().map(AccountAction::Push);
     let actions = examples.chain([set_sender(1), subscribe_at("push.example", 100)]);
