@@ -1,5 +1,5 @@
-// Times and days as people say them, by the browser's own Intl. A page stays open for weeks, over midnights and journeys: whatever has said a
-// time is drawn anew when it would say another one now.
+// Formats times and dates with the browser's Intl. A page may stay open for weeks, so components that format a time
+// re-render when the date or the time zone changes.
 import { signal } from '@preact/signals';
 import { clusterNow } from '../shared/clock.ts';
 
@@ -7,10 +7,10 @@ const DAY_MS = 86_400_000;
 const LOOK_MS = 30_000;
 
 let locale = 'en';
-/** Ascends when another day has begun, or the reader is in another time zone. */
+/** Incremented when the date or the user's time zone changes. */
 const changes = signal(0);
 
-/** The one in which numbers and times are said. */
+/** Returns the locale for numbers and times. */
 export const language = (): string => locale;
 
 function make() {
@@ -32,7 +32,7 @@ const zone = (): number => new Date().getTimezoneOffset();
 let madeIn = zone();
 let today = dayNumber(Date.now());
 
-/** A format belongs to the time zone in which it was made. */
+/** Returns the cached formatters. They are re-created if the time zone has changed, because they are bound to it. */
 function formats(): ReturnType<typeof make> {
   changes.value;
   if (made && zone() === madeIn) return made;
@@ -48,7 +48,7 @@ export function speak(language: string): void {
   relative = new Intl.RelativeTimeFormat(locale, { numeric: 'auto' });
 }
 
-/** Looks whether it is another day, or another place. */
+/** Starts watching for changes of the date or the time zone. */
 export function followClock(): void {
   let seenIn = zone();
   const look = (): void => {
@@ -69,18 +69,18 @@ export const dateOf = (time: number): string => formats().date.format(time);
 export const numberOf = (count: number): string => number.format(count);
 export const momentOf = (time: number): string => formats().full.format(time);
 
-/** Days since 1970 on the reader's own calendar. */
+/** Returns the number of days since 1970 in the user's time zone. */
 export function dayNumber(time: number): number {
   const date = new Date(time);
   return Math.floor(Date.UTC(date.getFullYear(), date.getMonth(), date.getDate()) / DAY_MS);
 }
 
-/** Today, yesterday, or the day with its name; older ones, and those of a coming year, with their year. */
+/** Formats a day as "Today", "Yesterday", or weekday and date. Old dates and dates in a later year include the year. */
 export function dayOf(time: number, now = clusterNow()): string {
   return capital(dayWithin(time, now));
 }
 
-/** The same within a sentence. */
+/** Like `dayOf`, but not capitalised, for use inside a sentence. */
 export function dayWithin(time: number, now = clusterNow()): string {
   changes.value;
   const ago = dayNumber(now) - dayNumber(time);
@@ -90,18 +90,18 @@ export function dayWithin(time: number, now = clusterNow()): string {
   return (ago < 300 && !isComingYear ? day : dayAndYear).format(time);
 }
 
-/** The same for a day as the cluster counts them, from midnight to midnight in UTC. */
+/** Like `dayInSentence`, for a UTC day, which is how the cluster counts days. */
 export function utcDayWithin(time: number, now = clusterNow()): string {
   const ago = Math.floor(now / DAY_MS) - Math.floor(time / DAY_MS);
   return ago === 0 || ago === 1 ? relative.format(-ago, 'day') : dayWithin(time + DAY_MS / 2, now);
 }
 
-/** The time alone for today, else the day with it. */
+/** Formats a time, and includes the day unless it is today. */
 export function dayAndTimeOf(time: number, now = clusterNow()): string {
   return dayNumber(now) === dayNumber(time) ? timeOf(time) : `${dayOf(time, now)}, ${timeOf(time)}`;
 }
 
-/** A person's own time; empty for a time zone that this browser does not know. */
+/** Formats the current time in another time zone. Returns an empty string if the browser does not know the zone. */
 export function localTime(timeZone: string, now = clusterNow()): string {
   try {
     return new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit', timeZone }).format(now);

@@ -1,17 +1,17 @@
-// What a room's record looks like to its readers: messages with their newest text and reactions, and quiet lines for the rest. It covers a
-// stretch of seqs without a hole, which grows at both ends.
+// Turns a room's events into rows: messages with their latest text and reactions, and system lines for other events. A
+// timeline covers a contiguous range of seqs, which can grow at both ends.
 import type { FileJson, GapReasonJson } from '../gen/hansard/v1/event_pb.ts';
 import type { ListHistoryResponseJson, ReactionCountJson, ThreadJson } from '../gen/hansard/v1/message_pb.ts';
 import type { EventJson, GapJson } from '../shared/news.ts';
 import { copiedReply } from './reply-copy.ts';
 import { dayNumber } from './time.ts';
 
-/** A thread as the message that began it shows it. */
+/** The summary of a thread that is shown at its root message. */
 export interface ThreadSum {
   replies: number;
   lastSeq: number;
   lastTime: number;
-  /** The latest first, at most 5. */
+  /** The most recent repliers first, at most 5. */
   people: readonly string[];
 }
 
@@ -21,28 +21,27 @@ export interface Reaction {
   own: boolean;
 }
 
-/** Shown as a row. Never changed in place, so that a row is drawn anew only when it says something else. */
+/** A row. Entries are immutable, so that a row re-renders only when its content changes. */
 export interface Entry {
   seq: number;
   time: number;
   event: EventJson;
-  /** A message's newest text. */
+  /** The message's latest text. */
   text: string;
-  /** The seq of its newest edit; 0 if there is none. */
+  /** The seq of the latest edit, or 0. */
   edited: number;
   redacted: boolean;
   reactions: readonly Reaction[];
-  /** The replies to it. */
   thread?: ThreadSum | undefined;
-  /** The ids of those who joined the call that it started, as far as this stretch tells. */
+  /** The users who joined this message's call, as far as the loaded range shows. */
   joined?: readonly string[] | undefined;
-  /** It stands for all of these joins and invitations, of which it is the first. */
+  /** Consecutive joins and invitations that are merged into this row, starting with its own event. */
   arrivals?: readonly EventJson[];
-  /** Seqs up to `until` that are not shown, where that is worth a word. */
+  /** Set if the row represents a range of hidden seqs. */
   gap?: GapJson;
 }
 
-/** They change what stands above them. */
+/** Event kinds that modify an earlier message. */
 const CHANGES = new Set([
   'edit',
   'redaction',
@@ -52,34 +51,37 @@ const CHANGES = new Set([
   'file_released',
   'call_joined',
 ]);
-/** This one is a row besides: who opens a file that no scanner could look into does it before everybody's eyes. */
+/** This change also gets its own row, so that all members see who released a file that could not be scanned. */
 const RELEASED = 'file_released';
-/** They show in the card at their message. */
+/** Event kinds that are shown in the read confirmation card of their message. */
 const ACKNOWLEDGEMENTS = new Set(['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded']);
-/** A single seq that is withheld, such as the edit of a message that one may not see, is no news to anybody. */
+/** Gaps that get no row, such as the withheld edit of a message that the user may not see. */
 const QUIET_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
-/** So many joins share a line. A list reads on until it has rows enough, which must not take all that thousands of them fill. */
+/**
+ * The maximum number of joins per row. The list loads pages until it has enough rows, so merging without a limit could
+ * make it load thousands of joins.
+ */
 const MOST_ARRIVALS = 50;
 
 export class Timeline {
   rows: Entry[] = [];
-  /** The first and last seq that it knows of; `from` is 1 at the room's beginning, and above `to` as long as it is empty. */
+  /** The first and last loaded seq. `from` is 1 at the start of the room, and greater than `to` while empty. */
   from: number;
   to: number;
   private readonly changes = new Map<number, EventJson>();
-  /** Up to which seq a message's reactions are counted, and the verdicts on its files known. */
+  /** For each message, the seq up to which its reaction counts and file verdicts already include changes. */
   private readonly counted = new Map<number, number>();
-  /** The newest that is known of each person's reactions: the seq, and whether it stands, by the message, the reaction and the person. */
+  /** The latest known state of each user's reaction, keyed by message, reaction and user. */
   private readonly reacted = new Map<string, { seq: number; stands: boolean }>();
-  /** Who joined each call, by its message, which may come with an older page. */
+  /** The participants of each call, by its message's seq. The message may arrive later, in an older page. */
   private readonly joined = new Map<number, readonly string[]>();
-  /** What is gone for good by now, and why: a page may still have it that was read before. */
+  /** The erased or expired seqs, with the reason. A page that was fetched earlier may still contain them. */
   private readonly gone = new Map<number, GapReasonJson>();
 
   constructor(
     private readonly me: string,
     after: number,
-    /** Only this message and the replies to it are rows; 0: all are. */
+    /** If not 0, the timeline shows only this message and its replies. */
     private readonly root = 0,
   ) {
     this.from = after + 1;
@@ -90,7 +92,7 @@ export class Timeline {
     return this.from <= Math.max(1, this.root);
   }
 
-  /** A page that touches what is known, at either end. */
+  /** Adds a page that is adjacent to either end of the loaded range. Other pages are ignored. */
   addPage(page: ListHistoryResponseJson): void {
     const from = Number(page.fromSeq ?? 0);
     const to = Number(page.toSeq ?? 0);
@@ -118,7 +120,7 @@ export class Timeline {
     this.lose();
   }
 
-  /** The next event, or one that is known already. */
+  /** Appends an event if it has the next seq. Duplicates are ignored. */
   addEvent(event: EventJson): void {
     const seq = Number(event.seq);
     if (seq !== this.to + 1) return;
@@ -138,7 +140,9 @@ export class Timeline {
     return !(CHANGES.has(kind) || ACKNOWLEDGEMENTS.has(kind)) || (kind === RELEASED && !this.root);
   }
 
-  /** The rows to draw. A reply stays in its thread, unless it mentions the reader or there is no first message to lead there. */
+  /**
+   * Returns the rows to render. A reply is shown only in its thread, unless it mentions the user or its root is gone.
+   */
   visibleRows(): Entry[] {
     const rows = this.rows.filter(({ event }, at) => {
       const root = seqOf(event.threadSeq);
@@ -149,14 +153,16 @@ export class Timeline {
     return withArrivalsMerged(rows);
   }
 
-  /** Other people's messages above a seq, but for the replies that were seen: `seenInThreads` has the newest of these by thread. */
+  /**
+   * Returns other users' messages after a seq, except seen replies. `seenInThreads` has each thread's last seen seq.
+   */
   unseen(after: number, seenInThreads: ReadonlyMap<number, number>): Entry[] {
     return this.rows.slice(this.indexOf(after + 1)).filter(({ seq, redacted, event: { kind, sender, threadSeq } }) => {
       return kind === 'message' && sender !== this.me && !redacted && seq > (seenInThreads.get(seqOf(threadSeq)) ?? 0);
     });
   }
 
-  /** An event, which may stand far below, tells that contents are gone for good. */
+  /** Removes the content that an erasure or expiry event lists. The event may be far beyond the loaded range. */
   forget(event: EventJson): void {
     this.note(event);
     this.lose();
@@ -180,7 +186,7 @@ export class Timeline {
     for (const seq of goneSeqs) this.gone.set(Number(seq), why);
   }
 
-  /** Takes out what is gone. In its place stands what whoever reads the room from now on finds there, once for neighbours. */
+  /** Replaces erased rows with gaps, as a fresh load would show them. Adjacent gaps with the same reason are merged. */
   private lose(): void {
     for (const { seq, event, redacted, gap } of this.rows)
       if (!gap && !redacted && this.gone.has(seq)) this.takeReply(event);
@@ -193,12 +199,12 @@ export class Timeline {
       .filter(({ gap }, at, rows) => !gap || gap.reason !== rows[at - 1]?.gap?.reason);
   }
 
-  /** A new reply changes what its thread's first message says of it. */
+  /** Updates the thread summary of a new reply's root message. */
   private reply(event: EventJson): void {
     const root = seqOf(event.threadSeq);
     const at = this.indexOf(root);
     const entry = this.rows[at];
-    // A page that was read after the reply has counted it.
+    // A page that was fetched after the reply already counts it.
     if (entry?.seq !== root || seqOf(event.seq) <= (entry.thread?.lastSeq ?? 0)) return;
     const { replies = 0, people = [] } = entry.thread ?? {};
     const sender = event.sender ?? '';
@@ -219,7 +225,7 @@ export class Timeline {
     if (isWorthAWord(gap)) this.rows = [...this.rows, gapEntry(gap)];
   }
 
-  /** The newest rows as a page, to be read again when there is no network. */
+  /** Returns the newest rows as a history page, to be cached for offline use. */
   newest(count: number): ListHistoryResponseJson {
     const rows = this.visibleRows()
       .slice(-count)
@@ -252,12 +258,12 @@ export class Timeline {
     return indexIn(this.rows, seq);
   }
 
-  /** Edits whose messages are here, but whose texts are not: they stand further down in the record. */
+  /** Returns the seqs of edits that apply to loaded messages, but are themselves beyond the loaded range. */
   missingEdits(): number[] {
     return this.rows.filter(row => row.edited > 0 && !this.changes.has(row.edited)).map(row => row.edited);
   }
 
-  /** An edit from further down. */
+  /** Applies an edit from beyond the loaded range. */
   learnEdit(event: EventJson): void {
     this.changes.set(Number(event.seq), event);
     if (event.kind === 'edit') this.apply(event);
@@ -278,7 +284,9 @@ export class Timeline {
     };
   }
 
-  /** Who has reacted so, as far as that is known: what stands above this stretch is counted alone. */
+  /**
+   * Returns the users known to have added this reaction. For reactions outside the loaded range only counts are known.
+   */
   whoReacted(target: number, reaction: string): string[] {
     const start = `${target} ${reaction} `;
     return [...this.reacted].flatMap(([key, { stands }]) =>
@@ -345,7 +353,7 @@ export class Timeline {
   }
 }
 
-/** Whether a row says in the room what this reply says. */
+/** Whether `row` is the copy of this reply that was also sent to the room. */
 function isCopyOf({ room, sender, threadSeq, text = '' }: EventJson, row?: Entry): boolean {
   const copy = row?.event.sender === sender ? copiedReply(room, row?.text) : undefined;
   return copy !== undefined && copy.threadSeq === threadSeq && copy.text.startsWith(text);
@@ -366,7 +374,7 @@ function withArrivalsMerged(rows: Entry[]): Entry[] {
   return merged;
 }
 
-/** The place of the first row at or after a seq. */
+/** Returns the index of the first row at or after a seq. */
 export function indexIn(rows: readonly Entry[], seq: number): number {
   let [low, high] = [0, rows.length];
   while (low < high) {
@@ -377,7 +385,7 @@ export function indexIn(rows: readonly Entry[], seq: number): number {
   return low;
 }
 
-/** Whom a message mentions after an edit: those alone whom the edit does. */
+/** An edit replaces all of a message's mentions with its own. */
 const mentionsOf = ({ mentions = [], mentionAll = false, mentionGroups = [] }: EventJson): Partial<EventJson> => ({
   mentions,
   mentionAll,

@@ -1,4 +1,4 @@
-// Names that people type without choosing from a list: `@bob` for Bob Miller, and `#ops` for a link to that room.
+// Resolves names typed without the suggestion list: `@bob` for Bob Miller, and `#ops` for a link to that room.
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import { fold } from './find.ts';
 import { linkTo } from './formatting.ts';
@@ -14,7 +14,7 @@ export interface Replacement {
   from: number;
   to: number;
   text: string;
-  /** Whom the new text mentions. */
+  /** The id of the user that the new text mentions. */
   person?: string;
 }
 
@@ -23,21 +23,21 @@ interface Written {
   chosen?: readonly Chosen[] | undefined;
 }
 
-/** The name does not go on here, as it does in `@types/node`, `@Test(` or `#ops-old`. */
+/** Matches if a name ends here, unlike in `@types/node`, `@Test(` or `#ops-old`. */
 const NAME_END = /^(?![\p{L}\p{M}\p{N}_@(]|[./-][\p{L}\p{N}])/u;
 const SHORT_NAME = /(?<![^\s(,;"„“*~])@(\p{L}(?:[._-]?[\p{L}\p{M}\p{N}])*)/gu;
 
-/** Blanks out links, too. */
+/** Replaces code, quoted messages and links with spaces. */
 const proseOf = (text: string): string =>
   ownWordsOf(text).replace(/\[[^[\]\n]*\]\(\S+\)|https?:\S+/g, link => ' '.repeat(link.length));
 
-/** Whether this name follows the mark that stands at `from`. */
+/** Whether `name` follows the `@` or `#` at index `from`. */
 export function standsAt(text: string, from: number, name: string): boolean {
   const to = from + 1 + name.length;
   return text.slice(from + 1, to).toLowerCase() === name.toLowerCase() && NAME_END.test(text.slice(to, to + 3));
 }
 
-/** What looks like a mention, and is neither chosen nor one of these full names. */
+/** Returns the words that look like mentions, but are neither picked mentions nor full names in `known`. */
 export function shortNamesIn({ text, chosen = [] }: Written, known: readonly Named[]): ShortName[] {
   const prose = proseOf(text);
   const taken = [...chosen, ...findMentions(prose, known)];
@@ -46,13 +46,13 @@ export function shortNamesIn({ text, chosen = [] }: Written, known: readonly Nam
     .filter(({ word, from }) => standsAt(prose, from, word) && !taken.some(one => one.from <= from && from < one.to));
 }
 
-/** Whether a word is one of somebody's names, their user name, or their e-mail address up to its @. */
+/** Whether a word is part of a user's name, their user name, or the local part of their e-mail address. */
 export function isCalled({ name = '', userName = '', subject = '', email = '' }: PersonJson, word: string): boolean {
   const handles = [userName, subject, email].map(handle => handle.replace(/@.*/, ''));
   return [...name.split(/[\s,]+/), ...handles].map(fold).includes(fold(word));
 }
 
-/** Links for each `#name` of these rooms: the longest name that fits, and of equal ones the first. */
+/** Returns a link for each `#name` of these rooms. The longest matching name wins, and the first among equals. */
 export function roomLinksIn(text: string, rooms: readonly Named[]): Replacement[] {
   const prose = proseOf(text);
   const byLength = rooms.toSorted((a, b) => b.name.length - a.name.length);
@@ -64,7 +64,7 @@ export function roomLinksIn(text: string, rooms: readonly Named[]): Replacement[
   return links;
 }
 
-/** The text with these changes. Who was chosen stays chosen. */
+/** Applies the replacements to a text, and adjusts the ranges of picked mentions. */
 export function replaced({ text, chosen = [] }: Written, changes: readonly Replacement[]): Written {
   for (const { from, to, text: put, person } of changes.toSorted((a, b) => b.from - a.from)) {
     const by = put.length - (to - from);

@@ -1,4 +1,4 @@
-// How the programs stand that work on the record: scanners, search indexes, schedules of backups and others.
+// The status of the workers that process the audit log, such as scanners, search indexes and backup schedules.
 import type { WorkerBacklogJson } from '../gen/hansard/v1/cluster_pb.ts';
 
 export type WorkerKind = 'scan' | 'search' | 'backup' | 'files' | 'other';
@@ -6,16 +6,19 @@ export type WorkerKind = 'scan' | 'search' | 'backup' | 'files' | 'other';
 export interface WorkerState {
   name: string;
   kind: WorkerKind;
-  /** Since when it has had something to do and not gone on, if that is too long. */
+  /** When the worker stopped making progress on pending work. Set only once it counts as stalled. */
   standsSince: number | undefined;
-  /** When it last went on. */
+  /** When the worker last made progress. */
   moved: number;
 }
 
-/** For how long work may wait: people wait for files and searches, and a full backup takes half an hour. */
+/**
+ * How long work may be pending before a worker counts as stalled. Users wait for scans and search results, whereas a
+ * full backup takes half an hour.
+ */
 const PATIENCE_S: Record<WorkerKind, number> = { scan: 120, search: 600, backup: 3600, files: 3600, other: 3600 };
 
-/** Workers are known by how their names begin, unless somebody has called them otherwise. */
+/** Derives a worker's kind from the prefix of its name. Workers with custom names count as `other`. */
 const kindOf = (name: string): WorkerKind =>
   (['scan', 'search', 'backup', 'files'] as const).find(kind => name.startsWith(kind)) ?? 'other';
 

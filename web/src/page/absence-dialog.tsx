@@ -7,7 +7,7 @@ import { Dialog } from './ui/dialog.tsx';
 import { Form } from './ui/form-dialog.tsx';
 import { t } from './words.ts';
 
-/** Until when, and what whoever writes should know. */
+/** Asks for the end of an absence, and for a note to show to users who write in the meantime. */
 export function AbsenceDialog(): VNode | null {
   const back = useRef<HTMLInputElement>(null);
   const availability = choosing.value;
@@ -55,7 +55,7 @@ export function AbsenceDialog(): VNode | null {
   );
 }
 
-/** What people mostly mean: half an hour, an hour, the rest of the day. */
+/** Returns the common choices: half an hour, an hour, and the rest of the day. */
 function soon(): [label: string, time: Date][] {
   const after = (minutes: number): Date => new Date(clusterNow() + minutes * 60_000);
   const midnight = new Date(clusterNow());

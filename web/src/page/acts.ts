@@ -1,4 +1,4 @@
-// What waits for somebody's yes. Everybody sees that there is an act of two people.
+// Pending approval requests and contact requests. Every user can see that a two-person approval is pending.
 import { effect, signal } from '@preact/signals';
 import type { ActJson, ListActsResponseJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ContactAskJson, ListContactsResponseJson } from '../gen/hansard/v1/policy_pb.ts';
@@ -20,7 +20,7 @@ export function readActs(): void {
   );
 }
 
-/** Who waits until the reader approves a contact. */
+/** The contact requests that await the current user's approval. */
 export const contactAsks = signal<ContactAskJson[]>([]);
 let isApprover = true;
 
@@ -36,13 +36,13 @@ export async function readContactAsks(): Promise<void> {
   );
 }
 
-/** How much waits for operators and records officers, who have a page of it. */
+/** The number of pending items on the page for operators and records officers. */
 export const waiting = signal(0);
 
 // These are not pushed, because even the timing of a confidential request must not reach other users.
 effect(() => (hasAccounts.value ? whileActive(isOfficer.value ? EVERY_MS : SELDOM_MS, readActs) : undefined));
 effect(() => (hasAccounts.value && !isOfficer.value ? whileActive(EVERY_MS, readContactAsks) : undefined));
 effect(() => {
-  // Of a release before, it may be gone by now: the page says so where it is needed.
+  // After an upgrade, this release's chunk may no longer be served. The page reports that when the chunk is needed.
   if (isOfficer.value) import('./operate/waiting.ts').catch(() => undefined);
 });

@@ -1,4 +1,4 @@
-// The whole page: signed out, or the rooms beside what one looks at.
+// The root component: the sign-in page, or the sidebar next to the current page.
 import { WifiOff } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -59,7 +59,7 @@ export function App(): VNode {
   if (route()[0] === 'join') return <Join />;
   if (link.value === 'signed-out') return <SignIn />;
   if (link.value === 'notice') return <Notice />;
-  // On a phone the list of rooms is the first page, unless there is nothing in it.
+  // On a phone, the room list is the start page unless it is empty.
   const isAtHome = !route().length && !(roomsKnown.value && !rooms.value.length);
   return (
     <div class={isAtHome ? 'app at-home' : route().length ? 'app' : 'app welcome'}>
@@ -85,12 +85,12 @@ export function App(): VNode {
 function Content(): VNode {
   const [page, id = '', at = '0'] = route();
   useEffect(() => {
-    // It waits for the disk, and nobody waits for it.
+    // Deferred, because localStorage blocks on the disk and this write is not urgent.
     setTimeout(() => {
       try {
         if (page === 'rooms') localStorage.setItem(LAST, id);
       } catch {
-        // On a full disk one begins in another room.
+        // If the disk is full, the next visit just starts in another room.
       }
     });
   }, [page, id]);
@@ -130,7 +130,7 @@ function Content(): VNode {
   }
 }
 
-/** Where one was last; on a phone the rooms themselves are the first page. */
+/** Redirects to the last opened room. On a phone, the room list is the start page instead. */
 function Home(): VNode {
   const known = rooms.value;
   const last = localStorage.getItem(LAST);
@@ -221,12 +221,12 @@ function isWriting(target: EventTarget | null): boolean {
   return (target as Element).matches('input, textarea, select') || document.querySelector('dialog[open]') !== null;
 }
 
-/** On a Mac these keys walk through the paragraphs of a text. */
+/** On a Mac, Alt with an arrow key moves between the paragraphs of a text field. */
 function movesInText(target: EventTarget | null): boolean {
   return isMac && target instanceof HTMLTextAreaElement && target.value !== '';
 }
 
-/** To the room above or below, or to the next one with something unread. */
+/** Opens the previous or next room in the sidebar. With `unread`, skips rooms without unread messages. */
 function step(by: 1 | -1, unread: boolean): void {
   const links = [...document.querySelectorAll<HTMLAnchorElement>(`.room-link${unread ? '.unread' : ''}`)];
   const at = links.findIndex(link => link.ariaCurrent === 'page');

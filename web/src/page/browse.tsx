@@ -1,4 +1,4 @@
-// Public rooms that one can find and join, and archived ones.
+// Lists public rooms to join, and archived rooms.
 import { Archive, Hash } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -23,7 +23,7 @@ export function Browse(): VNode {
     invitedRooms().then(setInvited, () => undefined);
   }, []);
   const inArchive = route()[1] === 'archived';
-  // The reader's own are known as they stand now, and private ones are among them.
+  // For the user's own rooms, use the live state, which also includes private archived rooms.
   const own = ownRooms.value
     .filter(room => room.archived || room.visibility === 'VISIBILITY_PUBLIC')
     .map(

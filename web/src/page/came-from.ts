@@ -1,4 +1,4 @@
 import { signal } from '@preact/signals';
 
-/** The list from which somebody came into a room, such as what a search had found: the way back leads there. */
+/** The list from which the user opened a room, such as search results. The back button returns there. */
 export const cameFrom = signal<{ room: string; address: string } | undefined>(undefined);

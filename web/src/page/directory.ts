@@ -1,4 +1,4 @@
-// Finding people by their names, and public rooms by theirs.
+// Finds users and public rooms by name.
 import { useEffect, useState } from 'preact/hooks';
 import type { FindPeopleResponseJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListRoomsResponseJson, RoomFilterJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
@@ -34,22 +34,24 @@ export async function roomsBy(filter: RoomFilterJson): Promise<RoomJson[]> {
 
 export const publicRooms = remembered(() => roomsBy('ROOM_FILTER_PUBLIC'));
 
-/** Rooms that the reader has left, and may come back to. */
+/** Returns the rooms that the user has left and may rejoin. */
 export const invitedRooms = (): Promise<RoomJson[]> => roomsBy('ROOM_FILTER_INVITED');
 
-/** The server looks through names, user names and e-mail addresses; whom that does not find, by what they do and where. An older one gives all
- * people. */
+/**
+ * Finds users. The server searches names, user names and e-mail addresses. If it finds none, or is too old to search,
+ * the list of all users is filtered by name, job title and office.
+ */
 export async function findPeople(words: string, most = 50): Promise<PersonJson[]> {
   if (hasAccounts.peek() && words.trim()) {
     const found = await call<FindPeopleResponseJson>('PersonService/FindPeople', { query: words, pageSize: most });
     learnPeople(found.people ?? []);
-    // Who has no name yet is found by their token's subject alone.
+    // A user who has no name yet is found only by their token's subject, in the fallback below.
     if (found.people?.length) return found.people;
   }
   return (await everybody()).filter(person => fits(person, words)).slice(0, most);
 }
 
-/** Who types their own name may mean a namesake, who therefore comes first. */
+/** Sorts the current user last, because a user who types their own name probably means a namesake. */
 export const readerLast = (a: PersonJson, b: PersonJson): number =>
   Number(a.id === me.peek()) - Number(b.id === me.peek());
 
@@ -57,7 +59,10 @@ function fits(person: PersonJson, words: string): boolean {
   return matches([nameOf(person), person.title, person.office].filter(Boolean).join(' '), words);
 }
 
-/** The people for what somebody is typing, by name. Enter may come before the answer, and must not take somebody who was found for earlier words. */
+/**
+ * Returns the users that match the typed query, sorted by name. While a search is pending, earlier results are filtered
+ * by the new query, so that Enter cannot pick a user who no longer matches.
+ */
 export function useFoundPeople(words: string, most: number): PersonJson[] {
   const [found, setFound] = useState({ words, people: [] as PersonJson[] });
   useEffect(() => {
@@ -71,7 +76,7 @@ export function useFoundPeople(words: string, most: number): PersonJson[] {
     };
   }, [words]);
   if (found.words === words) return found.people;
-  // Group talks are found at once, and must not stand there without their people meanwhile.
+  // Group DMs are matched immediately, so include their members while the search is pending.
   const ids = [...found.people.map(({ id = '' }) => id), ...rooms.peek().flatMap(({ peers = [] }) => peers)];
   return [...new Set(ids)]
     .flatMap(id => personOf(id).peek() ?? [])

@@ -1,4 +1,4 @@
-// What is being written, by place: kept in the browser's store with every keystroke, one write at a time, and the same in all tabs.
+// Drafts by room or thread. Each keystroke is saved to IndexedDB, one write at a time, and broadcast to other tabs.
 import { effect, signal } from '@preact/signals';
 import { type Draft, keepDraft, readDrafts } from '../shared/store.ts';
 import { me } from './session.ts';
@@ -11,21 +11,23 @@ interface Told {
   writing?: Writing | undefined;
 }
 
-/** Where a page that goes leaves what the store has not taken yet: this one alone is written at once. */
+/**
+ * The sessionStorage key for drafts that are unsaved when the page unloads. Unlike IndexedDB, it writes synchronously.
+ */
 const LEFT = 'hansard-drafts';
 
 const writings = new Map<string, Writing>();
 const waiting = new Set<string>();
 let isWriting = false;
 
-/** Places with a draft, for the list of rooms. */
+/** The places that have a draft, for the room list. */
 export const drafted = signal<ReadonlySet<string>>(new Set());
-/** Ascends once the drafts of another time are there. */
+/** Incremented when the stored drafts have been loaded. */
 export const draftsRead = signal(0);
-/** Ascends when a draft has become another one by something else than typing here. */
+/** Incremented when a draft changes for any reason other than typing in this tab. */
 export const refilled = signal(0);
 
-/** Where a change of a message stands, beside the new text of the same place. */
+/** Returns the draft key for editing a message, which is separate from the draft of a new message in the same place. */
 export const editIn = (place: string): string => `${place}#edit`;
 
 const tabs = new BroadcastChannel('hansard-drafts');
@@ -48,7 +50,7 @@ addEventListener('pagehide', () => {
   try {
     sessionStorage.setItem(LEFT, JSON.stringify({ person: me.peek(), writings: [...writings] }));
   } catch {
-    // Neither store takes anything.
+    // Both kinds of storage are unavailable.
   }
 });
 
@@ -66,7 +68,7 @@ export function draftOf(place: string): Writing {
   return writings.get(place) ?? { text: '' };
 }
 
-/** The text has been kept elsewhere; its draft ended with that. */
+/** Removes a draft from memory after its text has moved to the outbox. */
 export function endDraft(place: string): void {
   if (!writings.delete(place)) return;
   waiting.delete(place);
@@ -76,7 +78,7 @@ export function endDraft(place: string): void {
 
 export function setDraft(place: string, writing: Writing): void {
   const before = writings.get(place);
-  // Whoever changes a message may take out all of it first.
+  // An empty draft is kept during an edit, because the user may delete all text before retyping it.
   const isAny = writing.text.trim().length > 0 || Boolean(writing.edits || writing.acknowledgeBy || writing.alsoToRoom);
   if (isAny) writings.set(place, writing);
   else writings.delete(place);
@@ -86,13 +88,13 @@ export function setDraft(place: string, writing: Writing): void {
   if (!isWriting) void write();
 }
 
-/** Puts a text into the field of a place, whatever stands there. */
+/** Replaces a draft, and updates its input field. */
 export function putDraft(place: string, writing: Writing): void {
   setDraft(place, writing);
   refilled.value++;
 }
 
-/** Puts a text into the field of a place, before what stands there. */
+/** Prepends text to a draft, and updates its input field. */
 export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: Writing): void {
   const draft = draftOf(place);
   const start = draft.text ? `${text.trimEnd()}\n\n` : text;
@@ -109,7 +111,7 @@ export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: 
   });
 }
 
-/** Gives up what was written. */
+/** Discards a draft, and clears its input field. */
 export function dropDraft(place: string): void {
   setDraft(place, { text: '' });
   refilled.value++;
@@ -123,7 +125,7 @@ async function write(): Promise<void> {
   isWriting = true;
   for (const place of waiting) {
     waiting.delete(place);
-    // A store that takes nothing costs the draft at the next reload, and nothing now.
+    // If the write fails, the draft is lost only at the next reload.
     await keepDraft({ person: me.peek(), place, ...draftOf(place) }).catch(() => undefined);
   }
   isWriting = false;

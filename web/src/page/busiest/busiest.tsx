@@ -1,4 +1,5 @@
-// Who has written most within the last hour: numbers alone. It is asked for by a button, as each look is an entry of the record.
+// Message counts of the most active senders in the last hour. They are loaded only on request, because each query is
+// written to the audit log.
 import { Gauge } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

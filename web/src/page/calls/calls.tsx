@@ -1,4 +1,4 @@
-// Calls as a room shows them: the button that starts one, and the message that invites to it.
+// The call components of a room: the start button, and the card that invites members to join.
 import './calls.css';
 import { Video } from 'lucide';
 import type { VNode } from 'preact';
@@ -15,7 +15,7 @@ import { StartDialog } from './start-dialog.tsx';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-/** Of those who have joined, so many are named. */
+/** The maximum number of participants that are listed by name. */
 const NAMED = 5;
 
 export function CallButton({ room }: { room: string }): VNode {

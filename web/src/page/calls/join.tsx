@@ -1,4 +1,4 @@
-// Goes to a call, in a tab of its own: the content security policy allows no frames of other hosts.
+// Joins a call in a new tab, because the content security policy forbids frames from other hosts.
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import type { JoinCallResponseJson } from '../../gen/hansard/v1/call_pb.ts';
@@ -7,7 +7,9 @@ import { incomingCall, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { t } from '../words.ts';
 
-/** Browsers open a tab only shortly after a click, so after a slow answer the reader has to follow this link. */
+/**
+ * Browsers allow a new tab only shortly after a click. After a slow response, the user must click this link instead.
+ */
 const blockedUrl = signal('');
 let isJoining = false;
 

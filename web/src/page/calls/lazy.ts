@@ -1,4 +1,4 @@
-// What every page knows of calls. The rest is loaded only in a company that has them.
+// The call state that is always loaded. The components are loaded only if the company has enabled calls.
 import { effect, signal } from '@preact/signals';
 import type { GetCallSettingsResponseJson } from '../../gen/hansard/v1/call_pb.ts';
 import { isNotes, type Room } from '../../shared/news.ts';
@@ -6,9 +6,9 @@ import { hasLevel3 } from '../server.ts';
 import { call, link } from '../session.ts';
 import { lazy } from '../ui/lazy.tsx';
 
-/** Absent if the company has no calls. */
+/** Undefined if calls are not enabled. */
 export const callSettings = signal<GetCallSettingsResponseJson | undefined>(undefined);
-/** The room in which the reader is about to start a call. */
+/** The room for which the start-call dialog is open. */
 export const startingCall = signal('');
 
 effect(() => {

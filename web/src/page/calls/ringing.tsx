@@ -1,4 +1,4 @@
-// A call in a direct or group talk rings in one of the reader's tabs.
+// Rings in one of the user's tabs when a call starts in a DM or group DM.
 import { X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -26,7 +26,7 @@ export function Ringing(): VNode | null {
   const event = incomingCall.value;
   const room = roomOf(event?.room ?? '').value;
   const leftMs = Date.parse(event?.time ?? '') + RING_SECONDS * 1000 - clusterNow();
-  // The open room is read at once. Another one was read on a device where the reader has seen the call.
+  // The open room is marked as read immediately. Any other room was read on a device where the user saw the call.
   const isSeen = room && room.read >= Number(event?.seq) && (route()[1] !== room.id || document.hidden);
   const rings = room && isTalk(room) && room.notify !== 'ROOM_NOTIFY_NOTHING' && leftMs > 0 && !isSeen && !wantsQuiet();
   useEffect(() => (rings ? ring(leftMs) : undefined), [event, rings]);
@@ -58,7 +58,10 @@ export function Ringing(): VNode | null {
   );
 }
 
-/** Returns what silences it. All tones are planned ahead, since the timers of a hidden tab hardly run. */
+/**
+ * Plays the ringtone, and returns a function that stops it. All tones are scheduled in advance, because browsers
+ * throttle timers in hidden tabs.
+ */
 function ring(milliseconds: number): () => void {
   const end = setTimeout(stop, milliseconds);
   const audio = new AudioContext();

@@ -15,7 +15,7 @@ import { t } from '../words.ts';
 import { join } from './join.tsx';
 import { callSettings, startingCall } from './lazy.ts';
 
-/** Nobody tells when a call ends. For so long somebody may still wait in it. */
+/** The end of a call is not reported, so a call is assumed to be active for this long. */
 const RECENT_MS = 15 * 60_000;
 
 function close(): void {

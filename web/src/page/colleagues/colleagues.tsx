@@ -1,4 +1,4 @@
-// The directory: people, groups and custom emoji. A chunk of its own, with its own words.
+// The directory of users, groups and custom emoji. It is a separate chunk with its own translations.
 import './colleagues.css';
 import type { VNode } from 'preact';
 import { asked } from '../route.ts';

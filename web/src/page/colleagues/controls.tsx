@@ -1,4 +1,4 @@
-// What the tabs of the directory have in common.
+// Controls shared by the directory's tabs.
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { tell } from '../room/actions.ts';
@@ -8,13 +8,13 @@ import { refused } from '../ui/form-dialog.tsx';
 import { isTouch } from '../ui/keys.ts';
 import { t } from '../words.ts';
 
-/** Rows that are shown at first, and with each *Show more*. */
+/** The number of rows shown initially, and added by each *Show more*. */
 export const PAGE = 48;
 
 export const manages = (creator: string | undefined): boolean =>
   Boolean(creator) && (creator === me.value || isOperator.value);
 
-/** A list as it is now, and what reads it anew. */
+/** Loads a list. Returns its items and a function that reloads it. */
 export function useList<Item>(read: (anew: boolean) => Promise<Item[]>): [Item[] | undefined, () => void] {
   const [items, setItems] = useState<Item[]>();
   const reread = (): void => {
@@ -64,7 +64,7 @@ export function ShowMore({ onClick }: { onClick: () => void }): VNode {
   );
 }
 
-/** The field `name` of a form, for a custom group or emoji. */
+/** The `name` field in the form for a custom group or emoji. */
 export function NameField({ name = '' }: { name?: string }): VNode {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
@@ -86,7 +86,7 @@ export function NameField({ name = '' }: { name?: string }): VNode {
   );
 }
 
-/** What was typed there, as the server takes it: `@Café Team` is `cafe-team`. */
+/** Returns the form's name in the format that the server accepts: `@Café Team` becomes `cafe-team`. */
 export function nameIn(form: FormData): string {
   const name = String(form.get('name'))
     .toLowerCase()
@@ -103,7 +103,7 @@ export function PictureButton({ onFile }: { onFile: (file: File) => void }): VNo
   const input = useRef<HTMLInputElement>(null);
   const take = (field: HTMLInputElement): void => {
     const file = field.files?.[0];
-    // The same file can be chosen again.
+    // Reset the input, so that the same file can be chosen again.
     field.value = '';
     if (file) onFile(file);
   };

@@ -1,4 +1,4 @@
-// The emoji that people have added.
+// The directory's tab for custom emoji.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';

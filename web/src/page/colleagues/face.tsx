@@ -1,4 +1,4 @@
-// Setting and removing the picture of a person.
+// Controls to set and remove a user's avatar.
 import type { VNode } from 'preact';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { tell } from '../room/actions.ts';
@@ -31,7 +31,7 @@ export function OwnFace(): VNode {
   );
 }
 
-/** For operators. */
+/** Lets an operator remove another user's avatar. */
 export function RemoveFace({ id }: { id: string }): VNode {
   return (
     <FormDialog

@@ -1,4 +1,4 @@
-// The groups that can be mentioned. Those that people made themselves are changed here.
+// The directory's tab for mentionable groups. Custom groups can be edited here.
 import { Building2, UsersRound, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// Pieces of other pages that come with the directory's chunk.
+// Components that other pages load from the directory's chunk.
 import { lazy } from '../ui/lazy.tsx';
 
 const load = () => import('./colleagues.tsx');

@@ -1,4 +1,4 @@
-// Lists of `PersonService` that are read as a whole.
+// Loads complete lists from `PersonService`.
 import type { CustomEmojiJson } from '../../gen/hansard/v1/person_pb.ts';
 import { remembered } from '../remembered.ts';
 import { call } from '../session.ts';
@@ -6,7 +6,7 @@ import { call } from '../session.ts';
 const PAGE = 1000;
 const MOST_PAGES = 20;
 
-/** The items in a field of all pages. */
+/** Fetches the pages of a list, and concatenates their `field` arrays. */
 export async function readAll<Item>(method: string, field: string, body = {}): Promise<Item[]> {
   type Page = Record<string, Item[]> & { nextPageToken?: string };
   const all: Item[] = [];
@@ -20,7 +20,7 @@ export async function readAll<Item>(method: string, field: string, body = {}): P
   return all;
 }
 
-/** A remembered list of things with names, in their order, which can be read anew after a change. */
+/** Returns a loader for a cached list that is sorted by name. Passing true reloads the list. */
 export function namedList<Item extends { name?: string }>(
   read: () => Promise<Item[]>,
 ): (anew?: boolean) => Promise<Item[]> {

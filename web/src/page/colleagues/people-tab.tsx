@@ -1,4 +1,4 @@
-// Everybody whom the reader may find, by name. The server searches and sorts, as there may be many thousands.
+// Lists the users that the current user may find. The server searches and sorts, as there may be many thousands.
 import { MessageSquare } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -18,7 +18,7 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { PAGE, SearchBar, ShowMore } from './controls.tsx';
 
-/** A search waits for a pause in typing. */
+/** The debounce delay for searches. */
 const PAUSE_MS = 200;
 
 async function read(query: string, pageToken: string): Promise<Found> {
@@ -26,7 +26,7 @@ async function read(query: string, pageToken: string): Promise<Found> {
     return await call<Found>('PersonService/ListDirectory', { query, pageSize: PAGE, pageToken });
   } catch (error) {
     if (hasLevel3.peek() || pageToken) throw error;
-    // Servers of earlier releases have no such list.
+    // Older servers do not support ListDirectory.
     const found = await findPeople(query, PAGE);
     return {
       people: found.filter(({ inactive, bot }) => !inactive && !bot).sort(byName),

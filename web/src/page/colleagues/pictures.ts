@@ -1,16 +1,16 @@
-// Faces and custom emoji as addresses for `img`. Those that are drawn together are fetched together.
+// Loads avatars and custom emoji as `data:` URLs. Pictures that are rendered together are fetched in one batch.
 import './pictures.css';
 import { type Signal, signal } from '@preact/signals';
 import type { GetPicturesResponseJson } from '../../gen/hansard/v1/person_pb.ts';
 import { lastInput } from '../activity.ts';
 import { call } from '../session.ts';
 
-/** The server gives no more in one answer. */
+/** The server's limit per response. */
 const AT_ONCE = 50;
 const MOST_KEPT = 3000;
-/** What was missing is asked for again when it is drawn after so long: somebody may have added it. */
+/** A missing picture is requested again if it is rendered after this time, because it may have been added. */
 const MISSING_MS = 10_000;
-/** Likewise for what was there: an emoji may have been removed. */
+/** A cached picture is requested again after this time, because an emoji may have been removed. */
 const FRESH_MS = 600_000;
 
 interface Picture {
@@ -24,14 +24,14 @@ interface Picture {
 const pictures = new Map<string, Picture>();
 const waiting: Record<Picture['kind'], Picture[]> = { people: [], emoji: [] };
 
-/** Empty until the picture is there, and if there is none. Who knows its digest gets a changed one at once. */
+/** Returns a picture's URL, which is empty while loading or if there is none. A new `digest` forces a reload. */
 export function pictureOf(kind: Picture['kind'], of: string, digest = ''): string {
   const picture = pictures.get(kind + of) ?? { kind, of, digest, asked: 0, address: signal('') };
   // Pictures do not expire while the user is idle.
   const isOld = lastInput.peek() - picture.asked > (picture.address.peek() ? FRESH_MS : MISSING_MS);
   if (isOld || (digest && digest !== picture.digest)) {
     if (!picture.asked && pictures.size >= MOST_KEPT) {
-      // What was asked for just now stays, or a page with more pictures than are kept would fetch them for ever.
+      // Keep recent entries. Otherwise a page with more pictures than the cache holds would fetch them endlessly.
       for (const [key, { asked }] of pictures) if (Date.now() - asked > MISSING_MS) pictures.delete(key);
       if (pictures.size >= MOST_KEPT) return '';
     }

@@ -1,13 +1,13 @@
-// Makes any picture that the browser can show small enough for a call.
+// Scales any image that the browser can decode down to a size that fits in one request.
 import { refused } from '../ui/form-dialog.tsx';
 
-/** A frame of the session has 64 KiB, with all that is around the picture. */
+/** A session frame is limited to 64 KiB, including the rest of the request. */
 const MOST_LETTERS = 60_000;
 const QUALITY = 0.92;
-/** The sizes that the server keeps. */
+/** The sizes and formats that the server stores. */
 const FORMS = { face: { side: 192, type: 'image/jpeg' }, emoji: { side: 96, type: 'image/png' } };
 
-/** A `data:` address. A face fills its square, and an emoji fits into it. */
+/** Returns a `data:` URL. An avatar is cropped to fill its square, and an emoji is scaled to fit inside it. */
 export async function shrink(file: File, kind: keyof typeof FORMS): Promise<string> {
   const image = await createImageBitmap(file).catch(() => undefined);
   const canvas = document.createElement('canvas');
@@ -17,11 +17,11 @@ export async function shrink(file: File, kind: keyof typeof FORMS): Promise<stri
   if (!image || !pen) throw refused('no-picture');
   const scale = side / (kind === 'face' ? Math.min : Math.max)(image.width, image.height);
   const [width, height] = [image.width * scale, image.height * scale];
-  // JPEG would make black what is transparent.
+  // JPEG would turn transparent pixels black.
   pen.fillStyle = 'white';
   if (kind === 'face') pen.fillRect(0, 0, side, side);
   pen.imageSmoothingQuality = 'high';
-  // In a portrait the head is above the middle.
+  // In a portrait, the head is above the centre.
   pen.drawImage(image, (side - width) / 2, (side - height) / (kind === 'face' ? 4 : 2), width, height);
   image.close();
   const address = canvas.toDataURL(type, QUALITY);

@@ -1,4 +1,4 @@
-// A question for a contact, and the answers of whoever approves contacts.
+// A contact request, with the buttons for approvers.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ContactAskJson } from '../../gen/hansard/v1/policy_pb.ts';
@@ -12,7 +12,7 @@ import { t } from '../words.ts';
 
 export type Change = (method: string, body: object) => void;
 
-/** Changes contacts, and calls something once that is done. */
+/** Returns a function that sends a contact change, and calls `then` on success. */
 export const changeContact =
   (then: () => void): Change =>
   (method, body) =>

@@ -1,4 +1,4 @@
-// Contacts that a rule asks for: the reader's own, and for who approves them those of all.
+// Lists the contacts that the policy requires approval for: the user's own, or all of them for an approver.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ContactAskJson, ContactJson, ListContactsResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
@@ -21,7 +21,7 @@ const MOST_PAGES = 20;
 interface Found {
   contacts: ContactJson[];
   asks: ContactAskJson[];
-  /** The reader approves contacts. */
+  /** Whether the current user is an approver. */
   approves: boolean;
 }
 
@@ -94,7 +94,7 @@ export function Contacts(): VNode {
   );
 }
 
-/** Until when two people may talk. */
+/** Edits the date on which a contact expires. */
 function Until({
   contact: { person, other, room, until },
   onDone,
@@ -113,7 +113,7 @@ function Until({
   );
 }
 
-/** People of other companies stand in no list: whoever wants to talk to one knows how they sign in. */
+/** Requests a contact by sign-in name, because external users are not listed in the directory. */
 function AskForm({ change }: { change: Change }): VNode {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();

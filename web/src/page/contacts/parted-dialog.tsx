@@ -1,4 +1,4 @@
-// Where the company's rules keep two people apart: why, whom to ask, and how to ask for a contact.
+// Explains why the policy forbids contact with a user, names the approvers, and offers to request a contact.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ExplainPolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
@@ -38,7 +38,7 @@ export function PartedDialog(): VNode {
   const { meeting, note, approvers = [] } = found ?? {};
   const names = approvers.map(id => nameOf(personOf(id).value));
   const canAsk = meeting === 'MEETING_ASK';
-  // The two may talk: somebody else in the room is the reason.
+  // The two users may communicate, so another member of the room must be the reason.
   const isByOthers = meeting === 'MEETING_FREE' || meeting === 'MEETING_CONTACT';
   const title = isByOthers ? 'apart-in-room' : canAsk ? 'contact-needed' : 'kept-apart';
   return (
