@@ -1,4 +1,4 @@
-// The person's rooms: their heads, read marks and unread counts, kept by following each of them.
+// The user's rooms with their head seqs, read marks and unread counts, kept current by following each room.
 
 import type { ListUnreadResponseJson, SyncedRoomJson, UnreadJson } from '../gen/hansard/v1/message_pb.ts';
 import type { ListRoomsResponseJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
@@ -7,12 +7,12 @@ import type { EventJson, GapJson, Room } from '../shared/news.ts';
 import type { Calls } from './calls.ts';
 import { PERMISSION_DENIED, Refused } from './fault.ts';
 
-/** A page that lags by more than this reads its history again instead of being told all. */
+/** If a page is more than this many events behind, it reloads the history instead of receiving them all. */
 const MOST_MISSED = 500;
 const PAGE = 1000;
 /** The most rooms that fit into one SyncRooms request. Others are sent again in full. */
 const MAX_KNOWN = 800;
-/** All others may change the room itself. */
+/** Event kinds that affect only messages. Any other kind may change the room itself. */
 const OF_MESSAGES = new Set([
   'message',
   'edit',
@@ -32,7 +32,7 @@ const OF_MESSAGES = new Set([
 
 interface Known {
   room: Room;
-  /** The last seq that was told; the follow goes on from here. */
+  /** The last seq that was delivered. The follow resumes from here. */
   cursor: number;
   followed: boolean;
 }
@@ -40,13 +40,13 @@ interface Known {
 export interface RoomsEvents {
   changed(room: Room): void;
   gone(room: string): void;
-  /** In order; doubles are possible where a page began to watch further up. */
+  /** Called in seq order. Duplicates are possible after a page starts watching from an earlier seq. */
   told(room: string, told: { event?: EventJson; gap?: GapJson }): void;
-  /** Pages have to read the history again. */
+  /** Pages must reload the room's history. */
   reset(room: string): void;
-  /** Pages know the room up to here without being told. */
+  /** Events up to `seq` will not be delivered. Pages get them from the history instead. */
   settled(room: string, seq: number): void;
-  /** Contents are gone for good. Without seqs it is not known whether some are: what has happened meanwhile was passed over. */
+  /** Content was permanently removed. Without `seqs`, events were skipped, so any content may have been removed. */
   erased(room: string, seqs?: readonly string[]): void;
 }
 
@@ -98,12 +98,12 @@ export class Rooms {
     this.reading = undefined;
   }
 
-  /** As they were last time, until there is a session. */
+  /** Restores the cached rooms, for use until a session is established. */
   restore(rooms: Room[]): void {
     for (const room of rooms) this.known.set(room.id, { room, cursor: room.head, followed: false });
   }
 
-  /** A session ended: its follows with it. */
+  /** Marks all rooms as not followed after the session has ended. */
   pause(): void {
     for (const known of this.known.values()) known.followed = false;
   }
@@ -180,7 +180,7 @@ export class Rooms {
     return [rooms.map(room => ({ id: room.id, room, unread: counts.get(room.id) }) as SyncedRoomJson), isIncomplete];
   }
 
-  /** All items, and whether those of some rooms are left out, as they can't be reached. */
+  /** Fetches all pages. Returns the items, and whether unreachable rooms were omitted. */
   private async pages<Item>(method: string, field: string, request?: object): Promise<[Item[], boolean]> {
     const all: Item[] = [];
     let isIncomplete = false;
@@ -199,7 +199,8 @@ export class Rooms {
     const id = json.id as string;
     const before = this.known.get(id);
     const last = before?.room;
-    // Of what came since the count was made, the follow tells, or has told already; what was read since is read.
+    // Use the counts only if they are current. Later events arrive through the follow, and a later read mark must be
+    // kept.
     const isNew = Number(count?.headSeq) >= (last?.head ?? 0) && Number(count?.readSeq ?? 0) >= (last?.read ?? 0);
     const counted = isNew ? count : undefined;
     const head = counted ? Number(counted.headSeq) : (before?.room.head ?? Number(json.headSeq ?? 0));
@@ -220,7 +221,7 @@ export class Rooms {
       outside: json.outside ?? false,
       home: json.home ?? '',
       origin: json.origin ?? '',
-      // Each answer reckons the time anew.
+      // Each response computes a slightly different time, so keep the first.
       asOf: json.asOf ? Math.max(0, last?.asOf ?? 0) || Date.parse(json.asOf) : 0,
       head,
       read: Math.max(Number(counted?.readSeq ?? 0), before?.room.read ?? 0),
@@ -231,23 +232,23 @@ export class Rooms {
       notify: json.notify ?? 'ROOM_NOTIFY_UNSPECIFIED',
       version: counted && version,
       lists,
-      // What was said unheard was said by now at the latest.
+      // The time of missed messages is unknown, so use the current time as an upper bound.
       active: (last ? head > last.head : Number(counted?.messages)) ? Date.now() : (last?.active ?? 0),
     };
     const known = before ?? { room, cursor: 0, followed: false };
     known.room = room;
     this.known.set(id, known);
     if (JSON.stringify(last) !== JSON.stringify(room)) this.on.changed(room);
-    // The follow begins at the head, and something may have been said between the invitation and now.
-    // Counts that were overtaken by an event may also have carried other changes.
+    // The follow starts at the head, so it misses messages sent since the invitation. Counts that were overtaken by an
+    // event may also have carried other changes.
     if ((!last || (count && version)) && !counted) this.recount(id);
     if (room.asOf) this.isStale = true;
-    // A follow that the cut has broken is begun anew when the room is back.
+    // A follow that a network partition broke is restarted when the room is reachable again.
     if (room.asOf) known.followed = false;
     else if (!known.followed || last?.asOf) this.follow(known, head);
   }
 
-  /** Goes on where a watching page is, unless that is too far back. */
+  /** Follows a room. Resumes from the cursor if a page is watching and not too far behind, otherwise from the head. */
   private follow(known: Known, head: number): void {
     const { id } = known.room;
     const isWatched = this.isWatched(id);
@@ -260,7 +261,7 @@ export class Rooms {
     known.followed = this.say({ follow: { room: id, afterSeq: String(known.cursor) } });
   }
 
-  /** A page has read the history up to `after`, and wants all that follows. */
+  /** Called when a page has loaded the history up to `after`, and needs all later events. */
   watch(id: string, after: number): void {
     const known = this.known.get(id);
     if (!known || after >= known.cursor || known.room.asOf) return;
@@ -317,11 +318,11 @@ export class Rooms {
       mentions: known.room.mentions + (isMentioned ? 1 : 0),
       active: isMessage ? Date.parse(event.time ?? '') : known.room.active,
     });
-    // Only the record knows who is in a group or a thread, and what a deleted message was.
+    // Only the server knows the members of a group or thread, and whether a deleted message was counted.
     const isUnclear =
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
     const isDue = (isUnclear || event.threadSeq) && (known.room.unread || known.room.replies?.length);
-    // All members ask after the same event, so they spread out to about one a millisecond.
+    // All members would recount after the same event, so add jitter for about one request per millisecond.
     if (isDue || (event.kind === 'edit' && (namesMe || event.mentionGroups?.length)))
       this.recount(known.room.id, Math.random() * known.room.members);
     if (!OF_MESSAGES.has(event.kind ?? '')) void this.reread(known.room.id);
@@ -335,7 +336,7 @@ export class Rooms {
     this.change(known, { head: Math.max(known.room.head, known.cursor) });
   }
 
-  /** Doubles are dropped; a hole is the server's fault, and is read again. */
+  /** Whether `seq` is the next one. Duplicates are dropped. A skipped seq is a server bug, and restarts the follow. */
   private isNext(known: Known, seq: number): boolean {
     if (seq === known.cursor + 1) return true;
     if (seq > known.cursor) {
@@ -367,11 +368,11 @@ export class Rooms {
 
   private async hearMark(id: string, seq: number): Promise<void> {
     if (!this.known.has(id)) await this.reread(id);
-    // A mark at the first entry only tells of a new room. The servers do not keep it, so all their counts would seem older than it.
+    // A mark at seq 1 only announces a new room. Servers do not store it, so their counts would all look older than it.
     if (seq > 1) this.readUpTo(id, seq);
   }
 
-  /** The person's read mark has moved, here or on another device. */
+  /** Applies a read mark that moved on this or another device. */
   readUpTo(id: string, seq: number): void {
     const known = this.known.get(id);
     if (!known || seq <= known.room.read) return;
@@ -380,16 +381,16 @@ export class Rooms {
     if (!isAll) this.recount(id);
   }
 
-  /** The person has set or cleared their mark in this browser. */
+  /** Applies an unread mark that the user set or cleared in this browser. */
   markUnread(id: string, marked: number): void {
     const known = this.known.get(id);
     if (!known) return;
     this.change(known, { marked });
-    // A count that is under way may still bring the mark as it was before.
+    // A recount in progress may still return the previous mark.
     this.recount(id);
   }
 
-  /** Reads the counts of a room anew, soon. */
+  /** Schedules a reload of a room's unread counts. */
   recount(id: string, laterMs = 0): void {
     // If the count never arrives, the next sync must return this room.
     delete this.get(id)?.version;
@@ -400,9 +401,9 @@ export class Rooms {
       const known = this.known.get(id);
       const found = unread?.[0];
       const marked = Number(found?.markedSeq ?? 0);
-      // These two do not depend on the read mark.
+      // These two fields do not depend on the read mark.
       if (known && found) this.change(known, { marked, replies: countsOf(found).replies });
-      // What was read since the answer was made is read, and what came since is counted by its event.
+      // Ignore counts that are older than the local read mark. Later messages are counted when their events arrive.
       if (!known || !found || known.room.asOf || Number(found.readSeq ?? 0) < known.room.read) return;
       if (Number(found.headSeq) === known.room.head) {
         this.change(known, { ...countsOf(found), read: Number(found.readSeq ?? 0) });

@@ -1,4 +1,4 @@
-// The person's one session, for all pages that share this worker.
+// The user's single session, shared by all pages that use this worker.
 
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectResponseJson, SetPresenceJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
@@ -26,15 +26,18 @@ import { TokenSource } from './token.ts';
 const RETRY_MS = 15_000;
 /** The first feature level with SyncRooms. */
 const SYNC_LEVEL = 4;
-/** Short breaks are not worth a word. */
+/** Disconnections shorter than this are not shown as offline. */
 const QUIET_MS = 1500;
 const TOLD_TOGETHER_MS = 12;
-/** How soon the rooms are kept for the next time, after a change. */
+/** The delay between a change and saving the room list for the next visit. */
 const KEEP_MS = 2000;
-/** A page that can be seen says so often that it lives, and hidden ones once a minute: whoever is silent for longer has crashed, or is frozen. */
+/**
+ * Visible pages send a heartbeat within `VISIBLE_TIMEOUT_MS`, and hidden pages once a minute. A page that is silent for
+ * longer has crashed or is frozen.
+ */
 const SEEN_MS = 10_000;
 const GONE_MS = 300_000;
-/** So soon a page that lives says that it will notify. */
+/** How long to wait for a page to confirm that it will show a notification. */
 const ANSWER_MS = 2000;
 const NOBODY: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
 /** The user's own lists, which a new page reads. */
@@ -47,11 +50,11 @@ export interface Port {
 interface Page {
   port: Port;
   visible: boolean;
-  /** The room that somebody has before their eyes. */
+  /** The room that the user is currently viewing. */
   sees: string;
-  /** When it last said anything. A page that crashes says no goodbye. */
+  /** When the page last sent a message. A page that crashes does not send `leave`. */
   heard: number;
-  /** Rooms that it shows. */
+  /** The rooms that the page shows. */
   watched: Set<string>;
   news: News;
 }
@@ -117,7 +120,7 @@ export class Session {
           if (event) this.outbox.seen(event, this.me);
           this.provisional.observe({ events: event ? [event] : [], gaps: gap ? [gap] : [] });
           for (const page of this.pages.values()) {
-            // What is gone for good may stand in any list.
+            // Erased messages may appear in any list, so every page gets those events.
             if (page.watched.has(room) || event?.goneSeqs?.length)
               this.tellPage(page, { events: [event ? { room, event } : { room, gap }] });
           }
@@ -204,7 +207,7 @@ export class Session {
     }
   }
 
-  /** Rooms can be looked at, and written to, before there is a network. */
+  /** Restores the cached state, so that rooms can be read and written to before the network is available. */
   private async restore(): Promise<void> {
     const last = await readLast().catch(() => undefined);
     if (!last || this.me) return;
@@ -260,7 +263,7 @@ export class Session {
     try {
       const { room = '', requestId = '', ...fields } = body as Record<string, string>;
       const { seq, targetSeq } = fields;
-      // A failover may come before the answer, and must not bring the message back.
+      // A failover may happen before the response arrives, and must not bring the message back.
       if (method === REDACT) this.provisional.deleted(room, [targetSeq]);
       type Answer = { commit?: CommitJson; events?: EventJson[]; nextPageToken?: string; incomplete?: boolean };
       const answer = await this.calls.call<Answer>(method, body, once);
@@ -278,7 +281,7 @@ export class Session {
         this.rooms.recount(room);
         this.tell({ threadsChanged: true });
       }
-      // Routers tell the person's other sessions only, and all tabs share this one.
+      // Routers notify only the user's other sessions, and all tabs share this session.
       if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
       if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });
     } catch (error) {
@@ -297,7 +300,7 @@ export class Session {
   }
 
   private refresh(repeat = true): Promise<void> {
-    // The answer says whether the office is alone.
+    // The pong reports whether the office is isolated.
     if (this.office) this.link.say({ ping: {} });
     return this.rooms.refresh(repeat).then(
       () => {
@@ -313,11 +316,11 @@ export class Session {
     clearTimeout(this.quiet);
     this.routers = alternates.map(address => new URL(address.replace(/^ws/, 'http')).origin);
     this.office = hasHomes ? { site, alone } : undefined;
-    // The list of rooms says which of them are out of reach.
+    // The room list reports which rooms are unreachable.
     this.calls.onOld = this.office && (() => void this.rooms.refresh(false).catch(() => undefined));
     this.tell({ routers: this.routers, office: this.office });
     if (person !== this.me) {
-      // Somebody else may have been here without signing out.
+      // The previous user may not have signed out.
       this.change(person);
       this.tell({ me: person });
     }
@@ -328,9 +331,9 @@ export class Session {
     this.become('up');
   }
 
-  /** Somebody else is here now, or nobody: what waits is not theirs to say. */
+  /** Resets the session for a different user, or for no user. The previous user's pending calls are rejected. */
   private change(person: string, fault = NOBODY): void {
-    // What pages have asked before anybody was known is asked by whoever comes.
+    // Calls made before any user was known are sent as the user who signs in.
     if (this.me || !person) this.calls.refuseAll(fault);
     this.rooms.clear();
     this.lists = {};
@@ -412,13 +415,16 @@ export class Session {
     return kind === 'acknowledgement_asked' || (kind === 'acknowledged' && sender === this.me);
   }
 
-  /** Whether somebody else has just said it, and not while we were away. */
+  /** Whether the event is a new message from another user, as opposed to one replayed after a reconnect. */
   private isNews(event: EventJson): boolean {
     const head = this.rooms.get(event.room ?? '')?.head ?? 0;
     return event.kind === 'message' && event.sender !== this.me && Number(event.seq) > head;
   }
 
-  /** One page notifies, best one that can be seen, unless somebody has the room before their eyes in any. A call rings even then. */
+  /**
+   * Asks one page to show a notification, preferring a visible page. Does nothing if the user is viewing the room,
+   * unless the message starts a call.
+   */
   private async notify(event: EventJson): Promise<void> {
     const pages = [...this.pages.values()];
     const isSeen = (page: Page): boolean => page.visible && performance.now() - page.heard < SEEN_MS;
@@ -437,7 +443,7 @@ export class Session {
     for (const page of this.pages.values()) this.tellPage(page, news);
   }
 
-  /** What happens within a moment is told together, so that a page draws once. */
+  /** Queues an update for a page. Updates are batched briefly, so that the page renders once. */
   private tellPage(page: Page, news: News): void {
     merge(page.news, news);
     this.telling ??= setTimeout(() => {

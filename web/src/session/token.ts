@@ -1,4 +1,4 @@
-// The session's token: drawn by the browser's cookie from the router that served the page, and held in memory only.
+// The session token. It is obtained with the browser's cookie from the router that served the page, and kept in memory.
 import type { StatusJson } from '../gen/google/rpc/status_pb.ts';
 import { askTime, clusterNow, learnTime } from '../shared/clock.ts';
 import { faultOf } from './fault.ts';
@@ -8,17 +8,17 @@ const EARLY_MS = 90_000;
 
 export class TokenSource {
   private current: { token: string; ends: number } | undefined;
-  /** A token that somebody has pasted, where there is no other way in. */
+  /** A token that the user pasted, for clusters without another way to sign in. */
   private pasted: string | undefined;
 
-  /** Returns whether it is another one than before. */
+  /** Sets the pasted token. Returns whether it changed. */
   give(token: string | undefined): boolean {
     if (!token || token === this.pasted) return false;
     this.pasted = token;
     return true;
   }
 
-  /** Somebody has signed in anew: the browser's cookie is theirs. */
+  /** Discards the tokens after a new sign-in, so that the next token comes from the new cookie. */
   forget(): void {
     this.current = this.pasted = undefined;
   }
@@ -33,12 +33,12 @@ export class TokenSource {
     try {
       answer = await fetch('/v1/session/token', { method: 'POST', signal: AbortSignal.timeout(8000) });
     } catch {
-      // The token that we have may still do at another router.
+      // The current token may still work at another router.
       return !fresh && this.current ? this.current : 'unreachable';
     }
     learnTime(answer);
     if (answer.status === 403) {
-      // Such as somebody from outside at a router that is for the company's own people.
+      // For example, an external user at a router that serves only employees.
       const fault = faultOf((await answer.json().catch(() => undefined)) as StatusJson | undefined);
       if (fault.reason) return { fault };
     }
@@ -58,7 +58,7 @@ export class TokenSource {
     try {
       await fetch('/v1/session/end', { method: 'POST', signal: AbortSignal.timeout(8000) });
     } catch {
-      // Without a network the cookie stays until its end.
+      // Without a network, the cookie stays valid until it expires.
     }
   }
 }

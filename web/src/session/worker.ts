@@ -1,5 +1,5 @@
-// Where the session lives: a SharedWorker, so that all tabs have one, or a tab's own Worker where there are no shared ones. Its timers run in
-// time while the pages are hidden.
+// Hosts the session in a SharedWorker for all tabs, or in a per-tab Worker if shared workers are unsupported. A
+// worker's timers are not throttled while the pages are hidden.
 import type { ToWorker } from '../shared/news.ts';
 import { type Port, Session } from './session.ts';
 

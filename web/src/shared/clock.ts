@@ -1,9 +1,10 @@
-// The cluster's time, on computers whose own clock is wrong: many a clock was set by its hands where the time zone was wrong.
+// Estimates the cluster's time. The local clock may be wrong, often because it was adjusted to offset a wrong time
+// zone.
 
-/** How far this computer's clock is ahead, milliseconds. */
+/** How far the local clock is ahead of the cluster's, in milliseconds. */
 let ahead: number | undefined;
 
-/** Takes the time from what a router has just answered. */
+/** Updates the clock offset from the `Date` header of a router's response. */
 export function learnTime({ headers }: Response): void {
   const time = Date.parse(headers.get('date') ?? '');
   if (time) ahead = Date.now() - time;
@@ -11,7 +12,7 @@ export function learnTime({ headers }: Response): void {
 
 export const clusterNow = (): number => Date.now() - (ahead ?? 0);
 
-/** Asks a router for the time, unless one has said it already. */
+/** Fetches the time from a router, unless the offset is already known. */
 export async function askTime(): Promise<void> {
   if (ahead !== undefined) return;
   const answer = fetch('/icon.svg', { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(4000) });

@@ -1,4 +1,4 @@
-// Files that are about to be sent, in a database of their own: a reload goes on where it was.
+// Stores unsent attachments in a separate IndexedDB database, so that uploads resume after a reload.
 import { type DBSchema, type IDBPDatabase, openDB } from 'idb';
 import type { SentFile } from './news.ts';
 
@@ -6,11 +6,11 @@ export interface Kept extends SentFile {
   id: string;
   person: string;
   place: string;
-  /** Absent once all of it is there. */
+  /** Absent once the upload is complete. */
   file?: File | undefined;
-  /** Ascends in the order of choosing. */
+  /** Increases in the order in which files were attached. */
   order: number;
-  /** Its message goes out by itself. */
+  /** Whether the message is sent automatically when its uploads complete. */
   goes: boolean;
 }
 
@@ -39,7 +39,7 @@ export async function keepFile(file: Kept): Promise<void> {
 export async function changeFile(id: string, changed: Partial<Kept>): Promise<void> {
   const tx = (await open()).transaction('files', 'readwrite');
   const kept = await tx.store.get(id);
-  // It may have been too large for the browser's store.
+  // The file may be missing because it was too large for the browser's storage.
   if (kept) void tx.store.put({ ...kept, ...changed });
   await tx.done;
 }
@@ -57,7 +57,7 @@ export async function readFiles(person: string): Promise<Kept[]> {
   return all.filter(kept => kept.person === person).sort((a, b) => a.order - b.order);
 }
 
-/** Somebody signs out: nothing of theirs stays behind. */
+/** Deletes all of a user's files when they sign out. */
 export async function forgetFiles(person: string): Promise<void> {
   for (const { id } of await readFiles(person)) await dropFile(id);
 }

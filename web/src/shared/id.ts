@@ -1,6 +1,7 @@
 /**
- * 128 bits as the routers write them: the millisecond, and 80 random ones. Nodes need not look for an id that is above
- * all that its sender has used. Works without https too, where `crypto.randomUUID` is missing.
+ * Generates a 128-bit id in the routers' format: a millisecond timestamp and 80 random bits. Nodes can skip the
+ * duplicate check for an id above all of the sender's earlier ids. Unlike `crypto.randomUUID`, this works without
+ * HTTPS.
  */
 export function drawId(now: number = Date.now()): string {
   return Math.max(now, 0).toString(16).padStart(12, '0') + hex(crypto.getRandomValues(new Uint8Array(10)));

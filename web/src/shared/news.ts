@@ -1,4 +1,4 @@
-// What pages and the worker that holds the session say to each other.
+// The messages between pages and the worker that holds the session.
 import type { StatusJson } from '../gen/google/rpc/status_pb.ts';
 import type { EventJson, GapJson, Role, RoleJson, VisibilityJson } from '../gen/hansard/v1/event_pb.ts';
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
@@ -8,8 +8,10 @@ import type { ProvisionalMark } from './provisional.ts';
 
 export type { EventJson, GapJson, Role, RoleJson, StatusJson, VisibilityJson };
 
-/** `offline`: no router answers, and it is tried again and again. `notice`: the person has to accept a notice first; all that waits goes on
- * waiting. */
+/**
+ * - `offline`: no router responds, and the worker keeps retrying.
+ * - `notice`: the user must accept a notice first. Pending requests wait until then.
+ */
 export type LinkState = 'connecting' | 'up' | 'offline' | 'signed-out' | 'notice';
 
 export interface Room {
@@ -18,26 +20,28 @@ export interface Room {
   topic: string;
   visibility: VisibilityJson;
   role: RoleJson;
-  /** The other one of a direct room. */
+  /** The other member of a DM. */
   peer: string;
-  /** The others of a group talk, and absent from every other room. */
+  /** The other members of a group DM. Absent for all other rooms. */
   peers?: string[] | undefined;
   members: number;
   created: number;
-  /** It takes nothing more, which is also so while it is archived. */
+  /** The room accepts no more messages. Also true while it is archived. */
   closed: boolean;
   archived?: boolean | undefined;
-  /** New members of a private room read what was said before they came. */
+  /** New members of a private room can read the messages from before they joined. */
   historyShared?: boolean | undefined;
-  /** Only its owners post; the others reply in threads. */
+  /** Only owners can post. Other members can reply in threads. */
   postingRestricted?: boolean | undefined;
-  /** Somebody of another company is in it. */
+  /** The room has an external member. */
   outside: boolean;
-  /** The office that it is at home in; empty if it is the whole company's. */
+  /** The room's home office. Empty for a company-wide room. */
   home: string;
-  /** Of a branch: the room that it branches from. */
+  /** For a branch, the room that it continues. */
   origin: string;
-  /** It can't be reached, and is known as it stood then, milliseconds; -1 if nobody says when, 0 if it can be reached. */
+  /**
+   * If the room is unreachable, the time of its known state in milliseconds, or -1 if unknown. 0 if it is reachable.
+   */
   asOf: number;
   /** From SyncRooms. Absent if the next sync must return the room. */
   version?: string | undefined;
@@ -45,20 +49,20 @@ export interface Room {
   lists?: string[] | undefined;
   /** The newest seq. */
   head: number;
-  /** All up to here is read. */
+  /** The seq of the read mark. */
   read: number;
-  /** Messages above the read mark. */
+  /** The number of messages after the read mark. */
   unread: number;
-  /** Those of them that mention the person. */
+  /** The number of unread messages that mention the user. */
   mentions: number;
-  /** The seqs of those others of them that reply in a thread of the person's. */
+  /** The seqs of the other unread messages that are replies in the user's threads. */
   replies?: number[] | undefined;
-  /** How many of the unread messages are replies, in anybody's thread. */
+  /** The number of unread messages that are replies in any thread. */
   inThreads?: number | undefined;
-  /** The message from which on the person has marked it as unread. */
+  /** The seq from which the user has marked the room as unread. */
   marked?: number | undefined;
   notify: RoomNotifyJson;
-  /** When something was last said, as far as this browser has noticed, milliseconds; 0 if unknown. */
+  /** The time of the last message that this browser saw, in milliseconds. 0 if unknown. */
   active: number;
 }
 
@@ -66,13 +70,13 @@ export interface SentFile {
   name: string;
   type: string;
   size: number;
-  /** Its upload's address. */
+  /** The URL of the upload. */
   upload: string;
 }
 
-/** Something written that is not on the record yet, as the browser's store has it. */
+/** A change that is not committed yet, as stored in IndexedDB. */
 export interface Unsent {
-  /** Ascends in the order of writing. */
+  /** Increases in the order in which changes were made. */
   order?: number;
   /** The request id. */
   id: string;
@@ -81,12 +85,12 @@ export interface Unsent {
   /** Such as `MessageService/SendMessage`. */
   method: string;
   body: { text?: string; targetSeq?: string; threadSeq?: string } & Record<string, unknown>;
-  /** The files that go with it, to be shown until it is on the record, or to be attached again. */
+  /** The attached files, to display until the message is committed, or to attach again. */
   files?: readonly SentFile[];
   written: number;
-  /** Why it will never be committed. */
+  /** Set if the change was permanently refused. */
   refused?: Fault;
-  /** Its place in the record, which pages have not been told of yet. */
+  /** The committed seq, while pages have not received its event yet. */
   seq?: number;
   /** The other member of a direct conversation, for reopening it after a failover. */
   peer?: string | undefined;
@@ -105,63 +109,63 @@ export interface Presence {
   until: number;
 }
 
-/** Whether it is a direct talk or a group talk, which are known by their people. */
+/** Whether the room is a DM or a group DM. These are named after their members. */
 export const isTalk = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 
-/** A group talk with nobody else in it serves for notes. */
+/** Whether the room is the user's notes, which is a group DM without other members. */
 export const isNotes = ({ peers }: Pick<Room, 'peers'>): boolean => peers?.length === 0;
 
-/** Whether somebody else has put the person into it, and they have never looked at it. Who makes a room owns it. */
+/** Whether the user was added to the room and has never opened it. An owner is assumed to have created the room. */
 export const isNewTo = ({ read, role, peer, peers, closed }: Room): boolean =>
   !read && !peer && !isNotes({ peers }) && !closed && role !== 'ROLE_OWNER';
 
-/** A branch has the members of its origin. */
+/** Branches take no invitations, because a branch has the members of its origin. */
 export const mayInvite = ({ closed, origin, asOf, role }: Room): boolean =>
   !closed && !origin && !asOf && role !== 'ROLE_GUEST';
 
-/** The router's office, where rooms have homes. */
+/** The router's office, in clusters where rooms have home offices. */
 export interface Office {
   site: string;
-  /** Absent unless it is cut off from the others. */
+  /** Set only while the office is isolated. */
   alone?: OfficeAloneJson | undefined;
 }
 
-/** A change of what all pages know. What is absent has not changed. */
+/** An update to the state that all pages share. Absent fields are unchanged. */
 export interface News {
   link?: LinkState;
-  /** Why somebody has to sign in again. */
+  /** The reason why the user must sign in again. */
   fault?: Fault | undefined;
   me?: string;
-  /** Addresses at which other routers of the company serve this page. */
+  /** The origins at which the company's other routers serve this page. */
   routers?: string[];
   office?: Office | undefined;
   /** The cluster's feature level; 0 if the router does not report it. */
   level?: number;
   rooms?: Room[];
-  /** All rooms are known, and not some only. */
+  /** Whether the room list is complete. */
   listed?: boolean;
   gone?: string[];
   unsent?: Unsent[];
   provisional?: ProvisionalMark[];
-  /** What pages have handed over to be sent. */
+  /** The request ids that the outbox has accepted from pages. */
   taken?: string[];
   presence?: [string, Presence][];
   typing?: { room: string; person: string }[];
-  /** Of watched rooms, in order; doubles may be among them. */
+  /** Events of watched rooms, in order. May contain duplicates. */
   events?: { room: string; event?: EventJson; gap?: GapJson }[];
-  /** Watched rooms in which too much has happened meanwhile: their history is to be read again. */
+  /** Watched rooms that missed too many events. Their history must be reloaded. */
   reset?: string[];
-  /** Messages that this page shall notify of, as the one of all pages that does. */
+  /** Messages for which this page, and no other, should show a notification. */
   notify?: EventJson[];
-  /** The saved messages are to be read anew. */
+  /** The saved messages must be reloaded. */
   savedChanged?: true;
-  /** The account's settings are, as another device has changed them. */
+  /** The account's settings must be reloaded, because another device changed them. */
   settingsChanged?: true;
-  /** The scheduled messages are. */
+  /** The scheduled messages must be reloaded. */
   scheduledChanged?: true;
-  /** The messages that the person has yet to confirm are. */
+  /** The pending read confirmations must be reloaded. */
   unacknowledgedChanged?: true;
-  /** The threads that the person follows are, or how far they are read. */
+  /** The followed threads and their read marks must be reloaded. */
   threadsChanged?: true;
 }
 
@@ -175,9 +179,9 @@ export type ToWorker =
   | { do: 'unwatch'; room: string }
   | { do: 'typing'; room: string }
   | { do: 'presence'; availability: AvailabilityJson; until?: string | undefined }
-  /** Whether the page can be seen, and the room that somebody has before their eyes there. */
+  /** Reports whether the page is visible, and which room the user is viewing. */
   | { do: 'look'; visible: boolean; sees: string }
-  /** Asks whether the worker lives, and says that the page does. */
+  /** A heartbeat from the page, to which the worker replies. */
   | { do: 'alive' }
   | { do: 'refresh' }
   | { do: 'sign-out' }
@@ -185,7 +189,7 @@ export type ToWorker =
 
 export type ToPage = { news: News } | { answer: number; body?: object; fault?: Fault } | { alive: true };
 
-/** Adds later news to earlier ones. */
+/** Merges a later update into an earlier update. */
 export function merge(into: News, news: News): void {
   const { rooms, gone, taken, presence, typing, events, reset, notify, ...latest } = news;
   Object.assign(into, latest);

@@ -1,4 +1,4 @@
-// The browser's own store: what was written and is not on the record yet, drafts, and what one sees before there is a network.
+// The IndexedDB database, with the outbox, drafts, and the data shown before the network is available.
 import { type DBSchema, type IDBPDatabase, openDB } from 'idb';
 import type { ListHistoryResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
@@ -7,20 +7,20 @@ import type { Room, Unsent } from './news.ts';
 
 export interface Draft {
   person: string;
-  /** A room's id, or a thread's place. */
+  /** A room id, or the key of a thread. */
   place: string;
   text: string;
-  /** Whom it mentions, of those who were chosen from a list. */
+  /** The mentions that were picked from the suggestions. */
   chosen?: readonly Chosen[] | undefined;
-  /** The message whose text is being changed. */
+  /** The seq of the message being edited. */
   edits?: number | undefined;
-  /** Until when its readers will be asked to confirm it. */
+  /** The deadline for read confirmations. */
   acknowledgeBy?: string | undefined;
-  /** It is a reply, of which the room gets a copy. */
+  /** Whether the reply is also sent to the room. */
   alsoToRoom?: boolean | undefined;
 }
 
-/** What was there last time. */
+/** The user and rooms of the last visit. */
 export interface Last {
   person: string;
   rooms: Room[];
@@ -52,7 +52,7 @@ function open(): Promise<IDBPDatabase<Schema>> {
   return opened;
 }
 
-/** Keeps what is to be sent, and ends its draft in the same breath: a reload finds the one or the other, never both or none. */
+/** Adds a change to the outbox and deletes its draft in one transaction, so that a reload finds exactly one of them. */
 export async function keepUnsent(unsent: Unsent, place: string, instead?: string): Promise<Unsent> {
   const tx = (await open()).transaction(['unsent', 'drafts'], 'readwrite', { durability: 'strict' });
   const order = tx.objectStore('unsent').add(unsent);
@@ -75,7 +75,7 @@ export async function dropUnsent(id: string): Promise<void> {
   await tx.done;
 }
 
-/** Takes the place of the entry with the same `order`. */
+/** Replaces the entry with the same `order`. */
 export async function replaceUnsent(unsent: Unsent): Promise<void> {
   await (await open()).put('unsent', unsent);
 }
@@ -100,7 +100,7 @@ export async function keepDraft(draft: Draft): Promise<void> {
   void (draft.text || draft.edits || draft.acknowledgeBy
     ? tx.store.put(draft)
     : tx.store.delete([draft.person, draft.place]));
-  // At once, as the page may be about to close.
+  // Commit immediately, because the page may be about to close.
   tx.commit();
   await tx.done;
 }
@@ -121,7 +121,7 @@ export async function readHistory(room: string): Promise<ListHistoryResponseJson
   return (await open()).get('history', room);
 }
 
-/** Takes out messages that are gone for good; without seqs all of the room's. */
+/** Removes erased messages from the cached history. Without `seqs`, removes all of the room's messages. */
 export async function forgetMessages(room: string, seqs?: readonly string[]): Promise<void> {
   const tx = (await open()).transaction('history', 'readwrite');
   const page = await tx.store.get(room);
@@ -140,14 +140,14 @@ export async function readPeople(): Promise<PersonJson[]> {
   return (await open()).getAll('people');
 }
 
-/** Nobody is signed in any more: what others wrote does not stay behind, what the person wrote does. */
+/** Clears the cached data when the signed-in user changes. Drafts and the outbox are kept. */
 export async function forgetOthers(): Promise<void> {
   const tx = (await open()).transaction(['last', 'history', 'people'], 'readwrite');
   for (const name of ['last', 'history', 'people'] as const) void tx.objectStore(name).clear();
   await tx.done;
 }
 
-/** Somebody signs out: nothing of theirs stays behind. */
+/** Clears the cached data, and the user's drafts and outbox, when they sign out. */
 export async function forgetPerson(person: string): Promise<void> {
   await forgetOthers();
   const unsent = await readUnsent(person);

@@ -1,4 +1,4 @@
-// What the service worker does while no page is open. The build appends it to sw.js.
+// The service worker's handlers for when no page is open. The build appends them to sw.js.
 import { flush } from './outbox.ts';
 import { onPush } from './push.ts';
 
@@ -7,10 +7,10 @@ declare function addEventListener(
   hear: (event: { data?: { text(): string } | null; waitUntil(work: Promise<unknown>): void }) => void,
 ): void;
 
-/** A page that says it is put away takes a moment to be gone, and may still get its message out. */
+/** A page that reports that it is closing takes a moment to unload, and may still send its message. */
 const LEAVING_MS = 2000;
 
-/** One after the other, or two would show the same. */
+/** Runs tasks one at a time, so that two tasks cannot show the same notification. */
 const inTurn = (work: () => Promise<void>): Promise<unknown> => navigator.locks.request('notify', work);
 
 addEventListener('push', event =>

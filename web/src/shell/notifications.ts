@@ -1,6 +1,6 @@
-// Notifications of the service worker, in the words that the page has left in the cache `push`.
+// Shows the service worker's notifications, using the translations that the page stored in the `push` cache.
 
-// The types of workers and those of pages can't be in one program.
+// TypeScript cannot use the worker and DOM type libraries in the same program.
 export const { registration } = globalThis as unknown as { registration: ServiceWorkerRegistration };
 
 export type Words = Record<string, string>;
@@ -19,5 +19,5 @@ export const raise = ({ title = 'Hansard', ...options }: Options): Promise<void>
 export const readCached = async <Value>(key: string): Promise<Value | undefined> =>
   (await caches.match(`/${key}`, { cacheName: 'push' }))?.json();
 
-/** Empty where the browser has not subscribed to pushes. */
+/** Returns an empty object if the browser has no push subscription. */
 export const readSetup = async (): Promise<{ words?: Words; since?: number }> => (await readCached('setup')) ?? {};

@@ -1,4 +1,5 @@
-// Sends what a closed page has left in its outbox. A page may be at it too: both keep each room's order, and use the same request ids.
+// Sends the messages that a closed page left in the outbox. A page may be sending them concurrently, which is safe:
+// both preserve each room's order and use the same request ids.
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { Unsent } from '../shared/news.ts';
@@ -16,13 +17,13 @@ const result = <Value>(request: IDBRequest<Value>): Promise<Value> =>
     request.onerror = () => reject(request.error);
   });
 
-/** Fails while something is left, so that the browser tries again. */
+/** Throws while messages remain unsent, so that the browser retries. */
 export async function flush(): Promise<void> {
-  // A page that is seen does it by itself. The list of licences is no page of the client.
+  // A visible page sends its own outbox. licences.txt is not a page of the client.
   if ((await clients.matchAll()).some(page => page.visibilityState === 'visible' && !page.url.endsWith('.txt')))
     throw new Error('a page is open');
   const opening = indexedDB.open('hansard');
-  // Only shared/store.ts makes the database.
+  // Only shared/store.ts may create the database.
   opening.onupgradeneeded = () => opening.transaction?.abort();
   const db = await result(opening);
   const store = (): IDBObjectStore => db.transaction('unsent', 'readwrite').objectStore('unsent');
@@ -37,7 +38,9 @@ export async function flush(): Promise<void> {
   for (const shown of await registration.getNotifications({ tag: TAG })) shown.close();
 }
 
-/** Returns the rooms in which something is left. Refusals, and requests that take two calls, are for the page to finish. */
+/**
+ * Returns the rooms that still have unsent messages. Refusals, and requests that need two calls, are left to the page.
+ */
 async function send(waiting: Unsent[], store: () => IDBObjectStore): Promise<Iterable<string>> {
   const { call } = await connect();
   const { people } = await call<GetPeopleResponseJson>('PersonService/GetPeople', {});

@@ -1,5 +1,5 @@
-// The service worker's part in Web Push. A push only says `messages`, `reminder` or `test`: who and what is asked of the company's router.
-// The cache `push` is shared with page/push/subscription.ts, and has the page's words and what was shown already.
+// Handles Web Push. A push contains only `messages`, `reminder` or `test`; the details are fetched from a router. The
+// `push` cache, shared with page/push/subscription.ts, holds the translations and tracks what was already shown.
 import type {
   ListSavedResponseJson,
   ListThreadResponseJson,
@@ -11,7 +11,7 @@ import type { GetRoomResponseJson } from '../gen/hansard/v1/room_pb.ts';
 import { type Options, raise, readCached, readSetup, registration, type Words } from './notifications.ts';
 import { connect, type Router } from './router.ts';
 
-/** `key` and `mark`: a room and a seq, or `reminder` and a time. */
+/** `key` and `mark` are a room id and a seq, or `reminder` and a time. */
 type Found = Options & { key: string; mark: number };
 type IsNew = (key: string, mark: number, time: number) => Promise<boolean>;
 const MOST_ROOMS = 5;
@@ -26,7 +26,8 @@ export async function onPush(kind = 'messages'): Promise<void> {
     const router = await connect();
     await takeBackDeleted(router, words);
     const isNew: IsNew = async (key, mark, time) => time > since && mark > ((await readCached<number>(key)) ?? 0);
-    // A push for messages may be about a reminder as well. One for a reminder comes in quiet hours too, and tells of no messages.
+    // A `messages` push may also cover a reminder. A `reminder` push can arrive in quiet hours, so it shows no
+    // messages.
     const lists = [reminders(router, isNew, words), kind === 'reminder' ? [] : messages(router, isNew, words)];
     found = (await Promise.all(lists)).flat().filter(one => one !== undefined);
   } catch {
@@ -36,14 +37,14 @@ export async function onPush(kind = 'messages'): Promise<void> {
     await cache.put(`/${key}`, Response.json(mark));
     await raise(notification);
   }
-  // Safari ends a subscription whose pushes show nothing.
+  // Safari cancels a subscription whose pushes show no notification.
   if (!found.length && (await registration.pushManager.getSubscription())?.endpoint.includes('.push.apple.com/')) {
     await raise({ body: words[kind], silent: true, renotify: false });
     for (const shown of await registration.getNotifications({ tag: 'push' })) shown.close();
   }
 }
 
-/** Takes the text out of notifications whose messages were deleted since. */
+/** Removes the text from notifications whose messages have since been deleted. */
 async function takeBackDeleted({ call }: Router, words: Words): Promise<void> {
   const check = async ({ data, tag, title, body }: Notification): Promise<void> => {
     const [, room, rootSeq] = /^\/rooms\/(\w+)\/(\d+)$/.exec(data) ?? [];
@@ -66,7 +67,7 @@ async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(
       call<GetPeopleResponseJson>('PersonService/GetPeople', { ids: [event.sender] }),
       call<ListUnreadResponseJson>('MessageService/ListUnread', { rooms: [id] }),
     ]);
-    // Only the newest message is shown, which in a talk may be the least of several.
+    // Only the newest message is shown, so add the unread count for a DM, where earlier messages may matter more.
     const count = room?.peer || room?.groupTalk ? Number(unread?.[0]?.messages) : 0;
     const names = [who.name || who.userName || who.subject, room?.name, count > 1 && `${count} ${words.unread}`];
     const text = event.call
@@ -75,7 +76,7 @@ async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(
     return {
       key: id,
       mark,
-      // With a mark that turns the direction of writing a name reads as another one.
+      // Strip bidirectional control characters, which could make a name look like another name.
       title: names
         .filter(Boolean)
         .join(' · ')
@@ -89,7 +90,7 @@ async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(
   return Promise.all(notifications.reverse().map(describe));
 }
 
-/** The reminder that came due last, if it is new. */
+/** Returns the most recently due reminder, unless it was already shown. */
 async function reminders({ call, now }: Router, isNew: IsNew, words: Words): Promise<Found[]> {
   const { messages = [] } = await call<ListSavedResponseJson>('MessageService/ListSaved', { pageSize: 1000 });
   const due = messages
@@ -101,7 +102,7 @@ async function reminders({ call, now }: Router, isNew: IsNew, words: Words): Pro
   return [{ key: 'reminder', mark, title: words.reminder, body, tag: `${room}/${seq} ${mark}`, data: '/saved' }];
 }
 
-/** Without the commonest Markdown. The page's own parser would weigh on everybody's first visit. */
+/** Strips the most common Markdown. Bundling the page's parser would make the first visit larger. */
 const plain = (text = ''): string =>
   text
     .slice(0, 10 * LONGEST_BODY)

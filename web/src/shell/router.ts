@@ -1,14 +1,14 @@
-// Calls of the service worker, which has no session.
+// HTTP calls for the service worker, which has no WebSocket session.
 
 export interface Router {
   now: number;
   call<Answer>(method: string, body: object): Promise<Answer>;
 }
 
-/** Browsers give a push little time; after this the notification says less instead. */
+/** Browsers allow little time to handle a push. After this timeout, a generic notification is shown instead. */
 const ROUTER_PATIENCE_MS = 8000;
 
-/** Signs in by the browser's cookie. */
+/** Authenticates with the browser's cookie. */
 export async function connect(): Promise<Router> {
   const signal = AbortSignal.timeout(ROUTER_PATIENCE_MS);
   const post = async (path: string, more?: RequestInit): Promise<Response> => {
@@ -19,7 +19,7 @@ export async function connect(): Promise<Router> {
   const answer = await post('session/token');
   const headers = { authorization: `Bearer ${((await answer.json()) as { token: string }).token}` };
   return {
-    // The header is rounded down, and may be a second old.
+    // The `Date` header is rounded down, and may be a second old.
     now: (Date.parse(answer.headers.get('date') ?? '') || Date.now()) + 2000,
     call: async (method, body) => (await post(`call/${method}`, { headers, body: JSON.stringify(body) })).json(),
   };

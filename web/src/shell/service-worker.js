@@ -1,14 +1,14 @@
-// Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
+// Serves the page offline, and opens it when a notification is clicked. The build fills in the version and the files.
 const CACHE = 'hansard-' + 'VERSION';
 const FILES = ['FILES'];
-/** By language. Pages of earlier releases name none, and get all. */
+/** The translation chunks by language. Pages of earlier releases pass no language, and get all of them. */
 const WORDS = ['WORDS'];
-const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
-/** A network that is slower than this counts as none. */
-const PATIENCE_MS = 4000;
+const PRECACHED = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
+/** A slower network is treated as offline. */
+const TIMEOUT_MS = 4000;
 const ANY = { ignoreVary: true };
 
-addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(KEPT))));
+addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(PRECACHED))));
 
 addEventListener('activate', event => {
   const drop = async () => {
@@ -26,25 +26,25 @@ addEventListener('fetch', event => {
   event.respondWith(mode === 'navigate' ? page(event.request) : file(event.request));
 });
 
-/** The newest page, or the one that is kept. */
+/** Returns the page from the network, or from the cache as a fallback. */
 async function page(request) {
   try {
-    return await fetch(request, { signal: AbortSignal.timeout(PATIENCE_MS) });
+    return await fetch(request, { signal: AbortSignal.timeout(TIMEOUT_MS) });
   } catch {
     return (await caches.match('/', ANY)) ?? Response.error();
   }
 }
 
-/** Built files never change under their names. */
+/** Serves from the cache first, because a built file's content never changes under the same name. */
 async function file(request) {
-  const kept = await caches.match(request, ANY);
-  if (kept) return kept;
-  const answer = await fetch(request);
-  if (answer.ok && new URL(request.url).pathname.startsWith('/assets/')) {
-    const copy = answer.clone();
+  const cached = await caches.match(request, ANY);
+  if (cached) return cached;
+  const response = await fetch(request);
+  if (response.ok && new URL(request.url).pathname.startsWith('/assets/')) {
+    const copy = response.clone();
     caches.open(CACHE).then(cache => cache.put(request, copy));
   }
-  return answer;
+  return response;
 }
 
 addEventListener('notificationclick', event => {
