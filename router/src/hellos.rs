@@ -1,5 +1,5 @@
-//! The queue in which hellos wait for the check of their tokens, so that a crowd that comes at once gets in at the
-//! machine's pace and hardly delays those who are in.
+//! The queue in which `hello` frames wait for token verification. A burst of new clients is admitted as fast as the
+//! machine allows, with little delay to established sessions.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -13,13 +13,13 @@ use hansard_runtime::shares::Shares;
 use hansard_runtime::turnstile::Turnstile;
 use tonic::Code;
 
-/// Hellos that may wait: more than a router checks within [`PATIENCE`].
+/// The maximum number of waiting hellos. It is more than a router can verify within [`WAIT_TIMEOUT`].
 const PLACES: usize = 65_536;
-/// Of these, from one address: one for each connection that it may have without anybody admitted.
+/// The maximum number of waiting hellos per client address: one for each unauthenticated connection that it may have.
 const PLACES_PER_ADDRESS: usize = MAX_STRANGERS_PER_ADDRESS;
-/// How long a hello waits. Clients wait twice as long for their welcome, so they hear why there is none.
+/// How long a hello may wait. Clients wait twice as long for their `welcome`, so they receive the refusal.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// When those who are turned away should come back, in milliseconds: spread, so that they are no crowd again.
+/// The range of retry delays for refused clients, in milliseconds. It is wide, so that they do not all return at once.
 const RETRY_MS: Range<u64> = 1_000..10_000;
 
 /// Hellos that wait for their turn.
@@ -34,7 +34,8 @@ impl HelloQueue {
         Self { turnstile: Turnstile::new(PLACES), of_addresses: Shares::new(PLACES_PER_ADDRESS) }
     }
 
-    /// Returns when the token of a hello from `host` may be checked, or with a refusal that says when to come back.
+    /// Waits until the token of a hello from `host` may be verified. Fails with a retry delay if the router is
+    /// overloaded.
     pub(crate) async fn turn(&self, host: &str, entropy: &dyn Entropy) -> Result<(), Status> {
         if let Some(_place) = self.of_addresses.take(host.to_owned())
             && tokio::time::timeout(PATIENCE, self.turnstile.pass()).await == Ok(true)
@@ -56,7 +57,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn beyond_its_places_an_address_is_told_when_to_come_back_and_others_get_in() {
+    async fn address_over_limit_is_refused_without_blocking_others() {
         let queue = HelloQueue::new();
         let mut crowd: Vec<_> = (0..PLACES_PER_ADDRESS).map(|_| Box::pin(queue.turn("a", &OsEntropy))).collect();
         assert!(crowd.iter_mut().all(|hello| hello.now_or_never().is_none()));

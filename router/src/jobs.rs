@@ -1,7 +1,7 @@
-//! The table of every loop that a router runs by itself.
+//! The table of all background loops of a router.
 //!
-//! Loops are spawned here alone, from the rows of [`JOBS`]. `router/clippy.toml` forbids spawning anywhere else; the
-//! exceptions, which serve one connection or one request, each give their reason.
+//! Loops are spawned only here, from the rows of [`JOBS`]. `router/clippy.toml` forbids spawning anywhere else. Each
+//! exception, such as a task for one connection or one request, states its reason.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use crate::{grpc, http, links};
 /// How often the router checks its own state.
 const WATCH_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A loop that runs for as long as the router does: the fields of a [`Job`], and how it starts.
+/// A background loop that runs for the router's lifetime: the fields of a [`Job`], and the function that starts it.
 struct Row {
     name: &'static str,
     purpose: &'static str,
@@ -30,7 +30,7 @@ struct Row {
     start: fn(&mut JobInputs) -> JobFuture,
 }
 
-/// The jobs of a router, for operators.
+/// Lists the router's jobs, for display to operators.
 pub(crate) fn list() -> Vec<Job> {
     JOBS.iter().map(|&Row { name, purpose, period, .. }| Job { name, purpose, period }).collect()
 }
@@ -91,7 +91,7 @@ const JOBS: &[Row] = &[
     },
 ];
 
-/// What jobs are started with. Each listener is taken by the job that serves it.
+/// The inputs for starting the jobs. Each listener is taken by the job that serves it.
 pub(crate) struct JobInputs {
     pub(crate) edge: Arc<Edge>,
     pub(crate) health: Health,
@@ -203,7 +203,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
     }
 }
 
-/// What `/readyz` says of an office that is alone.
+/// Formats the remark that `/readyz` shows while the office is isolated.
 fn remark(alone: OfficeAlone) -> Option<String> {
     let whole = |time: Timestamp| Timestamp { nanos: 0, ..time };
     Some(format!(

@@ -1,5 +1,5 @@
-//! The stateless edge: authenticates people, carries their sessions over gRPC and WebSocket, finds the node that leads
-//! a room's shard, and fans out what happens in followed rooms.
+//! The stateless edge server. A router authenticates users, carries their sessions over gRPC and WebSocket, finds the
+//! node that leads a room's shard, and fans out the events of followed rooms.
 //!
 //! ```text
 //! grpc, websocket ─▶ connection ─▶ session (sans-IO) ─▶ upstream ─▶ nodes
@@ -8,9 +8,10 @@
 //! ```
 //!
 //! This crate has the IO and the request handlers. The session and the hub are in `hansard-session`, authentication and
-//! provisioning in `hansard-identity`, and what all of them use, such as `upstream`, in `hansard-router-base`.
+//! provisioning in `hansard-identity`, and shared parts such as `upstream` in `hansard-router-base`.
 //!
-//! A router keeps nothing: killed, it loses connections, and clients go on elsewhere from their cursors.
+//! A router stores nothing. If it is killed, only its connections are lost, and clients resume from their cursors at
+//! another router.
 
 mod admission;
 mod connection;

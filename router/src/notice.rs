@@ -1,4 +1,5 @@
-//! The notice that conversations are recorded: once one is published, only people who have accepted it are admitted.
+//! The notice that conversations are recorded. Once a notice is published, only users who have accepted it are
+//! admitted.
 
 use hansard_domain::Refusal;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -15,11 +16,11 @@ use hansard_router_base::upstream::Upstream;
 use hansard_router_base::{reason, refuse};
 use tonic::Code;
 
-/// Checks that the person has accepted the notice, if there is one. Before refusing, it reads their acceptance from
+/// Checks that the user has accepted the notice, if there is one. Before refusing, it reads their acceptance from
 /// `meta`, because the cached state may be stale.
 ///
 /// # Errors
-/// `NOTICE_NOT_ACCEPTED`, with the address where to accept it.
+/// Returns `NOTICE_NOT_ACCEPTED`, with the address at which the user can accept the notice.
 pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Principal) -> Result<(), Status> {
     let NoticeStanding::Refused(notice) = directory.judge(who) else { return Ok(()) };
     let call = Call::ReadPeople(ReadPeople { people: vec![bytes(who.person)], ..ReadPeople::default() });

@@ -1,6 +1,6 @@
-//! `POST /v1/collections/archive`: a collection as `hansard audit export` writes it, in a ZIP archive, for browsers. It
-//! is made by the same code and the same calls, each in the caller's name, and in memory: no text touches a router's
-//! disk.
+//! `POST /v1/collections/archive`: exports a collection as a ZIP archive, for browsers. It uses the same code and the
+//! same calls as `hansard audit export`, each on behalf of the caller. The archive is built in memory, so no message
+//! text reaches a router's disk.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -45,14 +45,14 @@ pub(super) const PATH: &str = "/v1/collections/archive";
 /// Maximum size of a request, in bytes. Most of a large request is its table of passages to withhold.
 const REQUEST_BYTES: usize = 1 << 20;
 
-/// Letters of the name of the archive's folder.
+/// The maximum length of the archive's folder name, in characters.
 const FOLDER_LETTERS: usize = 100;
 
 /// Response header with the number of files omitted because they may not be opened.
 const LEFT_OUT: HeaderName = HeaderName::from_static("hansard-files-left-out");
 /// Response header that lists where withheld passages also appear, one per line, percent-encoded.
 const ELSEWHERE: HeaderName = HeaderName::from_static("hansard-shown-elsewhere");
-/// What the archive's folder is called, percent-encoded.
+/// Response header with the name of the archive's folder, percent-encoded.
 const FOLDER: HeaderName = HeaderName::from_static("hansard-folder");
 
 /// The request's body. Its fields are the options of `hansard audit export`.
@@ -77,11 +77,11 @@ struct ArchiveRequest {
 struct Within<'a> {
     edge: &'a Edge,
     who: &'a Principal,
-    /// Bytes of the entries that came so far, which the export keeps until its end.
+    /// The total size of the exported messages received so far. The export holds them in memory until it ends.
     answered: Cell<usize>,
 }
 
-/// Answers with the archive.
+/// Handles a request for an archive.
 pub(super) async fn answer(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,
@@ -102,7 +102,7 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
     let (of_archive, folder) = (edge.call_slots.take_archive()?, folder_of(&options.collection));
     let (mut done, made) = oneshot::channel();
     let (runtime, inside) = (Handle::current(), folder.clone());
-    // Hashing and encoding megabytes would hold up the sessions that share a thread with it.
+    // Use a blocking thread: hashing and encoding megabytes would delay the sessions on a runtime thread.
     tokio::task::spawn_blocking(move || {
         let made = runtime.block_on(async {
             tokio::select! {
@@ -178,7 +178,7 @@ fn too_large() -> Fault {
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
 }
 
-/// A [`Fault`] that the exporter can make of its own errors.
+/// Wraps a [`Fault`], so that the exporter can convert its own errors to it.
 struct ArchiveFault(Fault);
 
 impl From<Fault> for ArchiveFault {
@@ -202,15 +202,15 @@ impl Cluster for Within<'_> {
         request: &Request,
     ) -> Result<Response, ArchiveFault> {
         let called = unary::call_bytes(self.edge, self.who, method, request.encode_to_vec().into());
-        let answer = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::unanswered()));
-        let answer = answer.map_err(Fault::There)?;
+        let reply = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::unanswered()));
+        let reply = reply.map_err(Fault::There)?;
         if method.ends_with("/ExportMessages") {
-            self.answered.set(self.answered.get() + answer.len());
+            self.answered.set(self.answered.get() + reply.len());
         }
         if self.answered.get() > ARCHIVE_BYTES as usize {
             return Err(too_large().into());
         }
-        Response::decode(answer).map_err(|_| wrong_answer().into())
+        Response::decode(reply).map_err(|_| wrong_answer().into())
     }
 
     async fn download(
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn an_archive_is_called_what_its_collection_is_as_far_as_that_is_a_name_on_any_computer() {
+    fn folder_name_is_portable_form_of_collection_name() {
         let names = ["The offer", "(Größe: 2 m)", "../../etc", "-rf", "?!"].map(folder_of);
         assert_eq!(names, ["the-offer", "größe-2-m", "etc", "rf", "collection"]);
     }

@@ -27,7 +27,6 @@ const BEFORE: &str = "/v1/call/";
 /// The package that may be left out of a service's name.
 const PACKAGE: &str = "hansard.v1.";
 
-/// Answers a call.
 pub(super) async fn answer(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,
@@ -37,8 +36,8 @@ pub(super) async fn answer(
     // Trace only known method names: any other name is arbitrary text from the caller.
     let span = tracing::info_span!("http", method = unary::method(&method).unwrap_or("unknown"));
     admission::link_trace(&span, request.headers());
-    let called = timeout(UNARY_TIMEOUT, called(&edge, &peer, &method, request)).instrument(span).await;
-    match called.unwrap_or_else(|_| Err(refuse::unanswered())) {
+    let result = timeout(UNARY_TIMEOUT, called(&edge, &peer, &method, request)).instrument(span).await;
+    match result.unwrap_or_else(|_| Err(refuse::unanswered())) {
         Ok(held) => response::json(StatusCode::OK, Body::new(held)),
         Err(status) => response::refused(&status),
     }
@@ -49,11 +48,11 @@ async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Bod
         admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), method == unary::STATUS)
             .await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
-    let answer = unary::call_json(edge, &who, method, body).await?;
-    Ok(PermitBody::new(answer, places))
+    let json = unary::call_json(edge, &who, method, body).await?;
+    Ok(PermitBody::new(json, places))
 }
 
-/// The method's name, with its package.
+/// Returns the fully qualified method name for a request path.
 fn method(path: &str) -> Cow<'_, str> {
     let name = path.strip_prefix(BEFORE).unwrap_or(path);
     if name.starts_with(PACKAGE) { name.into() } else { format!("{PACKAGE}{name}").into() }

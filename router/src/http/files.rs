@@ -1,4 +1,4 @@
-//! The web client's page and files.
+//! Serves the web client's page and static assets.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
@@ -16,19 +16,18 @@ use super::policy;
 use crate::edge::Edge;
 use crate::websocket;
 
-/// The page.
 const PAGE: &str = "index.html";
-/// How the names of workers begin.
+/// The name prefix of web worker scripts.
 const WORKER: &str = "assets/worker";
 /// Path prefixes for APIs and assets. A browser that navigates there is not served the web client.
 const PROGRAMS: [&str; 3] = ["/v1/", "/scim/", "/assets/"];
 /// The text served when the web client was not built into the binary.
 const MISSING: &str = "This router has no web client because web/dist was empty at build time. Run `make web` and rebuild.\nThe API \
      and the CLI still work.\n";
-/// How long a browser keeps what never changes: a year.
+/// The `Cache-Control` value for immutable files, which browsers may cache for a year.
 const FOR_EVER: &str = "public, max-age=31536000, immutable";
 
-/// Answers whatever has no route of its own.
+/// Handles every request that matches no other route.
 pub(super) async fn answer(State(edge): State<Arc<Edge>>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     if method != Method::GET && method != Method::HEAD {
         return nothing();
@@ -73,17 +72,17 @@ fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Respo
     });
     let tag = format!("W/\"{}{}\"", file.tag, version.unwrap_or_default());
     let (encoding, bytes) = form(file, headers);
-    let mut answer = if is_known(&tag, headers) {
+    let mut response = if is_known(&tag, headers) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
-        let mut answer = bytes.into_response();
-        answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(file.media_type()));
+        let mut response = bytes.into_response();
+        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(file.media_type()));
         if let Some(encoding) = encoding {
-            answer.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static(encoding));
+            response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static(encoding));
         }
-        answer
+        response
     };
-    let head = answer.headers_mut();
+    let head = response.headers_mut();
     let keep = if file.is_immutable() && policy.is_none() { FOR_EVER } else { "no-cache" };
     head.insert(CACHE_CONTROL, HeaderValue::from_static(keep));
     head.insert(VARY, HeaderValue::from_static("accept-encoding"));
@@ -91,7 +90,7 @@ fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Respo
     if let Some(policy) = policy {
         head.insert(CONTENT_SECURITY_POLICY, policy);
     }
-    answer
+    response
 }
 
 /// Picks the smallest encoding of a file that the client accepts.
@@ -111,7 +110,7 @@ fn accepts(encoding: &str, headers: &HeaderMap) -> bool {
     })
 }
 
-/// Whether the client has this content already.
+/// Whether the client has this content cached, according to its `If-None-Match` header.
 fn is_known(tag: &str, headers: &HeaderMap) -> bool {
     let weak = tag.trim_start_matches("W/");
     items(headers, IF_NONE_MATCH).any(|item| item == "*" || item.trim_start_matches("W/") == weak)
@@ -134,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn each_client_gets_the_smallest_form_that_it_takes() {
+    fn smallest_accepted_encoding_is_served() {
         for (accepts, wanted) in [
             ("gzip, deflate, br, zstd", Some("br")),
             ("GZIP;q=0.5", Some("gzip")),
@@ -143,22 +142,22 @@ mod tests {
             ("brotli", None),
             ("", None),
         ] {
-            let answer = serve(&FILE, &ask(&[(ACCEPT_ENCODING, accepts)]), None);
-            let encoding = answer.headers().get(CONTENT_ENCODING).map(|value| value.to_str().unwrap());
+            let response = serve(&FILE, &ask(&[(ACCEPT_ENCODING, accepts)]), None);
+            let encoding = response.headers().get(CONTENT_ENCODING).map(|value| value.to_str().unwrap());
             assert_eq!(encoding, wanted, "{accepts:?}");
-            assert_eq!(answer.headers()[VARY], "accept-encoding");
+            assert_eq!(response.headers()[VARY], "accept-encoding");
         }
     }
 
     #[test]
-    fn what_a_client_has_is_not_sent_again() {
+    fn matching_etag_returns_not_modified() {
         let first = serve(&FILE, &HeaderMap::new(), None);
         assert_eq!((first.status(), &first.headers()[CACHE_CONTROL]), (StatusCode::OK, &FOR_EVER.parse().unwrap()));
         assert_eq!(first.headers()[ETAG], "W/\"aa\"");
         for (known, wanted) in [("W/\"aa\"", 304), ("\"b\", \"aa\"", 304), ("*", 304), ("W/\"b\"", 200), ("aa", 200)] {
-            let answer = serve(&FILE, &ask(&[(IF_NONE_MATCH, known)]), None);
-            assert_eq!(answer.status(), wanted, "{known}");
-            assert_eq!(answer.headers()[ETAG], "W/\"aa\"");
+            let response = serve(&FILE, &ask(&[(IF_NONE_MATCH, known)]), None);
+            assert_eq!(response.status(), wanted, "{known}");
+            assert_eq!(response.headers()[ETAG], "W/\"aa\"");
         }
         let page = |router: &str| serve(&FILE, &HeaderMap::new(), Some(policy::with_routers(&[router.to_owned()])));
         assert_eq!(page("ws://a").headers()[CACHE_CONTROL], "no-cache");
@@ -170,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn only_places_within_the_client_are_visited() {
+    fn only_html_requests_for_client_routes_are_navigations() {
         let browser = ask(&[(ACCEPT, "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8")]);
         assert!(is_visit("/rooms/42", &browser) && is_visit("/join", &browser));
         for path in ["/v1/none", "/scim/v2/None", "/assets/gone-1.js"] {

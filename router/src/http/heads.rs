@@ -1,5 +1,5 @@
-//! A deadline for a request's head, from its first byte on. Between two requests a connection may be idle for far
-//! longer, since load balancers keep theirs open.
+//! Limits how long a request head may take to arrive, counted from its first byte. Between requests, a connection may
+//! stay idle for much longer, since load balancers keep their connections open.
 
 use std::io;
 use std::pin::Pin;
@@ -41,7 +41,8 @@ pub(super) struct Heads<T> {
     answering: Answering,
     /// The number of request heads that are no longer being timed.
     heads: u64,
-    /// Runs while a head is on its way: the first one from the connection's beginning, others from their first byte.
+    /// Runs while a head is arriving. It starts on connection for the first head, and at the first byte for later
+    /// heads.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
@@ -110,7 +111,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn heads_are_timed_and_the_time_between_requests_is_not() {
+    async fn partial_head_times_out_but_idle_connection_does_not() {
         let (near, mut far) = tokio::io::duplex(64);
         let answering = Answering::default();
         let mut near = Heads::new(near, answering.clone());

@@ -70,7 +70,7 @@ async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain
     });
     let mut connection = http1::Builder::new()
         .timer(TokioTimer::new())
-        // Holds between two requests, too. Heads that have begun are timed by `Heads`.
+        // This timeout also covers the idle time between requests. `Heads` times heads that have started to arrive.
         .header_read_timeout(KEEP_ALIVE)
         .max_buf_size(HEADER_BYTES as usize)
         .serve_connection(TokioIo::new(Heads::new(Stall::new(io), answering)), TowerToHyperService::new(routes));

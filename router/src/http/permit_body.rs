@@ -9,7 +9,7 @@ use bytes::Bytes;
 use hansard_runtime::shares::Share;
 use hyper::body::{Body, Frame, SizeHint};
 
-/// Bytes that are given to the connection at a time.
+/// The maximum number of bytes passed to the connection at a time.
 const PART: usize = 32 << 10;
 
 /// The unsent rest of a response, and the slots that it holds.

@@ -1,10 +1,9 @@
-//! The security headers of every response: nothing is loaded from other hosts, no text becomes code, and no other page
-//! may frame this one.
+//! The security headers of every response. They forbid loading from other hosts, running text as code, and framing.
 
 use ::http::header::{CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS};
 use ::http::{HeaderMap, HeaderName, HeaderValue};
 
-/// The parts of the content security policy before and after the origins that scripts may connect to.
+/// The content security policy. It ends with `connect-src`, so that allowed origins can be appended.
 const BEFORE: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; font-src 'self'; \
     media-src 'self'; worker-src 'self'; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; \
     require-trusted-types-for 'script'; trusted-types hansard; connect-src 'self'";
@@ -46,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pages_may_connect_to_the_companys_routers_alone() {
+    fn connect_src_allows_only_valid_router_origins() {
         let urls = [
             "wss://b.example:7501/v1/connect",
             "ws://127.0.0.1:1/v1/connect",

@@ -14,7 +14,6 @@ use super::{archive, call, files, policy, scim};
 use crate::edge::Edge;
 use crate::websocket;
 
-/// All routes.
 pub(super) fn table(edge: Arc<Edge>) -> Router {
     Router::new()
         .route(websocket::PATH, any(websocket::connect))

@@ -1,4 +1,4 @@
-//! `/scim/v2/…`: admits a request of the company's directory, and passes it to SCIM.
+//! `/scim/v2/…`: authenticates a request from the company's directory, and passes it to the SCIM handler.
 
 use std::sync::Arc;
 
@@ -23,7 +23,6 @@ use crate::edge::Edge;
 /// The path pattern in the route table.
 pub(super) const PATH: &str = "/scim/v2/{*rest}";
 
-/// Answers a request.
 pub(super) async fn answer(
     State(edge): State<Arc<Edge>>,
     Extension(peer): Extension<PeerInfo>,
@@ -41,12 +40,12 @@ pub(super) async fn answer(
     };
     let (method, uri) = (head.method.clone(), head.uri.clone());
     let request = Request::from_parts(head, body.into());
-    let answer = match timeout(UNARY_TIMEOUT, scim::answer(&edge.identity, who, request)).await {
-        Ok(answer) => answer,
+    let response = match timeout(UNARY_TIMEOUT, scim::answer(&edge.identity, who, request)).await {
+        Ok(response) => response,
         Err(_) => {
-            let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("they are valid");
+            let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("the method and URI come from a valid request");
             scim::answer(&edge.identity, Err(refuse::unanswered()), request).await
         }
     };
-    answer.map(Body::from)
+    response.map(Body::from)
 }

@@ -1,4 +1,4 @@
-//! Cuts a connection whose client has stopped reading.
+//! Closes a connection whose client has stopped reading.
 
 use std::io;
 use std::pin::Pin;
@@ -11,7 +11,7 @@ use tokio::time::{Sleep, sleep};
 /// A connection whose writes must make progress.
 pub(super) struct Stall<T> {
     io: T,
-    /// Set while something waits for the client.
+    /// Runs while a write is blocked.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn who_takes_nothing_is_cut_and_who_is_slow_is_not() {
+    async fn stalled_reader_times_out_but_slow_reader_does_not() {
         let (near, mut far) = tokio::io::duplex(1);
         let (mut near, begun) = (Stall::new(near), Instant::now());
         let slow = async {

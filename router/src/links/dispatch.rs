@@ -1,4 +1,5 @@
-//! Hands what nodes send unasked to the directory, the hubs, the sessions and presence. Nothing here may block.
+//! Dispatches the messages that nodes push to the directory, the hubs, the sessions and presence. Nothing here may
+//! block.
 
 use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal};
 use hansard_router_base::conn_id::ConnId;
@@ -9,13 +10,13 @@ use hansard_router_base::own_news::OwnNews;
 use crate::edge::Edge;
 use crate::notice;
 
-/// Forgets what was learned over a link that has broken.
+/// Discards the state that depends on a link that has broken.
 pub(super) fn link_down(edge: &Edge, conn: ConnId) {
     edge.directory.unlinked(conn);
     edge.hubs.on_disconnect(conn);
 }
 
-/// Merges news for the directory, and acts on what has changed.
+/// Merges a directory update, and acts on the changes.
 pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
     edge.directory.heard(conn, &message);
     let changes = edge.directory.merge(message);
@@ -56,7 +57,7 @@ pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
     edge.presence.joined(room, fed.members);
 }
 
-/// Dispatches a signal: news of a person's own, typing in a room, or else presence.
+/// Dispatches a signal: a change to a user's own state, typing in a room, or otherwise presence.
 pub(super) fn signal(edge: &Edge, signal: Signal) {
     if let Some((person, news)) = OwnNews::from_signal(&signal) {
         return edge.sessions.tell(person, None, &SoftEvent::Own(news));

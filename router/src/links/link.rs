@@ -51,7 +51,7 @@ pub(super) async fn keep(edge: Arc<Edge>, address: String) {
                 _ => std::future::pending().await,
             }
         };
-        // Its node may have been linked by the address that it had before.
+        // Retry early if a link is removed: the node may have been linked under its previous address.
         let _ = tokio::time::timeout(wait, changed).await;
         pause = (pause * 2).min(LINK_PAUSE.1);
     }

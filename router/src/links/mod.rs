@@ -1,4 +1,4 @@
-//! Keeps a link to every node open, and hands what arrives over the links to the parts that need it.
+//! Keeps a link open to every node, and dispatches the messages that arrive over the links.
 
 mod dispatch;
 mod link;
@@ -11,10 +11,10 @@ use tokio::task::AbortHandle;
 
 use crate::edge::Edge;
 
-/// How often the list of links is compared with the placement, besides when that changes.
+/// How often the links are reconciled with the placement. A placement change also triggers this.
 pub(crate) const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Keeps links to the seeds and to all nodes of the placement, until dropped.
+/// Maintains links to the seeds and to all nodes in the placement, until the future is dropped.
 pub(crate) async fn keep(edge: Arc<Edge>, seeds: Vec<String>) {
     let links = Links::default();
     loop {
@@ -25,7 +25,7 @@ pub(crate) async fn keep(edge: Arc<Edge>, seeds: Vec<String>) {
     }
 }
 
-/// The tasks that keep links, by address; aborted when dropped.
+/// The task that maintains each link, by address. Dropping this aborts the tasks.
 #[derive(Default)]
 struct Links(Mutex<HashMap<String, AbortHandle>>);
 

@@ -1,7 +1,7 @@
-//! The presence that this router knows of, and how often changes are passed on. Sans-IO, but for [`relay`].
+//! The presence table of this router, and the rate limit for forwarding changes. Sans-IO, except for [`relay`].
 //!
-//! Presence is soft state: it lasts as long as the person's router repeats it ([`repeats`]), and expires otherwise. The
-//! person's newest statement wins, whichever way it arrives.
+//! Presence is soft state: it lasts as long as the user's router repeats it ([`repeats`]), and expires otherwise. The
+//! user's most recently set presence wins, whichever route it arrives by.
 
 mod relay;
 mod repeats;
@@ -16,36 +16,34 @@ use tokio::time::Instant;
 
 pub(crate) use relay::PresenceRelay;
 
-/// An availability, and when the person expects to be able to reply, in seconds since 1970.
+/// An availability, and when the user expects to be able to reply, in seconds since 1970.
 pub(crate) type Presence = (i32, i64);
 
-/// No session is left.
+/// The presence of a user who has no session left.
 const OFFLINE: Presence = (Availability::Offline as i32, 0);
 /// Lifetime of a presence that its router announces once and never repeats. It is longer than a working day.
 const SAID_ONCE: Duration = Duration::from_secs(12 * 3_600);
-/// The pause between two searches for expired presences, for each that is known: a second for 100,000. It keeps their
-/// share of a processor small and constant, and where there are so many, each holds for minutes.
+/// The pause between sweeps for expired presences, per known presence: one second for 100,000. This keeps the sweep's
+/// CPU share small and constant. With that many presences, each is valid for minutes anyway.
 const SWEEP_PAUSE: Duration = Duration::from_micros(10);
 
-/// A change that is to be passed on.
+/// A presence change to forward.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Change {
-    /// The person whose presence changed.
     pub(crate) person: PersonId,
-    /// What it is now.
+    /// The new presence.
     pub(crate) presence: Presence,
-    /// Whether to notify local followers of the rooms that the person is a member of.
+    /// Whether to notify local followers of the rooms that the user is a member of.
     pub(crate) tell: bool,
     /// Whether to announce the change to the other routers.
     pub(crate) announce: bool,
 }
 
-/// What another router said of a person.
+/// A user's presence as announced by another router.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct RemotePresence {
-    /// What it is.
     pub(crate) presence: Presence,
-    /// When the person said so, milliseconds since 1970; 0 if that is not known.
+    /// When the user set the presence, in milliseconds since 1970; 0 if unknown.
     pub(crate) said_ms: i64,
     /// How long the presence stays valid unless repeated; zero if its router never repeats it.
     pub(crate) holds: Duration,
@@ -60,41 +58,40 @@ struct PresenceEntry {
 
 #[derive(Debug)]
 struct Passed {
-    /// When a change of this person's was last passed on.
+    /// When a change for this user was last forwarded.
     at: Instant,
     /// The newest change since then, held back by the rate limit.
     held: Option<Change>,
 }
 
-/// The presence of each person that this router knows of.
+/// The presence of each user known to this router.
 #[derive(Debug)]
 pub(crate) struct Presences {
-    /// How many people are remembered.
+    /// The maximum number of users tracked.
     most: usize,
-    /// Expired presences are not searched for before this.
+    /// The earliest time of the next sweep for expired presences.
     next_sweep: Option<Instant>,
     known: HashMap<PersonId, PresenceEntry>,
-    /// Rate limit state for the people whose presence changed recently.
+    /// Rate limit state for the users whose presence changed recently.
     passed: HashMap<PersonId, Passed>,
 }
 
 impl Presences {
-    /// Creates an empty table for at most `most` people.
+    /// Creates an empty table for at most `capacity` users.
     pub(crate) fn new(most: usize) -> Self {
         Self { most, next_sweep: None, known: HashMap::new(), passed: HashMap::new() }
     }
 
-    /// Whether nobody's presence is known.
     pub(crate) fn is_empty(&self) -> bool {
         self.known.is_empty()
     }
 
-    /// What is known of a person, and when the person said so.
+    /// Returns a user's presence, and when it was set.
     pub(crate) fn get(&self, person: PersonId) -> Option<(Presence, i64)> {
         self.known.get(&person).map(|known| (known.presence, known.said_ms))
     }
 
-    /// Records a presence that a person set on this router. Returns the change to pass on now, if any.
+    /// Records a presence that a user set on this router. Returns the change to forward now, if any.
     pub(crate) fn say(&mut self, person: PersonId, presence: Presence, now_ms: i64, now: Instant) -> Option<Change> {
         // Order this after the previous presence, even if that came from a router whose clock is ahead.
         let said_ms = self.known.get(&person).map_or(now_ms, |known| now_ms.max(known.said_ms + 1));
@@ -102,7 +99,7 @@ impl Presences {
         self.pace(Change { person, presence, tell, announce: true }, now)
     }
 
-    /// Records a presence announced by another router. Returns the change to pass on now, if any.
+    /// Records a presence announced by another router. Returns the change to forward now, if any.
     pub(crate) fn hear(&mut self, person: PersonId, heard: RemotePresence, now: Instant) -> Option<Change> {
         let RemotePresence { presence, said_ms, holds } = heard;
         let holds = if holds.is_zero() { SAID_ONCE } else { holds };
@@ -110,14 +107,13 @@ impl Presences {
         if tell { self.pace(Change { person, presence, tell, announce: false }, now) } else { None }
     }
 
-    /// Re-announces a local person's presence because its audience has grown. Returns the change to pass on now, if
-    /// any.
+    /// Re-announces a local user's presence because its audience has grown. Returns the change to forward now, if any.
     pub(crate) fn say_again(&mut self, person: PersonId, now: Instant) -> Option<Change> {
         let (presence, _) = self.get(person)?;
         self.pace(Change { person, presence, tell: false, announce: true }, now)
     }
 
-    /// Records that a person's last local session has ended. Returns the change to pass on now, if any.
+    /// Records that a user's last local session has ended. Returns the change to forward now, if any.
     pub(crate) fn gone(&mut self, person: PersonId, now: Instant) -> Option<Change> {
         self.known.remove(&person)?;
         self.pace(Change { person, presence: OFFLINE, tell: true, announce: true }, now)
@@ -139,13 +135,13 @@ impl Presences {
         due
     }
 
-    /// Expires presences that no router has repeated in time, except those of people connected to this router.
+    /// Expires presences that no router has repeated in time, except those of users connected to this router.
     pub(crate) fn over(&mut self, is_here: impl Fn(PersonId) -> bool, now: Instant) -> Vec<Change> {
         if self.next_sweep.is_some_and(|at| now < at) {
             return Vec::new();
         }
         self.next_sweep = Some(now + SWEEP_PAUSE * u32::try_from(self.known.len()).unwrap_or(u32::MAX));
-        let mut over = Vec::new();
+        let mut expired = Vec::new();
         self.known.retain(|person, known| {
             if now < known.until {
                 return true;
@@ -154,10 +150,10 @@ impl Presences {
                 known.until = now + SAID_ONCE;
                 return true;
             }
-            over.push(Change { person: *person, presence: OFFLINE, tell: true, announce: false });
+            expired.push(Change { person: *person, presence: OFFLINE, tell: true, announce: false });
             false
         });
-        over.into_iter().filter_map(|change| self.pace(change, now)).collect()
+        expired.into_iter().filter_map(|change| self.pace(change, now)).collect()
     }
 
     /// Stores a presence. Returns whether it changed.
@@ -178,7 +174,8 @@ impl Presences {
         self.known.insert(person, now).map(|before| before.presence) != Some(now.presence)
     }
 
-    /// Holds a change back that comes too soon after the last; the newest wins.
+    /// Applies the per-user rate limit. A change that comes too soon is held back, and replaces any earlier held
+    /// change.
     fn pace(&mut self, mut change: Change, now: Instant) -> Option<Change> {
         let Some(passed) = self.passed.get_mut(&change.person) else {
             if self.passed.len() < self.most {
@@ -216,10 +213,10 @@ mod tests {
         RemotePresence { presence, said_ms, holds: HOLDS }
     }
 
-    // Promise presence-is-current: One person's presence is passed on at most once a second, the newest at last, and
-    // never beyond what a slow reader has room for.
+    // Promise presence-is-current: A user's presence is forwarded at most once a second, ending with the newest value,
+    // and never beyond the buffer space of a slow reader.
     #[test]
-    fn one_change_in_a_second_is_passed_on_and_the_newest_wins() {
+    fn one_change_per_second_is_forwarded_and_newest_wins() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         let first = presences.say(ME, BUSY, 1, now);
         assert_eq!(first, Some(Change { person: ME, presence: BUSY, tell: true, announce: true }));
@@ -232,16 +229,16 @@ mod tests {
         let held = Change { person: ME, presence: LATER, tell: true, announce: true };
         let then = now + PRESENCE_INTERVAL;
         assert_eq!(presences.due(then), [held]);
-        assert_eq!(presences.say(ME, BUSY, 1, then + Duration::from_millis(1)), None, "that counts too");
-        // Nobody has looked for what is due.
+        assert_eq!(presences.say(ME, BUSY, 1, then + Duration::from_millis(1)), None, "releasing a held change restarts the interval");
+        // `due` was not called in between, so the new change replaces the held one.
         let newest = presences.say(ME, LATER, 1, then + PRESENCE_INTERVAL);
         assert_eq!(newest, Some(held));
         assert_eq!(presences.due(then + PRESENCE_INTERVAL * 2), []);
-        assert!(presences.passed.is_empty(), "who is quiet costs nothing");
+        assert!(presences.passed.is_empty(), "an idle user has no rate limit state");
     }
 
     #[test]
-    fn who_comes_and_goes_is_told_of_once_in_a_second_too() {
+    fn connects_and_disconnects_are_rate_limited() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         assert_eq!(presences.gone(ME, now), None, "nothing was known");
         assert!(presences.say(ME, BUSY, 1, now).is_some());
@@ -250,13 +247,13 @@ mod tests {
             assert_eq!(presences.say(ME, BUSY, 1, now), None);
         }
         assert_eq!(presences.gone(ME, now), None);
-        let gone = Change { person: ME, presence: OFFLINE, tell: true, announce: true };
-        assert_eq!(presences.due(now + PRESENCE_INTERVAL), [gone]);
+        let offline = Change { person: ME, presence: OFFLINE, tell: true, announce: true };
+        assert_eq!(presences.due(now + PRESENCE_INTERVAL), [offline]);
         assert_eq!(presences.get(ME), None);
     }
 
     #[test]
-    fn what_others_say_again_is_no_change_and_holds_longer() {
+    fn repeated_presence_extends_ttl_without_a_change() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         assert!(presences.hear(ME, heard(BUSY, 5), now).is_some_and(|change| change.tell && !change.announce));
         let later = now + HOLDS - PRESENCE_INTERVAL;
@@ -268,19 +265,19 @@ mod tests {
 
     // Promise presence-is-current.
     #[test]
-    fn presence_that_no_router_says_again_ends_but_for_those_who_are_here() {
+    fn unrepeated_presence_expires_unless_user_is_local() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         presences.hear(ME, heard(BUSY, 5), now);
         assert_eq!(presences.over(|_| true, now + HOLDS), []);
-        assert_eq!(presences.over(|_| false, now + HOLDS), [], "the hold restarts");
-        let gone = Change { person: ME, presence: OFFLINE, tell: true, announce: false };
-        assert_eq!(presences.over(|_| false, now + HOLDS + SAID_ONCE), [gone]);
+        assert_eq!(presences.over(|_| false, now + HOLDS), [], "the TTL restarts");
+        let offline = Change { person: ME, presence: OFFLINE, tell: true, announce: false };
+        assert_eq!(presences.over(|_| false, now + HOLDS + SAID_ONCE), [offline]);
         assert_eq!(presences.get(ME), None);
     }
 
     // Promise resources-are-bounded.
     #[test]
-    fn presences_are_bounded_and_the_more_there_are_the_more_seldom_they_are_searched() {
+    fn table_is_bounded_and_sweep_interval_grows_with_size() {
         let (mut presences, now) = (Presences::new(1_000), Instant::now());
         for number in 0..2_000_u128 {
             presences.hear(PersonId::from_bytes(number.to_be_bytes()), heard(BUSY, 5), now);
@@ -292,16 +289,16 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_that_a_person_said_holds_whichever_way_it_comes() {
+    fn newest_presence_wins_regardless_of_source() {
         let (mut presences, now) = (Presences::new(9), Instant::now());
         presences.hear(ME, heard(BUSY, 50), now);
         assert_eq!(presences.hear(ME, heard(LATER, 49), now + PRESENCE_INTERVAL), None, "from a router that lags");
         assert_eq!(presences.get(ME), Some((BUSY, 50)));
         presences.say(ME, LATER, 20, now + PRESENCE_INTERVAL);
         assert_eq!(presences.get(ME), Some((LATER, 51)), "this router's clock is behind");
-        let gone = RemotePresence { presence: OFFLINE, said_ms: 0, holds: Duration::ZERO };
-        assert!(presences.hear(ME, gone, now + PRESENCE_INTERVAL * 2).is_some());
-        assert_eq!(presences.get(ME), None, "a node says that the person's router is gone");
-        assert_eq!(presences.hear(ME, gone, now + PRESENCE_INTERVAL * 4), None, "so does the next one");
+        let offline = RemotePresence { presence: OFFLINE, said_ms: 0, holds: Duration::ZERO };
+        assert!(presences.hear(ME, offline, now + PRESENCE_INTERVAL * 2).is_some());
+        assert_eq!(presences.get(ME), None, "a node reports that the user's router is gone");
+        assert_eq!(presences.hear(ME, offline, now + PRESENCE_INTERVAL * 4), None, "a second node's report is not a change");
     }
 }

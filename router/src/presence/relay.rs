@@ -1,4 +1,4 @@
-//! Passes a person's presence on: to local sessions that share a room with them, and to the other routers for theirs.
+//! Forwards a user's presence to local sessions that share a room with the user, and to the other routers.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -20,10 +20,10 @@ use tokio::time::Instant;
 use super::repeats::Repeats;
 use super::{Change, OFFLINE, Presence, Presences, RemotePresence};
 
-/// People of a room of whose presence a new follower is told.
+/// The maximum number of room members whose presence is sent to a new follower.
 const PRESENCES_TOLD: usize = 64;
 
-/// Keeps the presence that this router knows of, and passes changes on to local followers and to the nodes.
+/// Holds this router's presence table, and forwards changes to local followers and to the nodes.
 pub(crate) struct PresenceRelay {
     /// Whether the presence and typing indicators of this router's clients are ignored.
     pub(crate) is_disabled: bool,
@@ -36,7 +36,7 @@ pub(crate) struct PresenceRelay {
 }
 
 impl PresenceRelay {
-    /// Starts without any presence, and remembers that of at most `most` people.
+    /// Creates a relay with an empty table for at most `capacity` users.
     pub(crate) fn new(
         is_disabled: bool,
         most: usize,
@@ -50,19 +50,19 @@ impl PresenceRelay {
         Self { is_disabled, presences, repeats, hubs, sessions, upstream, clock }
     }
 
-    /// Sets the availability of a person connected to this router.
+    /// Sets the availability of a user connected to this router.
     pub(crate) fn set(&self, person: PersonId, availability: i32, answer_at_s: i64) {
         let change = self.presences().say(person, (availability, answer_at_s), self.now_ms(), Instant::now());
         self.pass(change);
     }
 
-    /// A person's last session here has ended.
+    /// Handles the end of a user's last session on this router.
     pub(crate) fn gone(&self, person: PersonId) {
         let change = self.presences().gone(person, Instant::now());
         self.pass(change);
     }
 
-    /// Adds a follower, and tells it who is present among the room's members.
+    /// Adds a follower, and sends it the current presence of the room's members.
     pub(crate) fn attach(&self, room: RoomId, person: PersonId, inbox: &Arc<Inbox>) {
         self.hubs.attach(room, person, inbox.clone());
         if !self.presences().is_empty() {
@@ -77,8 +77,8 @@ impl PresenceRelay {
         self.joined(room, members);
     }
 
-    /// Handles people newly known to be members of a room. Presence is sent only when it changes, so theirs is sent
-    /// now, to the room's followers and to its other routers.
+    /// Handles users newly known to be members of a room. Presence is sent only when it changes, so theirs is sent now,
+    /// to the room's followers and to its other routers.
     pub(crate) fn joined(&self, room: RoomId, members: Vec<PersonId>) {
         if members.is_empty() || self.presences().is_empty() {
             return;
@@ -94,7 +94,7 @@ impl PresenceRelay {
     pub(crate) fn on_signal(&self, person: PersonId, signal: &Signal) {
         let presence = (i32::try_from(signal.availability).unwrap_or(0), signal.answer_at_s);
         if presence.0 == OFFLINE.0 && self.sessions.has(person) {
-            // The person went offline elsewhere but is still connected here. Re-announce them with a later timestamp.
+            // The user went offline elsewhere but is still connected here. Re-announce them with a later timestamp.
             let Some((here, _)) = self.presences().get(person) else { return };
             let now_ms = self.now_ms().max(signal.said_ms.saturating_add(1));
             let change = self.presences().say(person, here, now_ms, Instant::now());
@@ -113,7 +113,7 @@ impl PresenceRelay {
         self.pass(change);
     }
 
-    /// Passes on held-back changes that are due, expires presences that were not repeated, and repeats local ones.
+    /// Forwards held-back changes that are due, expires presences that were not repeated, and repeats local ones.
     pub(crate) fn tick(&self) {
         let now = Instant::now();
         let due = self.presences().due(now);
@@ -138,7 +138,7 @@ impl PresenceRelay {
         self.repeats().next(now)
     }
 
-    /// What is known of these people's presence, of at most `most` of them.
+    /// Returns the known presences of these users as events, at most `limit` of them.
     fn presence_events(&self, people: Vec<PersonId>, most: usize) -> Vec<SoftEvent> {
         let presences = self.presences();
         people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).take(most).collect()
@@ -155,7 +155,7 @@ impl PresenceRelay {
         }
     }
 
-    /// Sends a presence to the person's home node, which relays it to the other routers. Going offline is sent to every
+    /// Sends a presence to the user's home node, which relays it to the other routers. Going offline is sent to every
     /// node.
     fn announce(&self, person: PersonId, presence: Presence) {
         let (signal, now) = (self.signal_of(person, presence), Instant::now());
@@ -174,7 +174,7 @@ impl PresenceRelay {
         }
     }
 
-    /// Builds a presence signal. It lists the rooms concerned unless the person is going offline.
+    /// Builds a presence signal. It lists the rooms that receive the presence, unless the user is going offline.
     fn signal_of(&self, person: PersonId, (availability, answer_at_s): Presence) -> Signal {
         let said_ms = self.presences().get(person).map_or_else(|| self.now_ms(), |(_, said_ms)| said_ms);
         let rooms = if availability == OFFLINE.0 { Vec::new() } else { self.hubs.concerned(person) };

@@ -26,9 +26,9 @@ pub(super) struct Channel {
 struct Flow {
     unread: VecDeque<Bytes>,
     unread_bytes: usize,
-    /// Frames that may be sent.
+    /// The number of frames that may still be sent to the client.
     credit: u32,
-    /// A frame was dropped, so none after it may count.
+    /// Whether an inbound frame was dropped. All later frames must then be ignored too.
     has_overflowed: bool,
     is_closed_by_client: bool,
     is_closed_by_router: bool,
@@ -51,7 +51,8 @@ impl Channel {
         self.flow.unread_bytes
     }
 
-    /// Takes a frame from the client. A session that is too far ahead is closed: to wait for it would stop all others.
+    /// Queues a frame from the client. If the queue is full, the session is closed, since waiting would block all
+    /// others.
     pub(super) fn receive(&mut self, frame: Bytes, trunk_has_room: bool) {
         let flow = &mut self.flow;
         if flow.has_overflowed || flow.is_closed_by_client {
@@ -60,7 +61,7 @@ impl Channel {
         let has_room = flow.unread.len() < CHANNEL_INBOUND_FRAMES && flow.unread_bytes < CHANNEL_INBOUND_BYTES;
         if has_room && trunk_has_room {
             flow.unread_bytes += frame.len();
-            // A copy, as a slice would keep the whole message that it came in.
+            // Copy the frame, because a slice would keep its whole gRPC message in memory.
             flow.unread.push_back(Bytes::copy_from_slice(&frame));
             self.entry.wake_by_ref();
         } else {
@@ -83,7 +84,7 @@ impl Channel {
         self.entry.wake_by_ref();
     }
 
-    /// Ready when the session has ended, and `closed` is in the batch.
+    /// Drives the session. Returns `Ready` once it has ended and its `closed` output is in the batch.
     pub(super) fn poll(&mut self, batch: &mut Batch) -> Poll<()> {
         let (waker, number) = (self.entry.begin_poll(), self.entry.number);
         let mut transport = Multiplexed { number, flow: &mut self.flow, batch };

@@ -1,7 +1,8 @@
-//! `TrunkService.OpenTrunk`: one stream, and one task, that carry many sessions.
+//! `TrunkService.OpenTrunk`: one stream and one task that carry many sessions.
 //!
-//! Each session has the driver that it would have on a connection of its own. What a socket's buffers do there, credit
-//! does here: a session that gets none falls behind alone. Only if the client reads nothing at all does the whole wait.
+//! Each session has the same driver as it would on its own connection. Credit takes the place of socket buffers for
+//! flow control: a session without credit falls behind, but does not delay the others. The whole trunk waits only if
+//! the client reads nothing at all.
 
 mod batch;
 mod channel;
@@ -38,13 +39,13 @@ use batch::Batch;
 use channel::Channel;
 use ready::ReadyQueue;
 
-/// Sessions that are driven before the trunk reads again and other tasks have their turn.
+/// The maximum number of sessions driven before the trunk reads again and yields to other tasks.
 const SESSIONS_AT_ONCE: usize = 256;
 
-/// Starts a trunk over a pair of streams.
+/// Starts a trunk over a bidirectional stream.
 ///
 /// # Errors
-/// The credential is not one for trunks, or the cluster not one for load tests.
+/// Fails if the token lacks the `trunk` scope, or if the cluster was not bootstrapped for load tests.
 pub(super) async fn open(
     edge: Arc<Edge>,
     request: Request<Streaming<Bytes>>,
@@ -98,18 +99,18 @@ struct Trunk {
     credential: Credential,
     inbound: Streaming<Bytes>,
     batch: Batch,
-    /// Boxed, so that the table's empty places and its growth cost little.
+    /// The channels are boxed, so that empty buckets and resizing are cheap.
     channels: HashMap<u32, Box<Channel>>,
     ready: Arc<ReadyQueue>,
-    /// Bytes of the frames that have come and that their sessions have not read.
+    /// The total size of the received frames that their sessions have not read yet.
     unread_bytes: usize,
-    /// Why no more sessions are opened. Those that are open are sent elsewhere one by one, as all others are.
+    /// Set during a drain, to the status that refuses new sessions. Open sessions are moved one by one, as usual.
     draining: Option<Status>,
-    /// Runs while the client takes nothing.
+    /// The stall timer, which runs while the client reads nothing.
     stalled: Option<Pin<Box<Sleep>>>,
 }
 
-/// Why a trunk ends; `None` if the client is gone.
+/// The reason why a trunk ends, or `None` if the client disconnected.
 type Ending = Option<Status>;
 
 impl Trunk {
@@ -147,7 +148,7 @@ impl Trunk {
         ready!(self.poll_room(cx))?;
         let read = self.poll_read(cx)?;
         for _ in 0..SESSIONS_AT_ONCE {
-            // Without budget, nothing that a session waits for would be ready.
+            // Once Tokio's cooperative budget is exhausted, everything that a session polls returns `Pending`.
             if !coop::has_budget_remaining() {
                 break;
             }
@@ -158,7 +159,7 @@ impl Trunk {
         Poll::Ready(Ok(()))
     }
 
-    /// Ready while the client takes what is sent.
+    /// Ready when the outbound queue has space. Ends the trunk if the client reads nothing for too long.
     fn poll_room(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
         if let Poll::Ready(room) = self.batch.poll_ready(cx) {
             self.stalled = None;
@@ -187,7 +188,7 @@ impl Trunk {
         if matches!(input, Some(Input::Open(_))) {
             self.open(number)?;
         }
-        // The session may have ended while this was on its way.
+        // The session may have ended while this input was in transit.
         let Some(channel) = self.channels.get_mut(&number) else { return Ok(()) };
         self.unread_bytes -= channel.unread_bytes();
         match input {
@@ -196,7 +197,7 @@ impl Trunk {
             }
             Some(Input::Credit(frames)) => channel.grant(frames),
             Some(Input::Close(_)) => channel.close(),
-            // A step that a later release has is passed over.
+            // Ignore input kinds that were added in a later release.
             None => {}
         }
         self.unread_bytes += channel.unread_bytes();
@@ -208,7 +209,7 @@ impl Trunk {
             let text = format!("session {number} is already open: wait for its `closed` before reusing the number");
             return Err(refuse::frame(reason::FRAME_OUT_OF_ORDER, text));
         }
-        // Sessions count at the router only once they are admitted, so those that wait for it are bounded here.
+        // The router's session limit counts only admitted sessions, so limit those that await admission here.
         let most = self.credential.edge.sessions.rates().sessions;
         let full = || (self.channels.len() >= most).then(|| refuse::overloaded("sessions per trunk", most));
         match self.draining.clone().or_else(full) {
@@ -221,7 +222,7 @@ impl Trunk {
         Ok(())
     }
 
-    /// Lets a session do what it can.
+    /// Polls one session, and removes it if it has ended.
     fn drive(&mut self, number: u32) {
         let Some(channel) = self.channels.get_mut(&number) else { return };
         self.unread_bytes -= channel.unread_bytes();

@@ -1,4 +1,4 @@
-//! Which sessions of a trunk have something to do: the little scheduler that spares each of them a task.
+//! A small scheduler that tracks which sessions of a trunk are ready, so that they do not each need a task.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,21 +8,21 @@ use std::task::{Wake, Waker};
 #[derive(Debug, Default)]
 struct State {
     numbers: VecDeque<u32>,
-    /// The trunk's task, while it has found the queue empty.
+    /// The waker of the trunk's task, set while the task waits on an empty queue.
     trunk: Option<Waker>,
 }
 
-/// The numbers of the sessions that were woken, in that order. A session is in it at most once.
+/// The numbers of the woken sessions, in the order of waking. A session is queued at most once.
 #[derive(Debug, Default)]
 pub(super) struct ReadyQueue(Mutex<State>);
 
 impl ReadyQueue {
-    /// What wakes the session with this number.
+    /// Creates the waker state for the session with this number.
     pub(super) fn entry(self: &Arc<Self>, number: u32) -> Arc<Entry> {
         Arc::new(Entry { number, is_queued: AtomicBool::new(false), queue: self.clone() })
     }
 
-    /// The next session. If there is none, `trunk` is woken when one comes.
+    /// Returns the next ready session. If there is none, `trunk` is woken when a session becomes ready.
     pub(super) fn pop(&self, trunk: &Waker) -> Option<u32> {
         let mut state = self.lock();
         let number = state.numbers.pop_front();
@@ -46,7 +46,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    /// The waker with which the session is polled now. Whatever wakes it from here on has it polled again.
+    /// Returns the waker for the poll that is about to start. Any wake-up from now on queues the session again.
     pub(super) fn begin_poll(self: &Arc<Self>) -> Waker {
         self.is_queued.swap(false, Ordering::AcqRel);
         Waker::from(self.clone())
