@@ -1,4 +1,4 @@
-//! Messages that ask to be confirmed, and who has confirmed them.
+//! Reads requests for read confirmations, and the users who have confirmed.
 
 use super::audit::{show_present, views};
 use super::{Scan, current, newest_first};
@@ -17,43 +17,39 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 pub use crate::model::acknowledgement::{AckRequest, Acknowledgement};
 
-/// The newest requests of a room among which those are looked for that a person has not answered.
+/// How many of a room's newest requests are searched for those that a user has not confirmed.
 const LOOKED_AT: usize = 100;
 
-/// A request as a member sees it.
+/// A confirmation request as a member sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RequestView {
-    /// The room.
     pub room: RoomId,
-    /// Its newest seq.
+    /// The room's newest seq.
     pub head: u64,
-    /// The message as it reads.
+    /// The message, with its latest edit applied.
     pub entry: Entry,
-    /// What it asks for.
     pub request: AckRequest,
-    /// The member's own answer.
+    /// The member's own confirmation, if any.
     pub own: Option<Acknowledgement>,
 }
 
 /// A user who was asked to confirm a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Recipient {
-    /// The user.
     pub person: PersonId,
     /// When confirmation was first requested, microseconds UTC.
     pub asked_us: i64,
-    /// The confirmation, if there is one.
     pub answer: Option<Acknowledgement>,
     /// The seq and time of the entry that ended the membership of a user who had not confirmed.
     pub left: Option<(u64, i64)>,
-    /// The user was deactivated without having confirmed. The caller sets this from `meta`.
+    /// Whether the user was deactivated without having confirmed. The caller sets this from `meta`.
     pub deactivated: bool,
 }
 
-/// A page of the users who were asked.
+/// A page of the users who were asked to confirm a message.
 pub type Answers = Scan<Recipient, PersonId>;
 
-/// A room's requests about messages below `before`, newest first.
+/// Returns a room's confirmation requests for messages below the seq `before`, newest first.
 pub fn requests<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -75,7 +71,7 @@ pub fn requests<R: Rows>(
     Ok(Ok(page))
 }
 
-/// What a person has yet to confirm in this shard, newest first: what was asked before a time and room.
+/// Returns the requests in this shard that a user has yet to confirm, newest first, starting after the cursor `before`.
 pub fn unacknowledged<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -108,7 +104,7 @@ pub fn unacknowledged<R: Rows>(
     })
 }
 
-/// Who has confirmed a message and who has not, for its author and the room's owners.
+/// Lists the users who have and have not confirmed a message. Only its author and the room's owners may do so.
 pub fn answers<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -128,11 +124,11 @@ pub fn answers<R: Rows>(
     })
 }
 
-/// Answers as an auditor sees them, and until when they were asked for if the entry that says so is in scope.
+/// The recipients that an auditor may see, and the deadline if the entry that set it is in scope.
 pub type AuditedAnswers = (Answers, Option<i64>);
 
-/// The answers whose entries the reaches show. A missing answer is shown only if they cover the room up to the
-/// present, or up to the end of that user's membership.
+/// Returns the confirmations whose entries are in scope. A missing confirmation is shown only if the scopes cover the
+/// room up to the present, or up to the end of that user's membership.
 pub fn audited<R: Rows>(
     rows: &R,
     reaches: &[Reach],
@@ -165,7 +161,7 @@ pub fn audited<R: Rows>(
     Ok(Ok((Scan { items, next: all.next }, shown(request.asked_seq)?.map(|_| request.due_us))))
 }
 
-/// Whom to remind of a message: nobody once it can't be confirmed any more.
+/// Returns the current members who have not confirmed a message, or none if it can no longer be confirmed.
 pub fn to_remind<R: Rows>(
     rows: &R,
     (room, seq): (RoomId, u64),
@@ -180,8 +176,8 @@ pub fn to_remind<R: Rows>(
     Ok(page)
 }
 
-/// Among the next `limit` who were ever members: those who have confirmed the message, and those who can see it
-/// and have been members at any time since the request.
+/// Scans the next `limit` current or former members. Returns those who have confirmed the message, and those who can
+/// see it and have been members at any time since the request.
 fn asked<R: Rows>(
     rows: &R,
     (room, seq): (RoomId, u64),
@@ -213,7 +209,7 @@ fn takes_answers(room: &Room) -> bool {
     !room.closed && !room.settings.archived
 }
 
-/// The newest requests about messages in sight and below `before`.
+/// Returns the newest requests for messages that `sight` covers, below the seq `before`.
 fn newest<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -237,7 +233,7 @@ fn request<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<AckReques
     Ok(AckRequest::stored(Table::AckRequest, rows.get(Table::AckRequest, &keys::event(room, seq))?))
 }
 
-/// The newest message that an entry from `first` to `last` asks a member to confirm, who has not.
+/// Returns the seq of the newest message that the user has not confirmed, and whose request is in `first..=last`.
 pub(super) fn asked_by<R: Rows>(
     rows: &R,
     room: RoomId,

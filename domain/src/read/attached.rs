@@ -1,4 +1,4 @@
-//! Checks whether files are attached to messages. The file store asks before it deletes a file that seems unused.
+//! Checks whether files are attached to messages. The file store does this before it deletes a file that seems unused.
 
 use std::collections::BTreeSet;
 
@@ -15,24 +15,22 @@ use crate::proposal::outcome::Outcome;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// A person's requests that one look visits; it ends with the row that reaches as many.
+/// The number of a user's requests after which a scan stops, at the end of the current block.
 const VISITED: usize = 2_000;
 
 /// A message with files.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Attached {
-    /// Its room.
     pub room: RoomId,
-    /// Its seq.
     pub seq: u64,
-    /// All of its files.
+    /// All files of the message, not only those that were searched for.
     pub files: Vec<FileId>,
-    /// It was held before it was said.
+    /// Whether the message was held for review before it was sent.
     pub was_held: bool,
 }
 
-/// Messages that a person sent with any of these files, and where to go on; none after the last. What is redacted
-/// counts: its files are kept. What is erased does not.
+/// Returns a page of the messages that a user sent with any of `files`, and the next cursor if there may be more.
+/// Redacted messages are included, since their files are kept. Erased messages are not.
 pub fn attached<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -41,7 +39,7 @@ pub fn attached<R: Rows>(
 ) -> Result<(Vec<Attached>, Option<Bytes>), R::Error> {
     let from = after.map_or_else(|| person.as_bytes().to_vec(), keys::after);
     let (mut sent, mut visited, mut next) = (Vec::new(), 0, None);
-    // Each message is the answer to a request of whoever sent it, and requests are remembered as long as the room.
+    // Each message has a deduplication row under its sender's id, which is kept as long as the room.
     rows.scan(Table::Dedup, &from, &keys::end_of(person.as_bytes()), false, &mut |key, value| {
         let Ok(room) = RoomId::from_slice(&key[16..32]) else { return true };
         for (_, answer) in expect_intact(items(value), Table::Dedup) {
@@ -90,10 +88,10 @@ mod tests {
     }
 
     #[test]
-    fn files_are_found_in_all_messages_but_those_that_were_erased() {
+    fn attachments_are_found_unless_their_message_was_erased() {
         let mut world = World::with_bob(Role::Member);
         let id = |id: u8| FileId::from_bytes([id; 16]);
-        // Many requests before, and one that comes late.
+        // Enough requests for several pages. The third file is then sent with a lower request id than all of them.
         for n in 0..2_500 {
             let say = command(1_000 + n, ANN, Action::SendMessage { room: ROOM }, &Content::text("x"));
             world.apply(vec![Command { level: 2, ..say }]);

@@ -1,4 +1,4 @@
-//! Branches, and what their shard must know of their origins, which lie in other shards.
+//! Reads branches, and the data that a branch's shard needs about its origin, which is in another shard.
 
 use super::members::MemberView;
 use super::rooms::name_at;
@@ -14,31 +14,28 @@ use crate::proposal::command::Action;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// A room as the shard of its branch needs to know it. The default is that of a room that is not there.
+/// The state of an origin room that its branch's shard needs. The default value stands for a missing room.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct OriginView {
-    /// Its name.
     pub name: String,
-    /// Its newest seq.
+    /// The origin's newest seq.
     pub head: u64,
-    /// Why it gets no branch, if it does not.
+    /// The reason why the room cannot have a branch, if any.
     pub bars: Option<Refusal>,
-    /// Its members, among those who were asked about.
+    /// The current members among the requested users.
     pub seats: Vec<Seat>,
 }
 
 /// A member of an origin.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Seat {
-    /// Who.
     pub person: PersonId,
-    /// The role.
     pub role: Role,
-    /// The person sees all from this seq on.
+    /// The seq from which the member sees all entries.
     pub from: u64,
 }
 
-/// A room, and which of these people are in it, whoever asks.
+/// Returns the state of an origin room, and which of `people` are its members. Does not check access.
 pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result<OriginView, R::Error> {
     let Some(room) = super::room(rows, id)? else { return Ok(OriginView::default()) };
     let mut seats = Vec::new();
@@ -48,12 +45,12 @@ pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result
         seats.extend(open.map(|interval| Seat { person: *person, role: member.role, from: interval.from }));
     }
     let bars = match room {
-        // Exports and scopes spare direct talks, and would not know a branch for one.
+        // Exports and scopes can exclude DMs, and would not recognise a branch of a DM as one.
         _ if matches!(room.visibility, Visibility::Direct | Visibility::Group) => Some(Refusal::DirectRoom),
         _ if room.origin.is_some() => Some(Refusal::BranchRoom),
         _ if room.closed => Some(Refusal::ClosedForGood),
         _ if room.settings.archived => Some(Refusal::RoomArchived),
-        // Everybody would post in the branch, and the room would then link to it.
+        // Any member could post in the branch, and the room would then link to it.
         _ if room.settings.posting_restricted => Some(Refusal::OnlyOwnersPost),
         _ => None,
     };
@@ -61,16 +58,16 @@ pub fn origin_view<R: Rows>(rows: &R, id: RoomId, people: &[PersonId]) -> Result
 }
 
 impl OriginView {
-    /// Whether it is closed, or gone in a restore: then so is the talk in its branches.
+    /// Returns whether the origin is closed or was lost in a restore. Either ends the conversation in its branches.
     pub fn has_ended(&self) -> bool {
         self.head == 0 || self.bars == Some(Refusal::ClosedForGood)
     }
 
-    /// The command by which a person comes into `branch`, the branch of `origin` in `office`. `begun` is the branch's
-    /// origin if the branch is there already.
+    /// Returns the command with which a user creates or joins `branch`, the branch of `origin` in `office`. `existing`
+    /// is the branch's `Origin` if the branch already exists.
     ///
     /// # Errors
-    /// The person is no member, which is all that a stranger learns; or the room gets no branch.
+    /// Fails if the room cannot have a branch, or if the user is not a member of it. A non-member learns nothing else.
     pub fn entrance(
         &self,
         person: PersonId,
@@ -88,7 +85,8 @@ impl OriginView {
         Ok((Action::CreateBranch { room: branch, origin, since: self.head, role }, content))
     }
 
-    /// What brings these members of `branch`, who were asked about, in line with the origin.
+    /// Returns the actions that bring the `members` of `branch` in line with the origin. This view must have been read
+    /// for the same users.
     pub fn differences(&self, branch: RoomId, members: &[MemberView]) -> Vec<Action> {
         let differs = |&MemberView { person, role, .. }: &MemberView| match self
             .seats
@@ -98,12 +96,12 @@ impl OriginView {
             None => Some(Action::Remove { room: branch, person }),
             Some(seat) => (seat.role != role).then_some(Action::SetRole { room: branch, person, role: seat.role }),
         };
-        // The members of a room that a restore has lost keep what they said in its branch.
+        // If the origin was lost in a restore, its members keep their access to the branch.
         members.iter().filter(|_| self.head > 0).filter_map(differs).collect()
     }
 }
 
-/// Such as "general (bangalore)", cut to what a name may have.
+/// Returns a name such as "general (bangalore)", truncated to `MAX_NAME_BYTES`.
 fn branch_name(origin: &str, office: &str) -> String {
     let office: String = office.chars().filter(|letter| !letter.is_control()).collect();
     let office = cut(&office, MAX_NAME_BYTES / 2);
@@ -120,37 +118,39 @@ fn cut(text: &str, most: usize) -> &str {
     &text[..end.unwrap_or(0)]
 }
 
-/// A room's name, whoever asks.
+/// Returns a room's name, without checking access.
 pub fn name<R: Rows>(rows: &R, room: RoomId) -> Result<String, R::Error> {
     super::room(rows, room)?.map_or(Ok(String::new()), |state| name_at(rows, room, &state, state.head))
 }
 
-/// What a room branches from, if it is a branch.
+/// Returns a room's origin, if the room is a branch.
 pub fn origin<R: Rows>(rows: &R, room: RoomId) -> Result<Option<Origin>, R::Error> {
     Ok(super::room(rows, room)?.and_then(|room| room.origin))
 }
 
-/// The room by whose name the rule book, holds, scopes and retention speak of this one: its origin, or else itself.
+/// Returns the room id under which the policy, holds, scopes and retention apply to a room: its origin's, or else its
+/// own.
 pub fn governed_as<R: Rows>(rows: &R, room: RoomId) -> Result<RoomId, R::Error> {
     Ok(origin(rows, room)?.map_or(room, |origin| origin.room))
 }
 
-/// [`governed_as`], without a read where none of the reaches would tell the difference.
+/// Like [`governed_as`], but skips the read if all extents already cover the room.
 pub(super) fn origin_for<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<RoomId, R::Error> {
     if reaches.iter().all(|reach| reach.has_room(room)) { Ok(room) } else { governed_as(rows, room) }
 }
 
-/// The newest branch of a room in this shard.
+/// Returns the newest branch of `origin` in this shard.
 pub fn newest<R: Rows>(rows: &R, origin: RoomId) -> Result<Option<RoomId>, R::Error> {
     Ok(rows.get(Table::NewestBranch, origin.as_bytes())?.and_then(|id| RoomId::from_slice(&id).ok()))
 }
 
-/// Whether a person has made this request in a branch before.
+/// Returns whether a user has already made this request in a branch.
 pub fn has_asked<R: Rows>(rows: &R, branch: RoomId, person: PersonId, request: RequestId) -> Result<bool, R::Error> {
     Ok(requests::find(rows, &keys::person_room(person, branch), request)?.is_some())
 }
 
-/// The branches of this shard above `after` that have `rejoined` their origins, or have not.
+/// Lists the branches of this shard above `after` that have rejoined their origins or, if `rejoined` is false, have
+/// not.
 pub fn list<R: Rows>(
     rows: &R,
     rejoined: bool,

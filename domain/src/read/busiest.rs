@@ -1,5 +1,5 @@
-//! The people who have written most since a given time. It returns only counts, for operators who look for the source
-//! of a flood.
+//! Finds the users who have written the most since a given time. Returns only counts, for operators who are tracing a
+//! flood.
 
 use std::collections::HashMap;
 
@@ -11,29 +11,28 @@ use crate::lookup::leaf::leaf;
 use crate::lookup::record::{record, record_size};
 use crate::store::rows::Rows;
 
-/// Entries that are looked at, at most: a second's work of a flood, and what most shards get in a day.
+/// The maximum number of entries to read: about one second of a flood, or a day on most shards.
 const LOOKED_AT: u64 = if cfg!(test) { 1_024 } else { 16_384 };
-/// Entries that are read one after the other.
+/// The number of consecutive entries in each sample.
 const RUN: u64 = 128;
 
-/// What somebody has written.
+/// The amount that a user has written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Written {
-    /// Messages.
     pub messages: u64,
-    /// Other entries in rooms: edits, reactions, and whatever else somebody does there.
+    /// The number of other room entries, such as edits and reactions.
     pub others: u64,
-    /// Bytes of their contents.
+    /// The total size of the entries' contents.
     pub bytes: u64,
 }
 
 impl Written {
-    /// All entries.
+    /// Returns the total number of entries.
     pub const fn entries(&self) -> u64 {
         self.messages + self.others
     }
 
-    /// What it stands for, if only so many of all entries were looked at.
+    /// Extrapolates from a sample of `seen` entries to `all` entries.
     fn scaled(&self, all: u64, seen: u64) -> Self {
         let scaled = |number: u64| {
             u64::try_from(u128::from(number) * u128::from(all) / u128::from(seen.max(1))).unwrap_or(u64::MAX)
@@ -42,16 +41,16 @@ impl Written {
     }
 }
 
-/// Who has written most in a shard, whoever wrote most first.
+/// The most active users of a shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Busiest {
-    /// The people, and what each has written.
+    /// The users and their counts, most active first.
     pub people: Vec<(PersonId, Written)>,
-    /// There was too much to look at all of it: some entries, spread evenly, stand for the others.
+    /// Whether the counts are extrapolated from evenly spread samples, because there were too many entries.
     pub is_estimate: bool,
 }
 
-/// The `limit` people who have written most in the rooms of a shard since a time, by its record.
+/// Returns the `limit` users with the most room entries in a shard's audit log since `since_us`.
 pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -> Result<Busiest, R::Error> {
     let size = record_size(rows)?;
     let first = match last_us(rows)? < since_us {
@@ -87,7 +86,7 @@ pub fn busiest<R: Rows>(rows: &R, shard: ShardId, since_us: i64, limit: usize) -
     Ok(Busiest { people, is_estimate })
 }
 
-/// The first entry that is not older. Times increase with the index.
+/// Returns the index of the first entry at or after `since_us`, by binary search: times increase with the index.
 fn first_since<R: Rows>(rows: &R, shard: ShardId, since_us: i64, size: u64) -> Result<u64, R::Error> {
     let (mut older, mut newer) = (0, size);
     while older < newer {
@@ -114,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_written_most_since_a_time_comes_first() {
+    fn users_are_ranked_by_entries_since_the_given_time() {
         let mut world = World::with_bob(Role::Member);
         for _ in 0..5 {
             world.say(ANN, "before").unwrap();
@@ -137,7 +136,7 @@ mod tests {
 
     // Promise brake-stops-spread.
     #[test]
-    fn a_flood_is_estimated_by_some_of_its_entries() {
+    fn counts_of_a_flood_are_estimated_from_samples() {
         let mut world = World::with_bob(Role::Member);
         let send = Action::SendMessage { room: ROOM };
         let (batches, each) = (4, 1_000);

@@ -10,11 +10,11 @@ use crate::model::entry::Entry;
 use crate::model::sight::Sight;
 use crate::store::rows::Rows;
 
-/// The message with a seq, with the content of its newest edit; none if it is not to be seen, or no message.
+/// Returns the message at `seq` with the content of its newest edit, or `None` if it is not a visible message.
 pub(super) fn message<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) -> Result<Option<Entry>, R::Error> {
     let Some(row) = event(rows, room, seq)?.filter(|row| row.kind.is_message()) else { return Ok(None) };
     let Ok(mut entry) = sight.show(row.entry(seq, false)) else { return Ok(None) };
-    // Who may not see the edit has the message as it was.
+    // A user who may not see the edit gets the original content.
     if row.state == ContentState::Edited
         && entry.changed_by > 0
         && let Some(edit) = event(rows, room, entry.changed_by)?
@@ -24,7 +24,7 @@ pub(super) fn message<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) 
     Ok(Some(entry))
 }
 
-/// An edit changes what is said; the files stay.
+/// Returns the edit's content with the message's files, since an edit changes only the text.
 fn with_files_of(message: &Bytes, edit: Bytes) -> Bytes {
     let Some(files) = Content::decode(message).ok().and_then(|content| content.files) else { return edit };
     match Content::decode(&edit) {
@@ -33,7 +33,7 @@ fn with_files_of(message: &Bytes, edit: Bytes) -> Bytes {
     }
 }
 
-/// The same, unless it is redacted or erased.
+/// Like [`message`], but returns `None` for a redacted or erased message.
 pub(super) fn readable<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) -> Result<Option<Entry>, R::Error> {
     Ok(message(rows, room, sight, seq)?.filter(|entry| !entry.content.is_empty()))
 }

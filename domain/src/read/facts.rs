@@ -1,4 +1,4 @@
-//! Loads the facts that policy needs for a decision.
+//! Loads the facts that authorisation needs for a decision.
 
 use crate::audit_log::event::target_of;
 use crate::base::ids::{PersonId, RoomId};
@@ -9,7 +9,7 @@ use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::LoadedFacts;
 use crate::store::rows::Rows;
 
-/// The facts that the rules ask about, as of these rows.
+/// Loads the room, members and target message that the rules need to authorise `action`.
 pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<LoadedFacts, R::Error> {
     let Some(room) = action.room().filter(|_| !matches!(action, Action::Refused { .. })) else {
         return Ok(LoadedFacts::default());
@@ -25,8 +25,8 @@ pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<Load
     Ok(LoadedFacts { room: super::room(rows, room)?, actor: super::member(rows, room, actor)?, subject, target })
 }
 
-/// The answer to a request that was seen before: the first one, or that its id is taken. None if it is new, as far as
-/// these rows know: apply has the last word.
+/// Returns the outcome for a known request id: the original outcome, or a refusal if the id was used for another
+/// request. Returns `None` if these rows do not have the id, although apply may still find it.
 pub fn first_answer<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
     let Some(row) = requests::find(rows, &requests::owner(command), command.request)? else {
         return Ok(None);
@@ -38,7 +38,7 @@ pub fn first_answer<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outco
     Ok(Some(outcome))
 }
 
-/// A person's membership of a room, past or present.
+/// Returns a user's current or former membership of a room.
 pub fn membership<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<Option<Member>, R::Error> {
     super::member(rows, room, person)
 }

@@ -30,7 +30,8 @@ pub fn is_skipped<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<bool, R::
         && super::event(rows, room, seq)?.is_none())
 }
 
-/// Whether this person made the entry at this seq. Skipped seqs are never reused, so the entry is the one acknowledged.
+/// Returns whether this user wrote the entry at `seq`. Skipped seqs are never reused, so it is the entry that was
+/// acked.
 pub fn is_by<R: Rows>(rows: &R, person: PersonId, room: RoomId, seq: u64) -> Result<bool, R::Error> {
     Ok(super::event(rows, room, seq)?.is_some_and(|row| row.actor == person))
 }

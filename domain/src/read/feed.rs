@@ -1,4 +1,4 @@
-//! A room's entries for the feed to routers: all of them, without regard to who may see them.
+//! Reads a room's entries for the feed to routers, without filtering by who may see them.
 
 use super::history::hide_edits_of_redacted;
 use crate::base::ids::RoomId;
@@ -7,13 +7,13 @@ use crate::lookup::events;
 use crate::model::entry::Entry;
 use crate::store::rows::Rows;
 
-/// The room's newest seq; none if it is not in this shard.
+/// Returns the room's newest seq, or `None` if the room is not in this shard.
 pub fn room_head<R: Rows>(rows: &R, room: RoomId) -> Result<Option<u64>, R::Error> {
     Ok(super::room(rows, room)?.map(|room| room.head))
 }
 
-/// The room's oldest entries above `after`, without holes: at most `limit` (at most 1,000), and at most `limit_bytes`
-/// of content (at most 1 MiB) but for the entry that crosses the bound.
+/// Returns the room's oldest entries above `after`, without holes. Stops after `limit` entries (at most 1,000), or
+/// after the entry that reaches `limit_bytes` of content (at most 1 MiB).
 pub fn feed<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -1,4 +1,4 @@
-//! Looks up a file that a person wants to open.
+//! Looks up a file that a user wants to open.
 
 use super::since;
 use crate::base::ids::{PersonId, RoomId};
@@ -9,8 +9,7 @@ use crate::model::file::{File, FileState, Verdict};
 use crate::model::sight::Sight;
 use crate::store::rows::Rows;
 
-/// The file at a place of a message, from 1 on, for who may see the message as it is now. All others learn nothing of
-/// it.
+/// Returns a message's file by its 1-based position. Users who may not see the message get `FileUnknown`.
 pub fn file<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -28,7 +27,7 @@ pub fn file<R: Rows>(
     let Some(file) = place.checked_sub(1).and_then(|at| files.into_iter().nth(at)) else {
         return Ok(Err(Refusal::FileUnknown));
     };
-    // What opened the file is for who sees it, as all that came after the message.
+    // The verdict is a later entry, so a former member can open the file only if they saw that entry.
     let state = entry.files.of(place);
     if state == FileState::Clean && !sight.covers_all(seq, u64::MAX) && !saw_it_open(rows, room, &sight, (seq, place))?
     {
@@ -37,7 +36,7 @@ pub fn file<R: Rows>(
     Ok(opened(file, state))
 }
 
-/// Whether a person saw the verdict or the release by which a message's file can be opened.
+/// Returns whether `sight` covers a clean verdict or a release for a message's file.
 fn saw_it_open<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -55,12 +54,12 @@ fn saw_it_open<R: Rows>(
     Ok(open)
 }
 
-/// What is known of a message's file.
+/// Returns the scan state of a message's file.
 pub fn file_state<R: Rows>(rows: &R, room: RoomId, seq: u64, place: usize) -> Result<FileState, R::Error> {
     Ok(super::event(rows, room, seq)?.map_or(FileState::Waiting, |row| row.files.of(place)))
 }
 
-/// The file, if it can be opened by anybody at all.
+/// Returns the file if its scan state allows opening it, and otherwise the matching refusal.
 pub fn opened(file: File, state: FileState) -> Result<File, Refusal> {
     match state {
         FileState::Clean => Ok(file),

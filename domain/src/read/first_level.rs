@@ -1,5 +1,5 @@
-//! Feature level 1 stored the texts of refused requests, and the names of new rooms a second time. This finds them, so
-//! that they can be erased with their author.
+//! Feature level 1 stored the texts of refused requests, and a second copy of the names of new rooms. This module finds
+//! them, so that they can be erased with their author's other data.
 
 use crate::audit_log::record::Header;
 use crate::base::ids::{PersonId, ShardId};
@@ -11,15 +11,15 @@ use crate::lookup::record::record;
 use crate::model::content::Content;
 use crate::store::rows::Rows;
 
-/// The pages of the audit log that one step reads.
+/// The maximum number of audit log pages that one step reads.
 const PAGES: usize = 50;
-/// The most entries that one step returns.
+/// The maximum number of entries that one step returns.
 const ENTRIES: usize = 32;
 
 /// Entries with their contents, and the index at which to continue.
 pub type TextPage = (Vec<(Header, Content)>, Option<u64>);
 
-/// The user's text in such an entry, unless it has been erased.
+/// Returns the user's text in a `Refused` or `Claimed` entry, unless it has been erased.
 pub fn text_of(header: &Header, body: &Body) -> Option<Content> {
     let (Kind::Refused | Kind::Claimed, Body::Kept { content, .. }) = (header.kind, body) else { return None };
     Content::decode(&content.open()).ok().filter(|content| content.typed().next().is_some())
@@ -30,7 +30,7 @@ pub fn is_present<R: Rows>(rows: &R, shard: ShardId) -> Result<bool, R::Error> {
     Ok(record(rows, shard, 0, 1, 1)?.iter().any(|entry| entry.header.level < COMMITMENTS_ALONE))
 }
 
-/// The next such entries of a user, from the index `next` on.
+/// Returns a page of a user's entries that have such a text, from the index `next` onwards.
 pub fn texts_of<R: Rows>(rows: &R, shard: ShardId, person: PersonId, mut next: u64) -> Result<TextPage, R::Error> {
     let mut found = Vec::new();
     for _ in 0..PAGES {

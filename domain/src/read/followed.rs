@@ -1,4 +1,4 @@
-//! The threads that a person follows.
+//! Lists the threads that a user follows.
 
 use super::threads::{self, ThreadView};
 use super::{current, mentions, newest_first};
@@ -13,22 +13,21 @@ use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// A thread in a person's list.
+/// A thread that a user follows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FollowedView {
-    /// The room.
     pub room: RoomId,
-    /// The thread, with the number of replies that are unread in the person's inbox.
+    /// The thread's summary, with the number of unread replies in the user's inbox.
     pub thread: ThreadView,
-    /// The message that began it, if the person sees that.
+    /// The thread's first message, if the user may see it.
     pub root: Option<Entry>,
-    /// Its newest reply.
+    /// The newest reply.
     pub last: Option<Entry>,
-    /// When it was last replied to, or followed; microseconds UTC.
+    /// When the thread was last replied to or followed, in microseconds UTC.
     pub time_us: i64,
 }
 
-/// A person's threads in the rooms of this shard, newest first: those before a time and room, at most `limit`.
+/// Returns up to `limit` threads that a user follows in this shard, newest first, starting after the cursor `before`.
 pub fn followed_threads<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -58,7 +57,8 @@ pub fn followed_threads<R: Rows>(
     newest_first::page(rows, (sources, person), (before, limit), of_room, load)
 }
 
-/// A reply that mentions the person also stands in the room, so it is read with the room, too.
+/// Counts a thread's unread replies. A reply that mentions the user is also shown in the room, so reading it there
+/// counts.
 fn unread<R: Rows>(rows: &R, person: PersonId, room: RoomId, member: &Member, root: u64) -> Result<u64, R::Error> {
     let row = rows.get(Table::Replied, &keys::person_room(person, room))?;
     let mut replies: Vec<InboxReply> = Row::stored(Table::Replied, row).unwrap_or_default();

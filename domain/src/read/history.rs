@@ -1,4 +1,4 @@
-//! A room's history as a person may see it, by page: entries and gaps cover the page's seqs without a hole.
+//! Reads pages of a room's history as a user may see it. A page's entries and gaps together cover all of its seqs.
 
 use std::collections::HashMap;
 
@@ -17,46 +17,45 @@ use crate::model::sight::Sight;
 use crate::rules::authorize::outside;
 use crate::store::rows::Rows;
 
-/// Which page.
+/// Selects a page of history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HistoryRequest {
-    /// Entries above this seq.
+    /// Only entries above this seq are returned.
     pub after: u64,
-    /// The newest entries below this seq; 0: the oldest above `after`.
+    /// Selects the newest entries below this seq. If 0, selects the oldest entries above `after`.
     pub before: u64,
-    /// At most so many entries; at most 1,000.
+    /// The maximum number of entries, capped at 1,000.
     pub limit: usize,
-    /// At most so many bytes of content, but for the entry that crosses the bound; at most 1 MiB.
+    /// The page ends with the entry that reaches this many bytes of content. Capped at 1 MiB.
     pub limit_bytes: usize,
-    /// An empty page at the head, whatever `after` says.
+    /// Requests an empty page at the room's head, ignoring `after`.
     pub from_now: bool,
 }
 
-/// A page. Empty: `from` is 0, and `to` is the `after` that was asked for.
+/// A page of history. In an empty page, `from` is 0 and `to` is the request's `after`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Page {
-    /// Ascending.
+    /// The entries, by ascending seq.
     pub entries: Vec<Entry>,
-    /// What the person may not see, ascending.
+    /// The ranges that the user may not see, by ascending seq.
     pub gaps: Vec<Gap>,
-    /// The reactions to its messages, ascending; messages without any are left out.
+    /// The reactions to the page's messages, by ascending seq. Messages without reactions are omitted.
     pub reactions: Vec<Reactions>,
-    /// The threads that its messages have begun, ascending.
+    /// The threads that the page's messages started, by ascending seq.
     pub threads: Vec<ThreadView>,
-    /// The first seq that the page speaks of.
+    /// The first seq that the page covers.
     pub from: u64,
-    /// The last one.
+    /// The last seq that the page covers.
     pub to: u64,
-    /// The newest seq that the person may know of.
+    /// The newest seq that the user may know of.
     pub head: u64,
-    /// The person's view ends at `to`, and nothing above it will ever be shown unless the person becomes a member
-    /// again.
+    /// Whether the user's view ends at `to`. Nothing later is shown unless they become a member again.
     pub ended: bool,
-    /// What the person may see of the room, for what is told later.
+    /// The parts of the room that the user may see, for filtering later live events.
     pub sight: Sight,
 }
 
-/// A page of a room.
+/// Returns a page of a room's history.
 pub fn history<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -90,7 +89,7 @@ pub fn history<R: Rows>(
     Ok(Ok(page))
 }
 
-/// Seqs that are all shown, or all not.
+/// A range of seqs that are either all visible or all hidden.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Stretch {
     from: u64,
@@ -98,7 +97,7 @@ struct Stretch {
     shown: bool,
 }
 
-/// Cuts `lo..=hi` into stretches, ascending.
+/// Splits `lo..=hi` into the member's visible and hidden ranges, in ascending order.
 fn stretches(member: &Member, lo: u64, hi: u64) -> Vec<Stretch> {
     let mut found = Vec::new();
     let mut next = lo;
@@ -119,7 +118,7 @@ fn stretches(member: &Member, lo: u64, hi: u64) -> Vec<Stretch> {
     found
 }
 
-/// Fills the page, stretch by stretch, up to its bounds. What it covers is `from..=to`.
+/// Fills the page range by range until a limit is reached, and sets its `from` and `to`.
 fn fill<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -137,7 +136,7 @@ fn fill<R: Rows>(
         }
         let mut reached = (stretch.from, stretch.to);
         if stretch.shown {
-            // The seq that is to come; what is passed over was lost.
+            // The next expected seq. Any seqs that are skipped were lost in a restore.
             let mut next = if backwards { stretch.to } else { stretch.from };
             events::visit(rows, room, (stretch.from, stretch.to), backwards, &mut |seq, row| {
                 left -= 1;
@@ -177,12 +176,12 @@ fn fill<R: Rows>(
     Ok(())
 }
 
-/// The gap where nothing is stored: a room goes on further up after a restore.
+/// Returns the gap for seqs that a restore skipped, or `None` if the range is empty.
 fn lost((from, to): (u64, u64)) -> Option<Gap> {
     (from <= to).then_some(Gap { from, to, reason: GapReason::Lost })
 }
 
-/// A redaction hides a message's edits too, whose rows do not know of it.
+/// Clears the content of edits whose message is hidden, since an edit's row does not store that.
 pub(super) fn hide_edits_of_redacted<R: Rows>(rows: &R, room: RoomId, entries: &mut [Entry]) -> Result<(), R::Error> {
     let mut redacted = HashMap::new();
     for entry in entries.iter_mut().filter(|e| e.kind == Kind::Edit) {
@@ -216,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn stretches_cover_all_that_is_asked_for() {
+    fn spans_cover_the_whole_requested_range() {
         assert_eq!(cut(&[(1, None)], 1, 9), [(1, 9, true)]);
         assert_eq!(cut(&[(4, Some(6)), (9, None)], 1, 12), [(1, 3, false), (4, 6, true), (7, 8, false), (9, 12, true)]);
         assert_eq!(cut(&[(4, Some(6)), (9, None)], 5, 8), [(5, 6, true), (7, 8, false)]);

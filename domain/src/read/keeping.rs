@@ -1,5 +1,5 @@
-//! Decides what is due for erasure and what holds protect. The proposer runs this, and its command names the holds that
-//! it went by.
+//! Decides what is due for erasure and what legal holds protect. The proposer runs this, and its command names the
+//! revision of the holds that it used.
 
 use std::collections::BTreeMap;
 
@@ -19,31 +19,31 @@ use crate::meta::accounts::audit::{self, Reach};
 use crate::model::content::Content;
 use crate::store::rows::{Rows, Table};
 
-/// Entries that one look for what is due visits, at most.
+/// The maximum number of entries that one scan visits.
 const VISITED: usize = 20_000;
 
-/// The revision of the holds that a shard heeds.
+/// Returns the revision of the legal holds that is in force in the shard.
 pub fn heeded_holds<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     audit::heeded(rows)
 }
 
-/// A row of a shard that is another one after each erasure: who has it as it was before has also what was erased since.
+/// Returns a row that changes with every erasure. A copy of the shard with an older value still has erased content.
 pub fn erasures<R: Rows>(rows: &R) -> Result<Option<Bytes>, R::Error> {
     audit::erasures(rows)
 }
 
-/// Whether requests of read marks are left that nobody needs any more.
+/// Returns whether deduplication rows of old read marks remain to be deleted.
 pub fn has_marks_to_forget<R: Rows>(rows: &R) -> Result<bool, R::Error> {
     Ok(rows.get(Table::Keeping, &audit::marks_key())?.is_none_or(|next| !next.is_empty()))
 }
 
-/// Rooms of this shard above `after`.
+/// Lists the rooms of this shard above `after`.
 pub fn rooms<R: Rows>(rows: &R, after: Option<RoomId>, limit: usize) -> Result<Listing<RoomId>, R::Error> {
     let found = ids_after(rows, Table::Room, &[], after.as_ref().map(RoomId::as_bytes), limit)?;
     Ok(Listing { items: found.items.into_iter().map(RoomId::from_bytes).collect(), more: found.more })
 }
 
-/// Those of these entries whose contents are there and can be erased.
+/// Returns those of `seqs` whose contents still exist and can be erased.
 pub fn contents<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<Vec<u64>, R::Error> {
     let mut found = Vec::new();
     for seq in seqs {
@@ -57,38 +57,38 @@ pub fn contents<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<Vec<u64
     Ok(found)
 }
 
-/// The copy of a room's first name or topic. The two entries are always erased together.
+/// Returns the copy of a room's first name or topic. The original and the copy are always erased together.
 fn copy_of_first<R: Rows>(rows: &R, room: RoomId) -> Result<Option<(u64, EventRow)>, R::Error> {
     labels::find_copy(super::room(rows, room)?.as_ref(), |seq| events::event(rows, room, seq))
 }
 
-/// What can be erased now, ascending, and what can't.
+/// The messages that can be erased now, and those that cannot, by ascending seq.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Erasable {
-    /// Messages that are to go with their edits, at most 500.
+    /// The messages to erase with their edits, at most 500.
     pub seqs: Vec<u64>,
-    /// The seq of the newest change of a message that was looked at.
+    /// The seq of the newest change to any of the messages to erase.
     pub changed: u64,
-    /// Messages that a hold keeps.
+    /// The messages that a legal hold protects.
     pub held: Vec<u64>,
-    /// Messages that must be kept for longer, unless two people say otherwise.
+    /// The messages within their minimum retention that two-person approval can override.
     pub early: Vec<u64>,
-    /// The same of those that nobody may erase before.
+    /// The messages that cannot be erased yet, even with approval.
     pub locked: Vec<u64>,
-    /// How many messages are gone once `seqs` are: those that were gone before count, too.
+    /// The number of messages that are erased once `seqs` are, including those that were already erased.
     pub gone: u64,
-    /// Where to go on; none if all was looked at.
+    /// The seq after which to continue, or `None` if the scan is complete.
     pub next: Option<u64>,
 }
 
-/// Whether something may be erased, as far as its least time says.
+/// Whether an entry's minimum retention period allows erasing it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Least {
-    /// That is over, or there is none.
+    /// The period has ended, or there is none.
     Over,
-    /// Two people may have it erased.
+    /// The entry can be erased early with two-person approval.
     ByTwo,
-    /// Nobody may.
+    /// The entry cannot be erased before the period ends.
     Locked,
 }
 
@@ -123,7 +123,7 @@ impl Erasable {
             return Ok(());
         }
         let mut versions = versions(rows, room, seq, &row)?;
-        // Another entry with the same text.
+        // Another entry with the same text, which must be erased too.
         let twin = if seq == 1 {
             copy_of_first(rows, room)?
         } else if labels::is_copy(&row) {
@@ -156,13 +156,14 @@ impl Erasable {
         self.seqs.extend(twin.map(|(seq, _)| seq));
         // The original is listed even if it has expired, because a restore repeats erasures but not expiries.
         self.seqs.extend((labels::is_copy(&row) && matches!(row.body, Body::Kept { .. })).then_some(1));
-        // Its edits go with it.
+        // Edits are erased with their message, so only the message is listed.
         self.seqs.extend(versions.iter().any(|(_, row)| matches!(row.body, Body::Kept { .. })).then_some(seq));
         Ok(())
     }
 }
 
-/// These messages, as far as no hold keeps them, and no least time. `least`: by who wrote something, and when.
+/// Checks which of `seqs` can be erased, given the legal holds and minimum retention. `min_retention` takes an entry's
+/// author and time.
 pub fn erasable<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -177,8 +178,8 @@ pub fn erasable<R: Rows>(
     Ok(found.in_order())
 }
 
-/// What a person has said above a seq, a part of it at a time. What went by this `request` before is counted again: a
-/// repetition has the first answer.
+/// Checks the next part of a user's messages above the seq `after` for erasure. Messages that `request` has already
+/// erased are counted again, so that a retry gets the same count.
 pub fn erasable_of<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -222,8 +223,8 @@ pub fn erasable_of<R: Rows>(
     Ok(found.in_order())
 }
 
-/// Entries that are looked at for a message's edits, here and when it is erased: up to the last one. So a few messages
-/// that were edited late are enough for one step.
+/// Returns how many entries must be scanned to find a message's edits, both here and during erasure. A few messages
+/// with late edits can therefore use up a whole step.
 fn span(seq: u64, row: &EventRow) -> u64 {
     row.changed_by.saturating_sub(seq)
 }
@@ -237,28 +238,28 @@ impl Erasable {
     }
 }
 
-/// What of a room is older than its time.
+/// The entries of a room whose retention has ended.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Due {
-    /// Entries whose contents are to go, ascending, at most 500.
+    /// The entries whose contents expire, by ascending seq, at most 500.
     pub seqs: Vec<u64>,
-    /// The seq of their newest change that was looked at.
+    /// The seq of the newest change to any of `seqs`.
     pub changed: u64,
-    /// Nothing up to here can ever go, or it is in `seqs`.
+    /// Every entry up to this seq is in `seqs` or has nothing left to expire.
     pub done: u64,
-    /// Where to go on at once; none if all that is old enough was looked at.
+    /// The seq after which to continue immediately, or `None` if all entries that are old enough were scanned.
     pub next: Option<u64>,
-    /// When the next one is due, microseconds UTC.
+    /// When the next entry expires, in microseconds UTC.
     pub next_us: i64,
-    /// When the first of `seqs` was, microseconds UTC.
+    /// The earliest expiry time among `seqs`, in microseconds UTC.
     pub oldest_us: i64,
-    /// A name or topic that is still in use, with its author. It must be repeated before its entry can expire.
+    /// A name or topic that is still in use, with its author. It must be copied to a new entry before its own can
+    /// expire.
     pub restate: Option<(PersonId, Content)>,
 }
 
-/// What of a room, above `after`, is older than its time by now. What an earlier look has found to be done with is left
-/// out. `keep_us`: for how long what a person wrote at a time is kept, microseconds; `shortest_us`: the least of all of
-/// these.
+/// Finds the entries of a room above `after` whose retention has ended, skipping those that an earlier scan finished.
+/// `keep_us` gives the retention period for an author and a time, in microseconds. `shortest_us` is its minimum.
 pub fn due<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -280,10 +281,10 @@ pub fn due<R: Rows>(
             return false;
         }
         left -= 1;
-        // An edit goes with its message: alone it would leave there what was taken back.
+        // An edit expires only with its message. Erasing just the edit would bring back the text that it replaced.
         let expires = match row.kind {
             Kind::Edit | Kind::RoomCreated => false,
-            // Even an erased label leads to the one that it replaced.
+            // Even an erased name or topic points to the one that it replaced, which may expire.
             kind if kind.is_label() => state.is_some(),
             kind => kind.is_erasable() && matches!(row.body, Body::Kept { .. }),
         };

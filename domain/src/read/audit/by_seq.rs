@@ -10,7 +10,7 @@ use crate::meta::accounts::audit::{LookedFor, Reach};
 use crate::model::room::Visibility;
 use crate::store::rows::Rows;
 
-/// Those of a room's entries that the reaches show, each as it was written. An edit is an entry of its own.
+/// Returns the entries at `seqs` that are in scope, each as originally written. An edit is a separate entry.
 pub fn written<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -28,7 +28,8 @@ pub fn written<R: Rows>(
     Ok(found)
 }
 
-/// The same as the record has them, messages with all their versions: what can be proved.
+/// Returns the in-scope entries at `seqs` in their audit log form, which can be proved. Messages come with all
+/// versions.
 pub fn recorded<R: Rows>(
     rows: &R,
     shard: ShardId,
@@ -43,7 +44,7 @@ pub fn recorded<R: Rows>(
         let hidden = row.kind.is_message() && row.state.is_hidden();
         let (by, is_gone) = (row.changed_by, matches!(row.state, ContentState::Erased | ContentState::Expired));
         let mut versions = if row.kind.is_message() { versions(rows, room, *seq, &row)? } else { vec![(*seq, row)] };
-        // Or nobody could tell it from a text that was taken out.
+        // Include the erasure's entry, so that a verifier can tell an erasure from tampering.
         if is_gone && let Some(erasure) = events::event(rows, room, by)? {
             versions.push((by, erasure));
         }
@@ -53,14 +54,14 @@ pub fn recorded<R: Rows>(
     Ok(found)
 }
 
-/// `hidden`: its message is, which its row does not know.
+/// Converts a row to an audit log entry. `hidden` is whether its message is hidden, which an edit's row does not store.
 fn entry(shard: ShardId, room: RoomId, seq: u64, row: EventRow, hidden: bool) -> RecordEntry {
     let is_edit = row.kind == crate::base::kind::Kind::Edit;
     let state = if hidden && is_edit && !row.state.is_hidden() { ContentState::Redacted } else { row.state };
     RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
 }
 
-/// Whether the reaches may show something of a room.
+/// Returns whether the room exists and the scopes may cover some of it.
 pub fn speaks_of<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<bool, R::Error> {
     Ok(crate::read::room(rows, room)?.is_some() && !views(rows, room, reaches)?.is_empty())
 }
@@ -88,8 +89,9 @@ pub fn any_direct<R: Rows>(rows: &R, room: RoomId, seqs: &[u64]) -> Result<bool,
     Ok(is_group)
 }
 
-/// Whether some messages of a room, or all of a person's there, are looked for in a case about `who`, or were written
-/// by them or in a talk of theirs and are looked for in any.
+/// Returns whether `subject` has a conflict of interest over the messages at `seqs`, or over all messages of the user
+/// `author` in the room. That is so if a scope about `subject` covers them, or if any scope covers them and `subject`
+/// wrote them or is in their DM or group DM.
 pub fn is_own_case<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -11,13 +11,12 @@ use crate::store::rows::Rows;
 /// A user who joined a room and could read its earlier entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LaterReader {
-    /// The user.
     pub person: PersonId,
     /// The role with which they joined.
     pub role: Role,
     /// The entry by which they joined.
     pub joined_seq: u64,
-    /// Its time, in microseconds UTC.
+    /// The time of joining, in microseconds UTC.
     pub joined_us: i64,
     /// They could read all entries from this seq up to `joined_seq`.
     pub reads_from_seq: u64,

@@ -1,5 +1,5 @@
-//! A room as an auditor sees it: what the scopes cover, either as members saw it at a given time or with all that was
-//! ever written.
+//! A room as an auditor sees it: the entries that the scopes cover, either as members saw them at a given time or as
+//! originally written.
 
 mod by_seq;
 mod later_readers;
@@ -28,16 +28,16 @@ use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Rows that one read visits, at most: the next one goes on.
+/// The maximum number of rows that one read visits. The next read continues from there.
 const VISITED: usize = 20_000;
 
-/// Entries that are read to find a date in a talk, about: it is looked for by halves.
+/// The approximate number of entries that a binary search for a date in a conversation reads.
 const HALVES: usize = 20;
 
-/// What some reaches show of a room, each with what each of its people could see there.
+/// The extents that apply to a room, each with the parts of the room that its users could see.
 pub type Views = Vec<(Vec<Sight>, Reach)>;
 
-/// What these reaches show of a room; nothing if they do not speak of it.
+/// Returns the views that `extents` have of a room. The result is empty if none of them applies to the room.
 pub fn views<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<Views, R::Error> {
     let mut found = Vec::new();
     let origin = super::branches::origin_for(rows, room, reaches)?;
@@ -58,48 +58,48 @@ pub fn views<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<Views
     Ok(found)
 }
 
-/// Whether the views show all of the room from a seq on, and so how it stands now.
+/// Returns whether a view covers the room from the seq `from` up to the present, and therefore its current state.
 pub(super) fn show_present(views: &Views, from: u64) -> bool {
     views.iter().any(|(sights, reach)| {
         reach.until_us == i64::MAX && sights.iter().any(|sight| sight.covers_all(from, u64::MAX))
     })
 }
 
-/// An entry, and what had become of its content.
+/// An entry and the state of its content.
 pub type AuditedEntry = (Entry, ContentState);
 
-/// Which page of a talk.
+/// Selects a page of a conversation for an auditor.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TalkRequest {
-    /// Entries above this seq.
+    /// Only entries above this seq are returned.
     pub after: u64,
-    /// The newest entries below this seq; 0: the oldest above `after`.
+    /// Selects the newest entries below this seq. If 0, selects the oldest entries above `after`.
     pub before: u64,
-    /// At most so many.
+    /// The maximum number of entries.
     pub limit: usize,
-    /// As it was at this time, microseconds UTC.
+    /// The time as of which the conversation is shown, in microseconds UTC.
     pub at_us: i64,
-    /// All that was written, redacted or not.
+    /// Whether to return the original contents, even if they were edited or redacted.
     pub as_written: bool,
 }
 
-/// A page of a talk: entries and gaps cover it without a hole.
+/// A page of a conversation. Its entries and gaps together cover every seq in `from..=to`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TalkPage {
-    /// Ascending, each with what had become of it.
+    /// The entries and their content states, by ascending seq.
     pub entries: Vec<AuditedEntry>,
-    /// Ascending.
+    /// The gaps, by ascending seq.
     pub gaps: Vec<Gap>,
-    /// The first seq that the page speaks of; 0 if it is empty.
+    /// The first seq that the page covers, or 0 if the page is empty.
     pub from: u64,
-    /// The last one.
+    /// The last seq that the page covers.
     pub to: u64,
-    /// The newest seq of then that is in scope; 0 if none is.
+    /// The newest in-scope seq at the requested time, or 0 if there is none.
     pub head: u64,
 }
 
 impl TalkPage {
-    /// Says why these are not shown.
+    /// Adds a gap, merging it with the previous one if they are adjacent and have the same reason.
     fn skip(&mut self, from: u64, to: u64, reason: GapReason) {
         match self.gaps.last_mut().filter(|gap| (gap.to + 1, gap.reason) == (from, reason)) {
             Some(gap) => gap.to = to,
@@ -108,7 +108,7 @@ impl TalkPage {
     }
 }
 
-/// A page of a talk, as far as the reaches show it.
+/// Returns a page of a conversation, with gaps for the entries that are out of scope.
 pub fn talk<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -120,7 +120,7 @@ pub fn talk<R: Rows>(
     if views.is_empty() {
         return Ok(Err(Refusal::OutOfScope));
     }
-    // How much came after it is no part of what is in scope.
+    // Report the newest in-scope seq as the head, since the number of later entries is out of scope too.
     let head = newest_of(rows, room, head_at(rows, room, state.head, request.at_us)?, &views)?.unwrap_or(0);
     let backwards = request.before > 0;
     let last = if backwards { head.min(request.before - 1) } else { head };
@@ -144,7 +144,7 @@ pub fn talk<R: Rows>(
         (page.from, page.to) = if backwards { (*first, last) } else { (request.after + 1, *latest) };
     }
     let look = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
-    // The seq that is to come; what is passed over was lost in a restore.
+    // The next expected seq. Any seqs that are skipped were lost in a restore.
     let mut next = page.from;
     for (seq, row) in seen {
         if next < seq {
@@ -162,7 +162,7 @@ pub fn talk<R: Rows>(
     Ok(Ok(page))
 }
 
-/// The newest seq of a room at a time: times increase with seqs.
+/// Returns a room's newest seq at `at_us`, by binary search: times increase with seqs.
 fn head_at<R: Rows>(rows: &R, room: RoomId, head: u64, at_us: i64) -> Result<u64, R::Error> {
     if at_us == i64::MAX {
         return Ok(head);
@@ -170,7 +170,7 @@ fn head_at<R: Rows>(rows: &R, room: RoomId, head: u64, at_us: i64) -> Result<u64
     let (mut low, mut high) = (0, head);
     while low < high {
         let middle = low + (high - low).div_ceil(2);
-        // Where seqs were lost in a restore, the next entry tells.
+        // If `middle` was lost in a restore, the next existing entry decides.
         let mut early = false;
         events::visit(rows, room, (middle, head), false, &mut |_, row| {
             early = row.time_us <= at_us;
@@ -181,7 +181,7 @@ fn head_at<R: Rows>(rows: &R, room: RoomId, head: u64, at_us: i64) -> Result<u64
     Ok(low)
 }
 
-/// The newest entry up to `head` that one of the views shows; none if it shows nothing there.
+/// Returns the newest seq up to `head` that the view covers, if any.
 fn newest<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -198,7 +198,7 @@ fn newest<R: Rows>(
     Ok(in_time.then_some(seq))
 }
 
-/// The newest that any of the views shows.
+/// Returns the newest seq up to `head` that any of the views covers.
 fn newest_of<R: Rows>(rows: &R, room: RoomId, head: u64, views: &Views) -> Result<Option<u64>, R::Error> {
     views.iter().try_fold(None, |latest, view| Ok(latest.max(newest(rows, room, head, view)?)))
 }
@@ -225,7 +225,7 @@ impl<R: Rows> ScopedReader<'_, R> {
         }
         let change = match (row.kind, row.target) {
             (Kind::Edit, Some(target)) => match events::event(self.rows, self.room, target)? {
-                // Of an edit it counts whether its message was hidden.
+                // An edit's state depends only on whether its message was hidden, not on later edits.
                 Some(message) => self.change(target, &message)?.filter(|(_, change)| change.kind != Kind::Edit),
                 None => None,
             },
@@ -249,7 +249,7 @@ impl<R: Rows> ScopedReader<'_, R> {
         Ok(Ok((entry, state)))
     }
 
-    /// What had last changed a message, as far as it is shown.
+    /// Returns the latest in-scope change to a message, with its seq.
     fn change(&self, seq: u64, row: &EventRow) -> Result<Option<(u64, EventRow)>, R::Error> {
         if !row.kind.is_message() || row.changed_by == 0 {
             return Ok(None);
@@ -263,7 +263,7 @@ impl<R: Rows> ScopedReader<'_, R> {
     }
 }
 
-/// The content, whether or not members still see it.
+/// Returns a row's content even if it is redacted, or nothing if it is erased.
 fn kept(row: &EventRow) -> Bytes {
     match &row.body {
         Body::Kept { content, .. } => content.open(),
@@ -271,7 +271,7 @@ fn kept(row: &EventRow) -> Bytes {
     }
 }
 
-/// A message, its edits and its redaction, ascending: at most 1,000.
+/// Returns a message, its edits and its redaction, by ascending seq: at most 1,000 rows.
 pub fn versions<R: Rows>(rows: &R, room: RoomId, seq: u64, row: &EventRow) -> Result<Vec<(u64, EventRow)>, R::Error> {
     let mut found = vec![(seq, row.clone())];
     if row.changed_by > seq {
@@ -285,7 +285,7 @@ pub fn versions<R: Rows>(rows: &R, room: RoomId, seq: u64, row: &EventRow) -> Re
     Ok(found)
 }
 
-/// A message with all its versions, as far as the reaches show them.
+/// Returns the in-scope versions of a message.
 pub fn shown_versions<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -305,22 +305,22 @@ pub fn shown_versions<R: Rows>(
     Ok(Ok(found))
 }
 
-/// Who is in a room, as its entries tell one after the other.
+/// A room's membership, reconstructed by replaying its entries in order.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Presence {
-    /// With the last role, and whether the person is in.
+    /// Each user's last role, and whether they are currently a member.
     people: BTreeMap<PersonId, (Role, bool)>,
-    /// Entries up to here are told.
+    /// The seq of the last replayed entry.
     pub told: u64,
 }
 
 impl Presence {
-    /// Who is in.
+    /// Returns the members as of the last replayed entry.
     pub fn members(&self) -> impl Iterator<Item = (PersonId, Role)> {
         self.people.iter().filter(|(_, (_, inside))| *inside).map(|(person, (role, _))| (*person, *role))
     }
 
-    /// Goes on with the next entries, at most up to `to`; a bounded number of them.
+    /// Replays the next entries up to the seq `to`, but at most `MAX_VISITED_ROWS` of them.
     pub fn tell<R: Rows>(&mut self, rows: &R, room: RoomId, to: u64) -> Result<(), R::Error> {
         let mut left = VISITED;
         events::visit(rows, room, (self.told + 1, to), false, &mut |seq, row| {
@@ -349,14 +349,14 @@ impl Presence {
                 set(row.actor, Role::Guest, false);
             }
             (Kind::Removed, Some(person)) => {
-                // Or an invitation to come back was taken back.
+                // If the user is not a member, this entry only withdrew their invitation.
                 if let Some((_, inside)) = self.people.get_mut(&person).filter(|(_, inside)| *inside) {
                     *inside = false;
                     self.people.remove(&person);
                 }
             }
             (Kind::Invited, Some(person)) => {
-                // Who left by their own wish is only asked to come back.
+                // A user who left voluntarily is only invited, not re-added.
                 let left = row.level >= OWN_WISH && self.people.get(&person).is_some_and(|(_, inside)| !inside);
                 if !left {
                     self.people.insert(person, (role, true));
@@ -373,11 +373,11 @@ impl Presence {
     }
 }
 
-/// A room that reaches speak of, with the two people of a direct one.
+/// A room that is in scope, and its two users if it is a DM.
 pub type RoomInScope = (RoomView, Option<[PersonId; 2]>);
 
-/// Rooms of this shard above `after` in which the reaches show something: at most `limit`, of a bounded number that are
-/// looked at. With where to go on, if there may be more.
+/// Returns up to `limit` rooms of this shard above `after` that have in-scope entries, scanning a bounded number of
+/// rooms. Also returns the next cursor if there may be more.
 pub fn rooms<R: Rows>(
     rows: &R,
     reaches: &[Reach],
@@ -410,7 +410,7 @@ pub fn rooms<R: Rows>(
         last = Some(id);
         let views = views(rows, id, reaches)?;
         if let Some(head) = newest_of(rows, id, room.head, &views)? {
-            // How many are in it now is told to who sees it as it is now.
+            // The current member count is shown only if the scope extends to the present.
             let members = if show_present(&views, head) { room.members } else { 0 };
             found.push((view(rows, id, &Room { head, members, ..room.clone() })?, room.pair));
         }
@@ -422,7 +422,7 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
     Ok(RoomView {
         room: id,
         name: name_at(rows, id, room, room.head)?,
-        // It may have been set when no scope shows anything.
+        // The topic may have been set at a time that is out of scope.
         topic: String::new(),
         visibility: room.visibility.for_clients(),
         group: group_of(rows, id, room, room.members > 0)?,
@@ -442,7 +442,8 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
     })
 }
 
-/// Whether a hold keeps an entry: `views` are those of the holds. Words count in each version of a message.
+/// Returns whether a legal hold protects an entry. `views` are the holds' views. A hold's keywords may match any
+/// version of a message.
 pub fn is_held<R: Rows>(rows: &R, room: RoomId, views: &Views, seq: u64, row: &EventRow) -> Result<bool, R::Error> {
     for (sights, reach) in views {
         let own = reach.people.as_ref().is_some_and(|people| people.contains(&row.actor));

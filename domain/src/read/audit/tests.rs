@@ -28,7 +28,7 @@ fn time(world: &World, seq: u64) -> i64 {
 }
 
 #[test]
-fn a_talk_is_shown_as_it_was_at_any_moment_and_as_it_was_written() {
+fn conversation_is_shown_as_of_any_time_or_as_written() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!((world.say(BOB, "sell"), world.say(ANN, "why?")), (Ok(3), Ok(4)));
     let edit = Action::EditMessage { room: ROOM, target: 3 };
@@ -53,7 +53,7 @@ fn a_talk_is_shown_as_it_was_at_any_moment_and_as_it_was_written() {
 
 // Promise audits-are-scoped.
 #[test]
-fn not_an_inch_more_is_shown_than_the_scope_covers() {
+fn nothing_outside_the_scope_is_shown() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!(
         (world.say(ANN, "with Bob"), world.act(ANN, Action::Remove { room: ROOM, person: BOB })),
@@ -63,9 +63,9 @@ fn not_an_inch_more_is_shown_than_the_scope_covers() {
     assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("later")), Ok(6));
     let of_bob = reach(Some(vec![BOB]));
     let page = read(&world, std::slice::from_ref(&of_bob), &request()).expect("a page");
-    assert_eq!(texts(&page), [(3, "with Bob".into(), ContentState::Shown)], "as he could see it");
+    assert_eq!(texts(&page), [(3, "with Bob".into(), ContentState::Shown)], "the version that Bob could see");
     let gap = |from, to| Gap { from, to, reason: GapReason::Withheld };
-    assert_eq!((page.gaps, page.from, page.to, page.head), (vec![gap(1, 1)], 1, 4, 4), "nor later activity");
+    assert_eq!((page.gaps, page.from, page.to, page.head), (vec![gap(1, 1)], 1, 4, 4), "later activity is hidden");
     assert_eq!(read(&world, &[reach(Some(vec![CID]))], &request()), Err(Refusal::OutOfScope));
     let elsewhere = Reach { rooms: vec![RoomId::default()], ..reach(None) };
     assert_eq!(read(&world, &[elsewhere], &request()), Err(Refusal::OutOfScope));
@@ -76,17 +76,17 @@ fn not_an_inch_more_is_shown_than_the_scope_covers() {
     let Ok(hidden) = shown_versions(&world.rows, ROOM, &[early], 5);
     assert_eq!(hidden, Err(Refusal::TargetUnknown));
     let Ok((late, _)) = rooms(&world.rows, &[Reach { from_us: time(&world, 5), ..of_bob.clone() }], None, 10);
-    assert!(late.is_empty(), "he was not there any more");
+    assert!(late.is_empty(), "Bob was no longer a member");
     let Ok((found, next)) = rooms(&world.rows, &[of_bob], None, 10);
-    assert_eq!((found.len(), found[0].0.name.as_str(), next), (1, "room", None), "also where he was once");
-    assert_eq!((found[0].0.head, found[0].0.members), (4, 0), "and not how it is now");
+    assert_eq!((found.len(), found[0].0.name.as_str(), next), (1, "room", None), "Bob's former room is listed");
+    assert_eq!((found[0].0.head, found[0].0.members), (4, 0), "the room's current state is hidden");
     let Ok((none, _)) = rooms(&world.rows, &[reach(Some(vec![CID]))], None, 10);
     assert!(none.is_empty());
 }
 
 // Promise audits-are-scoped.
 #[test]
-fn entries_by_their_places_are_shown_by_the_same_scope_and_can_be_proved() {
+fn entries_read_by_seq_are_scoped_and_match_their_leaves() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!((world.say(BOB, "sell"), world.say(ANN, "hm")), (Ok(3), Ok(4)));
     assert_eq!(world.run(BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("buy")), Ok(5));
@@ -104,7 +104,7 @@ fn entries_by_their_places_are_shown_by_the_same_scope_and_can_be_proved() {
     assert_eq!(places, [(Some(3), redacted), (Some(5), redacted), (Some(6), ContentState::Shown)]);
     for entry in entries {
         let Ok(Some(leaf)) = crate::lookup::leaf::leaf(&world.rows, SHARD, entry.header.index) else {
-            panic!("it is there")
+            panic!("the leaf exists")
         };
         assert_eq!((leaf.header, leaf.body), (entry.header, entry.body));
     }
@@ -117,7 +117,7 @@ fn entries_by_their_places_are_shown_by_the_same_scope_and_can_be_proved() {
 }
 
 #[test]
-fn an_edit_that_none_of_two_people_could_see_is_not_shown_for_both() {
+fn edit_is_hidden_if_no_scoped_user_could_see_it() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!(world.say(ANN, "before Cid"), Ok(3));
     assert_eq!(world.act(ANN, Action::Remove { room: ROOM, person: BOB }), Ok(4));
@@ -129,7 +129,7 @@ fn an_edit_that_none_of_two_people_could_see_is_not_shown_for_both() {
 }
 
 #[test]
-fn a_talk_goes_on_where_seqs_were_lost_in_a_restore() {
+fn conversation_page_reports_seqs_lost_in_a_restore() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!(world.say(ANN, "before"), Ok(3));
     let resume = Action::Resume { room: ROOM, kept: 3, seq: 1_000 };
@@ -146,7 +146,7 @@ fn a_talk_goes_on_where_seqs_were_lost_in_a_restore() {
 }
 
 #[test]
-fn who_was_in_the_room_is_told_by_its_entries() {
+fn past_membership_is_reconstructed_from_entries() {
     let mut world = World::with_room(Visibility::Public);
     assert_eq!(world.act(BOB, Action::Join { room: ROOM }), Ok(2));
     assert_eq!(world.act(BOB, Action::Leave { room: ROOM }), Ok(3));
@@ -164,7 +164,7 @@ fn who_was_in_the_room_is_told_by_its_entries() {
 }
 
 #[test]
-fn a_hold_keeps_all_versions_of_a_message_that_one_of_them_names() {
+fn keyword_hold_protects_message_if_any_version_matches() {
     let mut world = World::with_bob(Role::Member);
     assert_eq!((world.say(BOB, "the merger"), world.say(BOB, "lunch")), (Ok(3), Ok(4)));
     assert_eq!(world.run(BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("nothing")), Ok(5));
@@ -181,7 +181,7 @@ fn a_hold_keeps_all_versions_of_a_message_that_one_of_them_names() {
         let Ok(due) = crate::read::keeping::due(&world.rows, ROOM, holds, 0, now_us, keep_us, |_, _| keep_us);
         (due.seqs, due.done, due.next)
     };
-    assert_eq!(due(&[], 0), (vec![3, 4], 5, None), "the edit goes with its message");
+    assert_eq!(due(&[], 0), (vec![3, 4], 5, None), "the edit expires with its message");
     assert_eq!(due(&[reach(Some(vec![BOB]))], 0), (vec![], 2, None));
     assert_eq!(due(&[], now_us - time(&world, 4)), (vec![4], 2, None), "a message stays as long as its edits");
 }
