@@ -1,4 +1,4 @@
-//! A shard of rooms: asks policy, proposes, and records what was refused.
+//! The handle to a room shard: authorises requests against the policy, proposes them, and records refusals.
 
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -30,12 +30,12 @@ use super::{
     rules::Rules,
 };
 
-/// How often counted refusals are looked at; a count is recorded at most this long after its minute.
+/// The interval between sweeps. A refusal count is recorded at most this long after its minute ends.
 pub(crate) const SWEEP_PERIOD: Duration = Duration::from_secs(5);
-/// How long the counts may take to be recorded before a leadership is handed over.
+/// The timeout for recording refusal counts before a leadership transfer.
 const FAREWELL: Duration = Duration::from_secs(2);
 
-/// This node's replica of a shard of rooms. Clones are handles to the same one.
+/// This node's replica of a room shard. Clones refer to the same replica.
 #[derive(Clone)]
 pub struct ShardHandle {
     replica: Replica,
@@ -95,7 +95,7 @@ impl ShardHandle {
         handle
     }
 
-    /// The fast path: proposes at once if cached facts permit the request, and calls `answer` with the outcome.
+    /// The fast path: proposes immediately if cached facts permit the request, and calls `respond` with the outcome.
     /// Otherwise returns both arguments, for the caller to use [`ShardHandle::submit`].
     pub fn submit_cached<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
     where
@@ -118,14 +118,14 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Decides by the facts as applied here, then proposes; apply decides again. A refusal is recorded, within bounds,
-    /// and returned. A repeated request gets its first answer even when it would not be permitted any more.
+    /// Authorises a request against the locally applied state and proposes it; apply checks it again. Refusals are
+    /// recorded, up to a rate limit, and returned. A retry gets its original outcome, even if it is now forbidden.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn submit(&self, mut request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
-        // Routers do not know the feature level, so they always name the token.
+        // Routers do not know the feature level, so they always send the variant with a token.
         if let Action::ScheduleWithToken { room, target, .. } = request.action
             && self.level() < request.action.level()
         {
@@ -187,8 +187,8 @@ impl ShardHandle {
                     None if check(self.store.level(), actor, &action, &content).is_err() => {
                         self.refuse(&request, refusal).await
                     }
-                    // No rule permits it. The command may carry the rule book's objection, which apply cannot work out
-                    // itself.
+                    // No rule permits the request. The command may carry the policy's objection, which apply cannot
+                    // work out itself.
                     None => {
                         let outcome =
                             self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
@@ -199,22 +199,20 @@ impl ShardHandle {
         }
     }
 
-    /// The facts for a request, at the feature level that this node knows, which is never lower than the shard's.
+    /// Returns the facts for a request, at this node's feature level, which is never lower than the shard's.
     pub(super) fn now<'a>(&self, epoch: PolicyEpoch, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
         Facts { level: self.level(), operator: request.operator, book: epoch.book, ..facts.facts() }
     }
 
-    /// The feature level in force, as this node knows it.
+    /// Returns the active feature level, as known to this node.
     pub(super) fn level(&self) -> u64 {
         self.store.level()
     }
 
-    /// The time and the feature level at which to evaluate the rule book.
     fn present(&self) -> PolicyTime {
         PolicyTime { us: self.now_us(), level: self.level() }
     }
 
-    /// The time of day.
     pub(super) fn now_us(&self) -> i64 {
         self.seams.now_us()
     }
@@ -223,17 +221,17 @@ impl ShardHandle {
         self.seams.clocks.wrong().is_some()
     }
 
-    /// The trusted time, for irreversible expiry. `None` until it is known.
+    /// Returns the trusted cluster time, for irreversible expiry, or `None` until it is known.
     pub(super) fn trusted_us(&self) -> Option<i64> {
         self.seams.clocks.trusted_us()
     }
 
-    /// A lower bound on the current time, for decisions that must not be taken early.
+    /// Returns a lower bound on the current time, for decisions that must not be taken early.
     pub(super) fn surely_us(&self) -> Option<i64> {
         self.seams.clocks.surely_us()
     }
 
-    /// A permit from the cached facts of the person's last send in this room.
+    /// Returns a permit based on the cached facts of the user's last send in this room.
     fn cached_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
         let facts = self.permits.get(epoch, request.actor, &request.action)?;
         // Mentions and files need lookups in the rows, so such messages take the slow path.
@@ -253,13 +251,13 @@ impl ShardHandle {
         Ok(outcome)
     }
 
-    /// Proposes what was permitted.
+    /// Proposes a request that `permit` authorises.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     ///
     /// # Panics
-    /// If the permit is for another person or action: that would be a hole in the wall.
+    /// Panics if the permit is for another user or action, because that would bypass the policy.
     pub async fn propose(&self, permit: Permit, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.put(permitted(&permit, request)).await
     }
@@ -271,10 +269,10 @@ impl ShardHandle {
         outcome
     }
 
-    /// Records one person's refusals that were counted elsewhere, such as in a router. Idempotent for a request id.
+    /// Records one user's refusals that were counted elsewhere, such as in a router. Idempotent for a request id.
     ///
     /// # Errors
-    /// Without an outcome. After `Unknown` they are to be sent again with the same request.
+    /// Fails if the proposal has no outcome. After `Unknown`, retry with the same request id.
     pub async fn report_refusals(&self, request: RequestId, report: RefusalReport) -> Result<(), ProposeError> {
         self.ready()?;
         self.record(request, report).await
@@ -289,7 +287,7 @@ impl ShardHandle {
             action: Action::Refused { room, reason: reason.number(), count, first_us, last_us },
             content: bytes::Bytes::new(),
         };
-        // No person asks for this: the shard keeps its own record, so there is nothing to permit.
+        // No permit is needed: the shard itself issues this entry, not a user.
         let item = Permitted::new(request, self.store.level(), RuleId::RefusalsAreRecorded.number());
         self.proposals.propose(item, self.patience()).await.map(drop)
     }
@@ -297,7 +295,7 @@ impl ShardHandle {
     /// Moves or deletes a worker's cursor, and returns its new position.
     ///
     /// # Errors
-    /// Without an outcome. Saying it again changes nothing.
+    /// Fails if the proposal has no outcome. Retrying is safe.
     pub async fn move_cursor(
         &self,
         worker: PersonId,
@@ -336,10 +334,10 @@ impl ShardHandle {
         self.replica.inner.tuning.propose_timeout
     }
 
-    /// Records one refusal of a person, or counts it when there were many in this minute.
+    /// Records one refusal of a user, or only counts it if the user has had many in this minute.
     ///
     /// # Errors
-    /// Without an outcome. A refusal that is noted again after `Unknown` may be recorded twice.
+    /// Fails if the proposal has no outcome. A retry after `Unknown` may record the refusal twice.
     pub async fn note_refusal(
         &self,
         person: PersonId,
@@ -365,10 +363,7 @@ impl ShardHandle {
     }
 
     /// Transfers leadership after recording the refusal counts, which only the leader holds and would otherwise be
-    /// lost.
-    ///
-    /// # Errors
-    /// Those of a replica's hand-over.
+    /// lost. Fails like `Replica::transfer_leader`.
     pub(super) async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
         // Checked first: a failed transfer is retried, and recording the counts each time would write more than one
         // entry a minute.
@@ -379,7 +374,8 @@ impl ShardHandle {
         self.replica.transfer_leader(to).await
     }
 
-    /// Records all counts, if this replica leads. A full disk is no hindrance: they are few, and are lost otherwise.
+    /// Records all refusal counts, if this replica leads. Runs even on a nearly full disk, since the entries are few
+    /// and the counts would otherwise be lost.
     pub(super) async fn record_counts(&self) {
         if !self.leads().serving {
             return;
@@ -398,8 +394,8 @@ impl ShardHandle {
         }
     }
 
-    /// Returns a refusal that does not depend on the shard's state. It is first recorded or, if it is only counted, a
-    /// quorum confirms that this replica leads.
+    /// Returns a refusal that does not depend on the shard's state. The refusal is recorded first. If it is only
+    /// counted, a quorum must confirm that this replica leads instead.
     pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
             self.read_index().await.map_err(unconfirmed)?;
@@ -413,9 +409,9 @@ impl ShardHandle {
     /// The refusal goes through the log, so that apply decides and remembers it: an earlier attempt of the same request
     /// may still be in flight, and would be permitted if the facts change before it arrives.
     ///
-    /// If the person has too many refusals in this minute, it is only counted. A quorum must still confirm the
-    /// leadership, since a deposed leader's stale rows could refuse a person who has been let in meanwhile. `rule`
-    /// tells apply the reason when the rule book forbids the request.
+    /// If the user has too many refusals in this minute, the refusal is only counted. A quorum must still confirm the
+    /// leadership, since a deposed leader's stale rows could refuse a user who has been admitted meanwhile. `rule`
+    /// gives apply the reason when the policy forbids the request.
     pub(super) async fn deny(
         &self,
         epoch: PolicyEpoch,
@@ -430,7 +426,7 @@ impl ShardHandle {
             }
             Verdict::Counted => {
                 self.read_index().await.map_err(unconfirmed)?;
-                // What was under way before is applied by now.
+                // Any earlier attempt that was in flight has been applied by now.
                 let first = read::first_answer(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
                 self.copied().await?;
                 Ok(first.unwrap_or(Outcome::Refused(refusal)))
@@ -445,7 +441,7 @@ impl ShardHandle {
         Permitted::new(wanted, self.store.level(), rule.number())
     }
 
-    /// Proposes what needs no permit.
+    /// Proposes a command that needs no permit.
     pub(super) async fn put_own(&self, item: Permitted) -> Result<Outcome, ProposeError> {
         self.proposals.propose(item, self.patience()).await
     }
@@ -461,7 +457,7 @@ pub(super) fn permitted(permit: &Permit, request: ProposeRequest) -> Permitted {
     Permitted { book: permit.book(), ..Permitted::new(request, permit.level(), permit.rule().number()) }
 }
 
-/// The command that a request would become, with only the fields that request deduplication compares.
+/// Builds the command that a request would become, with only the fields that request deduplication compares.
 pub(super) fn unstamped(request: &ProposeRequest) -> Command {
     Command {
         request: request.request,

@@ -1,4 +1,4 @@
-//! Decides by the rule book whether somebody who comes into a room may read what was said before.
+//! Decides whether the policy lets a user who joins a room read its earlier messages.
 
 use hansard_domain::meta::book::{Book, Zone};
 use hansard_domain::read::branches::governed_as;
@@ -7,8 +7,8 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::rules::Rules;
 
-/// Whether a person who joins a public room now may read its history: the rule book would have let them read all of it
-/// when it was written.
+/// Whether a user who joins a public room now may read its history. They may if the policy would have let them read all
+/// of it when it was written.
 pub(super) fn reads_back(
     rules: &Rules,
     rows: &ShardRows,
@@ -27,8 +27,8 @@ pub(super) fn reads_back(
     })
 }
 
-/// The same of a private room, if it shares its history. Nor does anybody read it whose being there would have kept
-/// some files out.
+/// Like [`may_read_history`], for a private room, which must also share its history. A user from whom the policy
+/// withholds any files may not read it, because their presence would have kept those files out.
 pub(super) fn reads_shared(
     rules: &Rules,
     rows: &ShardRows,
@@ -42,7 +42,7 @@ pub(super) fn reads_shared(
         && reads_back(rules, rows, (book, term, room), person, now_us)?)
 }
 
-/// Whether the book keeps any files from a person.
+/// Whether the policy withholds any files from a user.
 pub(super) fn is_kept_from_files(rules: &Rules, book: &Book, person: PersonId) -> Result<bool, StoreError> {
     let own = rules.standings(&[person])?[0];
     Ok(book.chapters().files.iter().any(|rule| rule.to.meets(own)))

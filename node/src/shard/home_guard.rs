@@ -1,5 +1,6 @@
-//! What a home asks of a shard's leader: it proposes only while the lease runs, and answers only for what has a copy
-//! outside. A shard without a home passes both at once, unless it was just rescued and waits for its voters.
+//! Enforces a home office's conditions on a shard's leader: it proposes only while the lease is valid, and acknowledges
+//! only entries that have reached an off-site replica. Neither condition applies to a shard without a home office, but
+//! a shard that was just failed over must wait for its voters.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -17,44 +18,46 @@ use super::replica::Replica;
 use crate::raft::Detector;
 use crate::sync::Mutex;
 
-/// After so long the copies that answers wait for have arrived, if the line is up.
+/// The error for too many pending responses. If the WAN link is up, they are replicated within the retry delay.
 const BEHIND: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(250) };
 
-/// One for each replica of a shard of rooms.
+/// Enforces the lease and off-site acks for one replica of a room shard.
 pub(super) struct HomeGuard {
     pub(super) replica: Replica,
     pub(super) lease: Arc<OfficeLease>,
     pub(super) pending: PendingAnswers,
     pub(super) uncopied: Arc<Uncopied>,
-    /// The off-site replicas are reachable, but have accepted nothing for too long, as when their disks are full.
+    /// Whether the off-site replicas are reachable but have accepted nothing for too long, as when their disks are
+    /// full.
     pub(super) copy_is_stuck: AtomicBool,
-    /// The office is isolated and in strict mode. Atomic because every send reads it.
+    /// Whether the office is isolated and in strict mode. Atomic because every send reads it.
     pub(super) is_blocked: AtomicBool,
     detector: Arc<Detector>,
-    /// The term in which this replica, as leader, has found nothing of a home in its rows; only a leader puts it there.
+    /// The term in which this replica, as leader, found no office state in its rows. Only a leader writes that state,
+    /// so the result holds for the whole term.
     bare_in: AtomicU64,
-    /// The shard had a home when that was last looked at. Atomic because every send reads it.
+    /// Whether the shard had a home office at the last check. Atomic because every send reads it.
     has_home: AtomicBool,
     inherited: Mutex<Option<Inherited>>,
 }
 
-/// What holds for a shard with a home, at a moment.
+/// The current office settings and state of a shard that has a home office.
 pub(super) struct Terms {
     pub(super) site: String,
     pub(super) alone_s: u64,
     pub(super) beyond: bool,
     pub(super) strict: bool,
-    /// The revision of `meta` by which that is so.
+    /// The revision of `meta` that these settings come from.
     pub(super) revision: u64,
     pub(super) state: OfficeState,
 }
 
-/// What the leader knows of the members outside the home.
+/// The leader's view of the off-site replicas.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Outside {
-    /// Up to this index one of them has the log on its disk.
+    /// The highest log index that any off-site replica has on disk.
     pub(super) index: u64,
-    /// The node of one of them gives signs of life.
+    /// Whether any off-site replica's node is reachable.
     pub(super) is_heard: bool,
 }
 
@@ -75,10 +78,10 @@ impl HomeGuard {
         })
     }
 
-    /// The shard's terms; `None` if it has no home.
+    /// Returns the shard's office settings, or `None` if it has no home office.
     ///
     /// # Errors
-    /// This node is fenced, or its rows cannot be read.
+    /// Fails if this node is fenced, or its rows cannot be read.
     pub(super) fn terms(&self) -> Result<Option<Terms>, ProposeError> {
         let (view, leads) = (self.lease.view(), self.replica.leads());
         if self.lease.is_fenced(&view) {
@@ -92,7 +95,8 @@ impl HomeGuard {
         let state = self.state()?;
         let is_bare = leads.serving && office.is_none() && state.alone_s == 0 && !state.is_alone();
         self.bare_in.store(if is_bare { leads.term } else { 0 }, Ordering::Relaxed);
-        // A node that was down before a cut knows less of meta than the leaders before it did, and can't learn more.
+        // A node that was down before a partition has an older view of `meta` than earlier leaders had, and cannot
+        // update it.
         let rows_are_newer = state.alone_s > 0 && state.revision > view.revision;
         if rows_are_newer {
             self.lease.require(state.alone_s);
@@ -112,7 +116,7 @@ impl HomeGuard {
         }))
     }
 
-    /// Whether the rows are known to say nothing of a home, without reading them.
+    /// Whether the rows are known, without reading them, to hold no office state.
     pub(super) fn is_bare(&self) -> bool {
         let leads = self.replica.leads();
         leads.serving && self.bare_in.load(Ordering::Relaxed) == leads.term
@@ -122,7 +126,7 @@ impl HomeGuard {
         office::state(&self.replica.rows()).map_err(|_| ProposeError::Unknown { reason: "cannot read from storage" })
     }
 
-    /// How the shard's lease stands on this node; `None` if it has no home.
+    /// Returns the state of the shard's lease on this node, or `None` if the shard has no home office.
     pub(super) fn standing(&self) -> Option<Standing> {
         match self.terms() {
             Ok(terms) => terms.map(|terms| self.standing_by(&terms)),
@@ -142,7 +146,7 @@ impl HomeGuard {
         self.lease.view().awaits_voters(self.replica.id()) && !bug::is(Bug::HeirAcksAlone)
     }
 
-    /// Whether an entry may be proposed now.
+    /// Checks that an entry may be proposed now.
     pub(super) fn may_propose(&self) -> Result<(), ProposeError> {
         if self.awaits_voters() {
             return Err(ProposeError::AwaitsVoters);
@@ -154,7 +158,8 @@ impl HomeGuard {
         }
     }
 
-    /// Whether a person's request is taken. It is cheap while all is well, and the proposer looks again.
+    /// Checks that a user's request may be accepted. This check is cheap while the office is connected, and the
+    /// proposer checks again.
     pub(super) fn admits(&self) -> Result<(), ProposeError> {
         if !self.has_home.load(Ordering::Relaxed) {
             return Ok(());
@@ -168,10 +173,11 @@ impl HomeGuard {
         if self.lease.hears_meta() { Ok(()) } else { self.may_propose() }
     }
 
-    /// How far the log has the copy that a final ack needs. `None` if this replica can no longer tell.
+    /// Returns how much of the log has the off-site replica that a final ack needs, or `None` if this replica can no
+    /// longer determine that.
     pub(super) fn copy_progress(&self) -> Option<CopyProgress> {
         let progress = match self.terms().ok()? {
-            // A repeated request is answered from the rows, which may exist on this node only.
+            // A retry gets its response from the rows, which may exist on this node only.
             _ if self.awaits_voters() => CopyProgress { index: 0, may_skip: false },
             Some(terms) => {
                 let outside = self.outside(&terms.site)?;
@@ -184,14 +190,15 @@ impl HomeGuard {
         Some(progress)
     }
 
-    /// Whether no off-site copy can be made now. The audit log must say so first. It records the end of an isolation at
-    /// most once a minute, so the link itself decides when acks wait again.
+    /// Whether off-site replication is currently impossible. The audit log must first have recorded the isolation. The
+    /// end of an isolation is recorded at most once a minute, so the state of the link decides when acks wait again.
     pub(super) fn is_isolated(&self, terms: &Terms, outside: Outside) -> bool {
         let can_copy = outside.is_heard && !self.copy_is_stuck.load(Ordering::Relaxed);
         terms.state.is_alone() && (!can_copy || bug::is(Bug::FlappingSkipsCopy))
     }
 
-    /// Looks at the members outside a site, voters or not, this one included. `None` if this replica does not lead.
+    /// Returns the status of the members outside `site`, whether voters or not, including this replica. Returns `None`
+    /// if this replica is not the leader.
     pub(super) fn outside(&self, site: &str) -> Option<Outside> {
         let group = &self.replica.inner.group;
         let members = group.server_metrics().borrow_watched().membership_config.clone();

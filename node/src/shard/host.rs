@@ -38,26 +38,22 @@ const TELL_EVERY: Duration = Duration::from_secs(5);
 
 /// The dependencies of a [`ShardHost`].
 pub struct HostSeams {
-    /// This node.
     pub local: NodeInfo,
-    /// Its store.
     pub store: Store,
-    /// Its streams to others.
     pub peers: Arc<Peers>,
     /// The wall clock for timestamps, checked against the peers' clocks.
     pub clocks: Arc<Clocks>,
     /// The random source for salts and ids.
     pub entropy: Arc<dyn Entropy>,
-    /// Takes what apply produces.
+    /// Receives the results of apply.
     pub sink: Arc<dyn ApplySink>,
-    /// Consensus timing.
     pub tuning: Tuning,
 }
 
-/// The replicas of this node. One for each process.
+/// Owns all replicas of this node. There is one host per process.
 pub struct ShardHost {
     pub(super) seams: HostSeams,
-    /// Shared by the shards of rooms. Meta has its own pacer, so that it never waits for them.
+    /// Shared by the room shards. `meta` has its own pacer, so that it never waits for them.
     pacer: Arc<Pacer>,
     transfers: Arc<Transfers>,
     readers: Arc<Readers>,
@@ -65,11 +61,11 @@ pub struct ShardHost {
     rules: Arc<Rules>,
     lease: Arc<OfficeLease>,
     shards: Mutex<BTreeMap<ShardId, Hosted>>,
-    /// Replicas may not take part until [`ShardHost::admit`].
+    /// Whether replicas are suspended until [`ShardHost::admit`] admits them.
     holds: AtomicBool,
-    /// One start or stop at a time: each opens or closes a store.
+    /// Serialises starts and stops, since each opens or closes a store.
     pub(super) changing: tokio::sync::Mutex<()>,
-    /// For each shard that ran here, a channel that closes when its state machine has ended.
+    /// For each shard that ran here, a channel that closes when its state machine is dropped.
     machines: Mutex<BTreeMap<ShardId, watch::Receiver<Arc<MetaView>>>>,
     changed: watch::Sender<u64>,
     stopping: watch::Sender<bool>,
@@ -98,10 +94,10 @@ impl Hosted {
 }
 
 impl ShardHost {
-    /// A host of no shards yet.
+    /// Creates a host without shards.
     ///
     /// # Errors
-    /// The consensus timing is invalid.
+    /// Fails if the consensus timing is invalid.
     pub fn new(seams: HostSeams) -> Result<Arc<ShardHost>, HostError> {
         seams.tuning.config("check").map_err(|error| HostError::Tuning(error.to_string()))?;
         let transfers = Transfers::new(seams.tuning.snapshot_bytes_per_second, seams.tuning.snapshot_keep);
@@ -124,15 +120,14 @@ impl ShardHost {
         }))
     }
 
-    /// Serves a replica of a shard of rooms: opens its store, creating it if there is none, and takes part in its
-    /// group; one that is new waits for a leader to find it, or for [`Replica::initialize`]. Does nothing if it is
-    /// served already.
+    /// Starts a replica of a room shard, unless it is already running: opens or creates its store and joins its Raft
+    /// group. A new replica waits for a leader to contact it, or for [`Replica::initialize`].
     ///
     /// # Errors
-    /// The store cannot be read, or the node is shutting down.
+    /// Fails if the store cannot be read, or the node is shutting down.
     ///
     /// # Panics
-    /// For [`ShardId::META`]: that is [`ShardHost::start_meta`].
+    /// Panics for [`ShardId::META`]; use [`ShardHost::start_meta`] instead.
     pub async fn start(&self, shard: ShardId) -> Result<ShardHandle, HostError> {
         assert!(shard != ShardId::META, "meta is not a room shard");
         match self.open(shard).await? {
@@ -141,10 +136,10 @@ impl ShardHost {
         }
     }
 
-    /// Serves this node's replica of meta, as [`ShardHost::start`] does for others.
+    /// Starts this node's replica of `meta`, as [`ShardHost::start`] does for room shards.
     ///
     /// # Errors
-    /// As for `start`.
+    /// Fails like `start`.
     pub async fn start_meta(&self) -> Result<MetaShard, HostError> {
         match self.open(ShardId::META).await? {
             Hosted::Meta(meta) => Ok(meta),
@@ -152,10 +147,10 @@ impl ShardHost {
         }
     }
 
-    /// Serves every shard that the store holds: after a restart.
+    /// Starts every shard in the store, after a restart.
     ///
     /// # Errors
-    /// One of them cannot be read.
+    /// Fails if a shard cannot be read.
     pub async fn start_stored(&self) -> Result<(), HostError> {
         let (shards, mut told) = (self.seams.store.shards(), Instant::now());
         for (opened, shard) in shards.iter().enumerate() {
@@ -164,7 +159,7 @@ impl ShardHost {
                 told = Instant::now();
             }
             match self.open(*shard).await {
-                // It is opened when its rescue has come so far.
+                // A shard that is being failed over is opened later, when the failover is ready for it.
                 Ok(_) | Err(HostError::Rescue { .. }) => {}
                 Err(error) => return Err(error),
             }
@@ -172,20 +167,20 @@ impl ShardHost {
         Ok(())
     }
 
-    /// Stops serving a shard; its data stays.
+    /// Stops serving a shard, and keeps its data.
     ///
     /// # Errors
-    /// None at present: a shard that is not served is stopped.
+    /// Currently never fails. Stopping a shard that is not running succeeds.
     pub async fn stop(&self, shard: ShardId) -> Result<(), HostError> {
         let _one = self.changing.lock().await;
         self.close(shard).await;
         Ok(())
     }
 
-    /// Stops serving a shard and deletes its data. For a replica that has left its group.
+    /// Stops serving a shard and deletes its data. Use this for a replica that has left its group.
     ///
     /// # Errors
-    /// The data cannot be deleted.
+    /// Fails if the data cannot be deleted.
     pub async fn remove(&self, shard: ShardId) -> Result<(), HostError> {
         self.remove_unless(shard, || false).await.map(drop)
     }
@@ -193,10 +188,10 @@ impl ShardHost {
     /// Removes a replica unless `wanted` returns true, and returns whether it was removed.
     ///
     /// `wanted` is called at the last moment. After that the replica is no longer handed out, and a caller that starts
-    /// the shard waits for a new one.
+    /// the shard waits for a new replica.
     ///
     /// # Errors
-    /// The data cannot be deleted.
+    /// Fails if the data cannot be deleted.
     pub async fn remove_unless(&self, shard: ShardId, wanted: impl FnOnce() -> bool) -> Result<bool, HostError> {
         let _one = self.changing.lock().await;
         let hosted = {
@@ -211,25 +206,25 @@ impl ShardHost {
         Ok(true)
     }
 
-    /// Suspends all replicas, including those started later. They serve reads of what they have, but neither vote nor
+    /// Suspends all replicas, including those started later. They serve reads of their local data, but neither vote nor
     /// accept entries.
     pub fn hold(&self) {
         self.holds.store(true, Ordering::Relaxed);
         self.all().iter().for_each(|hosted| hosted.replica().admission().set(false));
     }
 
-    /// Whether replicas are suspended by [`ShardHost::hold`].
+    /// Whether replicas are suspended by [`ShardHost::suspend`].
     pub fn holds(&self) -> bool {
         self.holds.load(Ordering::Relaxed)
     }
 
     /// Admits each replica for which a majority of its voters satisfies `counts`. Returns whether all are admitted.
     ///
-    /// New replicas are admitted once meta is. `current` says whether a shard's current voters have such a majority: a
-    /// replica that was offline knows only the earlier voters, which may be gone for good.
+    /// New replicas are admitted once `meta` is. `current` says whether a shard's current voters have such a majority:
+    /// a replica that was offline knows only the earlier voters, which may be permanently gone.
     pub async fn admit(&self, counts: impl Fn(u64) -> bool + Sync, current: impl Fn(ShardId) -> bool + Sync) -> bool {
         let meta = match self.replica(ShardId::META) {
-            // Before the founding no replica can have promised anything.
+            // Before bootstrap, no replica can have voted or acknowledged anything.
             Some(meta) => meta.is_majority(&counts).await.unwrap_or(true) || current(ShardId::META),
             None => true,
         };
@@ -251,8 +246,8 @@ impl ShardHost {
         all
     }
 
-    /// Hands leaderships over where another voter can take them, stops all shards and makes their state durable.
-    /// Voters that pass `may_lead` are preferred.
+    /// Transfers leaderships where another voter can take them, stops all shards and flushes their state. Voters that
+    /// satisfy `may_lead` are preferred.
     pub async fn shutdown(&self, may_lead: &(dyn Fn(u64) -> bool + Sync)) {
         self.stopping.send_replace(true);
         let replicas = self.all();
@@ -268,7 +263,7 @@ impl ShardHost {
         }
     }
 
-    /// A shard of rooms that is served here.
+    /// Returns the handle of a room shard, if it is served here.
     pub fn get(&self, shard: ShardId) -> Option<ShardHandle> {
         match self.hosted(shard)? {
             Hosted::Rooms(handle) => Some(handle),
@@ -276,7 +271,7 @@ impl ShardHost {
         }
     }
 
-    /// Meta, if it is served here.
+    /// Returns this node's replica of `meta`, if it is running.
     pub fn meta(&self) -> Option<MetaShard> {
         match self.hosted(ShardId::META)? {
             Hosted::Meta(meta) => Some(meta),
@@ -284,17 +279,17 @@ impl ShardHost {
         }
     }
 
-    /// Any shard that is served here.
+    /// Returns the replica of a room shard or of `meta`, if it is served here.
     pub fn replica(&self, shard: ShardId) -> Option<Replica> {
         self.shards.lock().expect("lock not poisoned").get(&shard).map(|hosted| hosted.replica().clone())
     }
 
-    /// Hands the leadership of a shard that this node leads to a voter that is up to date, and waits until another node
-    /// leads. What was counted of refusals is recorded first.
+    /// Transfers a shard's leadership to an up-to-date voter, and waits until another node leads. Refusal counts are
+    /// recorded first.
     ///
     /// # Errors
-    /// Not the leader, not a voter, or no voter took over within three election timeouts (this node may lead again
-    /// then).
+    /// Fails if this node is not the leader, `to` is not a voter, or no voter took over within three election timeouts
+    /// (this node may then lead again).
     pub async fn transfer_leader(&self, shard: ShardId, to: u64) -> Result<(), MembershipError> {
         match self.hosted(shard) {
             Some(hosted) => hosted.transfer_leader(to).await,
@@ -302,7 +297,7 @@ impl ShardHost {
         }
     }
 
-    /// The shards that are served here, meta first.
+    /// Returns the shards that are served here, `meta` first.
     pub fn shards(&self) -> Vec<ShardId> {
         self.shards.lock().expect("lock not poisoned").keys().copied().collect()
     }
@@ -312,17 +307,17 @@ impl ShardHost {
         self.seams.peers.ticks.next(period)
     }
 
-    /// The rule book, as this node knows it.
+    /// Returns this node's view of the policy.
     pub(crate) fn rules(&self) -> &Arc<Rules> {
         &self.rules
     }
 
-    /// What this node has heard of meta, for the leases of offices.
+    /// Returns the office lease, which tracks this node's last contact with `meta`.
     pub(crate) fn lease(&self) -> &OfficeLease {
         &self.lease
     }
 
-    /// The shards that keep the log above its size limit, each with the last index that it must purge.
+    /// Returns the shards that keep the log above its size limit, each with the last index that it must purge.
     pub(super) fn log_beyond(&self) -> Vec<(ShardId, u64)> {
         self.seams.store.log_beyond(self.seams.tuning.log_bytes)
     }
@@ -331,17 +326,16 @@ impl ShardHost {
         &self.seams.store
     }
 
-    /// The trusted time, for irreversible expiry. `None` until it is known.
+    /// Returns the trusted cluster time, for irreversible expiry, or `None` until it is known.
     pub(super) fn trusted_us(&self) -> Option<i64> {
         self.seams.clocks.trusted_us()
     }
 
-    /// How long commits and applies take here.
     pub fn timings(&self) -> &Timings {
         &self.timings
     }
 
-    /// Changes whenever a shard is started or stopped.
+    /// Returns a receiver that is notified whenever a shard is started or stopped.
     pub fn changed(&self) -> watch::Receiver<u64> {
         self.changed.subscribe()
     }
@@ -376,7 +370,7 @@ impl ShardHost {
         Ok(hosted)
     }
 
-    /// Starts this node's part in the shard's group.
+    /// Starts this node's member of the shard's Raft group.
     #[expect(clippy::disallowed_methods, reason = "the job `rule-book`")]
     async fn join(&self, shard: ShardId, store: ShardStore, rescued_term: u64) -> Result<Hosted, HostError> {
         let HostSeams { local, peers, clocks, entropy, sink, tuning, .. } = &self.seams;
@@ -384,8 +378,8 @@ impl ShardHost {
         let progress = Arc::new(Progress::new(self.timings.clone()));
         let (view_told, view) = watch::channel(Arc::new(MetaView::default()));
         self.machines.lock().expect("lock not poisoned").insert(shard, view.clone());
-        // openraft takes the state that a group opens with for a durable snapshot, and may purge the log up to it.
-        // After a restart it is durable. A group that is reopened in a running process may have unflushed rows.
+        // openraft treats the state that a group opens with as a durable snapshot, and may purge the log up to it.
+        // After a restart that state is durable, but a group reopened in a running process may have unflushed rows.
         if let Some(mark) = store.rows().applied() {
             blocking(|| store.rows().flush_to(mark.position())).map_err(|source| HostError::Store { shard, source })?;
         }
@@ -435,7 +429,7 @@ impl ShardHost {
     }
 }
 
-/// Hands a leadership to any other voter that is not lost, if this node has it.
+/// If this node leads the shard, transfers the leadership to another voter that is not lost.
 async fn hand_over(hosted: &Hosted, detector: &Detector, may_lead: &(dyn Fn(u64) -> bool + Sync)) {
     let replica = hosted.replica();
     let status = replica.status();
@@ -444,11 +438,11 @@ async fn hand_over(hosted: &Hosted, detector: &Detector, may_lead: &(dyn Fn(u64)
         return;
     }
     if let Hosted::Rooms(shard) = hosted {
-        // Also where no voter is left to take over.
+        // Record the refusal counts even if no voter is left to take over.
         shard.record_counts().await;
     }
     let mut others: Vec<u64> = status.voters.iter().map(|node| node.id).filter(|&id| id != me).collect();
-    // Of voters that are equally far, one at this site keeps the shard at home.
+    // Among equally up-to-date voters, prefer this site, to keep the shard in its home office.
     let site = |id: u64| status.voters.iter().find(|node| node.id == id).map(|node| &node.site);
     others.sort_by_key(|&id| (!may_lead(id), lag::missing(&replica.inner.group, id), site(id) != site(me)));
     for other in others {

@@ -22,7 +22,7 @@ impl Rules {
 }
 
 impl ShardHandle {
-    /// Like `People::title`, but without the names that users chose if the policy separates them from `reader`.
+    /// Like `People::title`, but omits the names chosen by users whom the policy separates from `reader`.
     pub(crate) fn title_for(
         &self,
         reader: PersonId,

@@ -1,4 +1,4 @@
-//! How far a replica is behind its log, and its followers behind it, in entries: what operators watch.
+//! Apply, snapshot and replication lag of a replica, in entries, for monitoring.
 
 use std::collections::BTreeMap;
 
@@ -11,20 +11,20 @@ use crate::raft::types::{Group, LogId, Types};
 /// A replica's lags, in entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lag {
-    /// Committed, as far as is known here, and not yet applied.
+    /// Entries that this replica knows to be committed, but has not applied yet.
     pub apply: u64,
-    /// Applied and not yet covered by a snapshot: what a start applies again.
+    /// Applied entries that no snapshot covers yet, and that a restart would replay.
     pub snapshot: u64,
     /// Entries in the log that the slowest follower is not known to have. `None` if this replica is not the leader.
     pub replication: Option<u64>,
 }
 
-/// Index of the last entry in the group's log; 0 if there is none.
+/// Returns the index of the last entry in the group's log, or 0 if there is none.
 pub(super) fn last_index(group: &Group) -> u64 {
     index(group.data_metrics().borrow_watched().last_log.as_ref())
 }
 
-/// The lags of a group that has applied all up to `applied`.
+/// Returns the lags of a replica that has applied its log up to `applied`.
 pub(super) fn of(group: &Group, applied: u64) -> Lag {
     let me = group.node_id();
     let data = group.data_metrics();

@@ -1,4 +1,4 @@
-//! Who leads a shard, and whether this replica may serve it.
+//! Tracks a shard's leader, and whether this replica may serve requests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,22 +13,22 @@ use crate::raft::types::Group;
 use crate::raft::{Detector, Progress};
 use crate::ticks::Ticks;
 
-/// Who leads, as this replica sees it.
+/// A shard's leadership, as this replica sees it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Leadership {
     /// The newest term.
     pub term: u64,
     /// The leader of that term, once known. It may since have been deposed or lost.
     pub leader: Option<u64>,
-    /// On a follower: the leader's node is not lost. On the leader: a quorum has responded recently, or has just
-    /// elected it.
+    /// On a follower: whether the leader's node is reachable. On the leader: whether a quorum has responded recently,
+    /// or has just elected it.
     pub heard: bool,
-    /// This replica leads, has applied an entry of its own term (so all that was ever acknowledged), and a quorum has
-    /// answered it within the election timeout.
+    /// Whether this replica may serve requests. It must lead, have applied an entry of its own term (and so everything
+    /// ever acknowledged), and have had a response from a quorum within the election timeout.
     pub serving: bool,
 }
 
-/// One replica's view of who leads its shard.
+/// The inputs of the task that tracks a shard's leadership.
 pub(super) struct Watch {
     pub(super) shard: ShardId,
     pub(super) names: Names,
@@ -36,13 +36,13 @@ pub(super) struct Watch {
     pub(super) progress: Arc<Progress>,
     pub(super) detector: Arc<Detector>,
     pub(super) ticks: Ticks,
-    /// How often a leader looks whether a quorum answers it.
+    /// How often a leader checks that a quorum still responds.
     pub(super) tick: Duration,
-    /// How long an answer of a quorum counts.
+    /// How long a quorum's response remains valid.
     pub(super) patience: Duration,
 }
 
-/// Keeps `told` up to date until the group stops.
+/// Publishes leadership changes to `sender` until the group stops.
 pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
     let Watch { shard, names, group, progress, detector, ticks, tick, patience } = watch;
     let mut server = group.server_metrics();
@@ -52,7 +52,8 @@ pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
     loop {
         let mut seen = observe(&group, applied.borrow().0, patience);
         let leads = seen.leader == Some(*group.node_id());
-        // A leader that has just been elected was answered by a quorum, and its first appends are on their way.
+        // A newly elected leader counts as in contact: a quorum has just voted for it, and its first appends are still
+        // in flight.
         if seen.term != told.borrow().term {
             begun = tokio::time::Instant::now();
         }
@@ -71,18 +72,18 @@ pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
         });
         tokio::select! {
             changed = server.changed() => if changed.is_err() { break },
-            // The detector lives as long as `detector` does.
+            // This cannot fail, because `detector` keeps the sender alive.
             _ = nodes.changed() => {}
-            // Only a new leader waits for its first entry; for all others apply's progress is of no interest.
+            // Only a new leader waits for apply, until the first entry of its term is applied.
             _ = applied.wait_for(|(term, _)| *term >= seen.term), if leads && !seen.serving && !caught_up(&progress, seen.term) => {}
-            // No event signals that a node is heard again.
+            // Poll, because no event signals that contact with a node is restored.
             () = ticks.next(tick), if leads || !seen.heard => {}
         }
     }
     told.send_modify(|now| *now = Leadership { leader: None, heard: false, serving: false, ..*now });
 }
 
-/// Logs at info level each new leader, and a leader's loss of its quorum. Intermediate states go to debug level.
+/// Logs each new leader, and a leader's loss of its quorum, at info level. Intermediate states go to debug level.
 fn tell(shard: ShardId, names: &Names, before: Leadership, now: Leadership, leads: bool) {
     let Leadership { term, leader, serving, .. } = now;
     let lost = before.serving && !serving && before.term == term;
@@ -97,7 +98,8 @@ fn caught_up(progress: &Progress, term: u64) -> bool {
     progress.applied().borrow().0 >= term
 }
 
-/// Reads the leadership from openraft's metrics. Here `heard` only says whether a quorum responds to this replica.
+/// Reads the leadership from openraft's metrics. In the result, `in_contact` only says whether a quorum responds to
+/// this replica.
 fn observe(group: &Group, applied_term: u64, patience: Duration) -> Leadership {
     let (term, leader, leads, alone) = {
         let server = group.server_metrics();

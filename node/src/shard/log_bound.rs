@@ -1,4 +1,5 @@
-//! Keeps the node's log short. A snapshot every so many entries does not: entries may be large, and shards many.
+//! Limits the size of the node's log. Taking a snapshot every N entries is not enough, because entries may be large and
+//! shards many.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use super::host::ShardHost;
 use super::replica::Replica;
 
-/// The time between two checks. At full speed a second fills a fraction of a segment, so segments are freed one by one
+/// The interval between checks. At full speed a second fills a fraction of a segment, so segments are freed one by one
 /// and reused, rather than freed in bulk and deleted.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 

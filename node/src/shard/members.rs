@@ -1,4 +1,4 @@
-//! A replica's membership: founding, changes, hand-over.
+//! A replica's Raft membership: bootstrap, membership changes and leadership transfer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use super::replica::Replica;
 use crate::raft::types::{Types, parts};
 use crate::raft::{Member, NodeInfo};
 
-/// How often `objection` is polled while a new replica catches up.
+/// How often `abort_reason` is polled while a new replica catches up.
 const OBJECTIONS: Duration = Duration::from_secs(1);
 
 type WriteError = RaftError<Types, ClientWriteError<Types>>;
@@ -24,7 +24,7 @@ impl Replica {
     /// node bootstraps the group. Does nothing if the group exists, so it may be repeated.
     ///
     /// # Errors
-    /// This node is not among the voters, or the shard has stopped.
+    /// Fails if this node is not among the voters, or the shard has stopped.
     pub async fn initialize(&self, voters: Vec<NodeInfo>) -> Result<(), MembershipError> {
         let voters: BTreeMap<u64, Member> = voters.into_iter().map(|node| (node.id, node.into())).collect();
         match self.inner.group.initialize(voters).await {
@@ -34,15 +34,16 @@ impl Replica {
         }
     }
 
-    /// Makes these nodes the only members, with and without a vote. Repeating the call resumes where it stopped.
+    /// Makes `voters` and `observers` the only members. Repeating the call resumes where it stopped.
     ///
-    /// New voters, which must already host the shard, first catch up as learners. Then the voters change, in one or
-    /// two steps, and the remaining members are removed. Observers are not waited for: see [`Self::catch_up`].
-    /// `objection` is polled during the catch-up and aborts the change: the placement may have changed meanwhile, or
-    /// the new node may be lost.
+    /// New voters, which must already host the shard, first catch up as learners. Then the voters change, in one or two
+    /// steps, and the remaining members are removed. Observers are not waited for: see [`Self::catch_up`].
+    /// `abort_reason` is polled during the catch-up and can abort the change: the placement may have changed meanwhile,
+    /// or the new node may be lost.
     ///
     /// # Errors
-    /// Not the leader, the objection, another change under way, or a learner that does not catch up in time.
+    /// Fails if this node is not the leader, `abort_reason` returns an error, another change is in progress, or a
+    /// learner does not catch up in time.
     pub async fn change_membership(
         &self,
         voters: Vec<NodeInfo>,
@@ -70,7 +71,8 @@ impl Replica {
             if voted.is_disjoint(&watching) {
                 self.change("changing the voters", ChangeMembers::ReplaceAllVoters(wanted.clone())).await?;
             } else {
-                // A voter that becomes an observer stays a member throughout: it may have the only copy outside.
+                // A voter that becomes an observer stays a member throughout, because it may be the only off-site
+                // replica.
                 self.set_voters(wanted.clone()).await?;
                 present.extend(voted);
             }
@@ -84,10 +86,11 @@ impl Replica {
         if self.voter_sets() == [wanted] { Ok(()) } else { Err(MembershipError::InProgress) }
     }
 
-    /// Makes a node that hosts the shard a learner, and waits until it has nearly the whole log.
+    /// Adds a node that already hosts the shard as a learner, and waits until it has nearly the whole log.
     ///
     /// # Errors
-    /// Not the leader, the objection, another change under way, or it does not catch up in time.
+    /// Fails if this node is not the leader, `abort_reason` returns an error, another change is in progress, or the
+    /// learner does not catch up in time.
     pub async fn catch_up(
         &self,
         node: NodeInfo,
@@ -100,9 +103,9 @@ impl Replica {
         }
     }
 
-    /// The sets of voters: normally one, and the old and the new during joint consensus, when each entry needs a
-    /// majority of both. The leader that began the change completes it. If that leader is lost, the membership stays
-    /// joint until a new leader is asked to finish.
+    /// Returns the sets of voters: normally one, and both the old and the new during joint consensus, when each entry
+    /// needs a majority of both. The leader that began the change completes it. If that leader is lost, the membership
+    /// stays joint until a new leader is asked to finish.
     fn voter_sets(&self) -> Vec<BTreeSet<u64>> {
         let server = self.inner.group.server_metrics();
         server.borrow_watched().membership_config.membership().get_joint_config().clone()
@@ -113,17 +116,17 @@ impl Replica {
         self.voter_sets().len() > 1
     }
 
-    /// All members, voting or not, from a committed membership and with leadership confirmed by a quorum.
+    /// Returns all members, voting or not, once the membership is committed and a quorum has confirmed this leader.
     ///
     /// # Errors
-    /// Not the leader, or no quorum in time.
+    /// Fails if this node is not the leader, or no quorum responds in time.
     pub async fn committed_members(&self) -> Result<BTreeSet<u64>, MembershipError> {
         self.membership_committed().await?;
         self.read_index().await.map_err(|error| MembershipError::Refused(error.to_string()))?;
         let server = self.inner.group.server_metrics();
         let server = server.borrow_watched();
         let members = &server.membership_config;
-        // A change may have begun since.
+        // Another change may have begun since the wait above.
         if server.committed_membership_config.log_id() != members.log_id() {
             return Err(MembershipError::InProgress);
         }
@@ -171,8 +174,8 @@ impl Replica {
         self.published(what, self.inner.group.change_membership(change, false)).await
     }
 
-    /// Waits for a change of the membership, and then until the metrics show it. openraft answers before it updates
-    /// them, so whoever looked at once could find the voters of before, or half way.
+    /// Waits for a membership change, and then until the metrics show it. openraft responds before it updates its
+    /// metrics, so a caller that read them immediately could see the old or the joint voters.
     pub(super) async fn published(
         &self,
         what: &'static str,
@@ -193,7 +196,7 @@ impl Replica {
     /// Checks that leadership can be transferred to `to`, or that this node is `to` and already leads.
     ///
     /// # Errors
-    /// Not the leader, not a voter, or a voter that lacks entries or is unreachable.
+    /// Fails if this node is not the leader, or if `to` is not a voter, lacks entries or is unreachable.
     pub fn may_hand_over(&self, to: u64) -> Result<(), MembershipError> {
         let leadership = self.leads();
         if leadership.leader != Some(self.node()) {
@@ -206,12 +209,12 @@ impl Replica {
         keeps_up.then_some(()).ok_or(MembershipError::Behind { node: to })
     }
 
-    /// Hands the leadership to a voter that is up to date, and waits until another node leads. Meanwhile the shard
-    /// takes nothing, so no voter is chosen that would have to catch up first.
+    /// Transfers the leadership to an up-to-date voter, and waits until another node leads. The shard accepts no
+    /// requests meanwhile, so a voter that would have to catch up first is rejected.
     ///
     /// # Errors
-    /// Those of [`may_hand_over`](Self::may_hand_over), or no voter took over within three election timeouts (this node
-    /// may lead again then).
+    /// Fails like [`may_hand_over`](Self::may_hand_over), or if no voter took over within three election timeouts (this
+    /// node may then lead again).
     pub(super) async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
         self.may_hand_over(to)?;
         let me = self.node();
@@ -227,7 +230,7 @@ impl Replica {
     }
 }
 
-/// Waits for an objection; for ever if there is none.
+/// Polls `abort_reason` until it returns an error, which may be never.
 async fn objected(objection: impl Fn() -> Option<MembershipError>) -> MembershipError {
     loop {
         tokio::time::sleep(OBJECTIONS).await;

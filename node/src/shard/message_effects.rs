@@ -1,4 +1,4 @@
-//! Attaches to a message what it triggers: mentions, and an absent recipient's auto-reply.
+//! Attaches a message's side effects to its command: mentions, and an absent recipient's auto-reply.
 
 use hansard_domain::level::GOVERNED_CONTENT;
 use hansard_domain::{Action, Content, LoadedFacts, Outcome, PersonId, Refusal, RoomId, read};
@@ -14,7 +14,8 @@ use super::{
 };
 
 impl ShardHandle {
-    /// Submits a text without its mentions of unknown ids, which could carry any bytes past the content rules.
+    /// Submits a message after removing mentions of unknown ids, which could smuggle arbitrary bytes past the content
+    /// rules.
     pub(super) async fn submit_with_mentions(
         &self,
         request: ProposeRequest,
@@ -27,7 +28,8 @@ impl ShardHandle {
         let content =
             content.retain_mentions(|id| self.people().is_known(&self.rows(), room, id)).map_err(unreadable)?;
         match self.submit_admitted(ProposeRequest { content: content.encode(), ..request }, content).await? {
-            // Other ids may have been known at the first attempt.
+            // The first attempt may have kept different mentions, because other ids were known then. Look up its
+            // outcome.
             reused @ Outcome::Refused(Refusal::RequestReused) => {
                 Ok(self.find_outcome(&request, false).await?.unwrap_or(reused))
             }
@@ -59,7 +61,7 @@ impl ShardHandle {
         Ok(content.automatic.is_none())
     }
 
-    /// The auto-reply of the absent partner in a direct room, unless it was sent there already.
+    /// Builds the auto-reply of the absent user in a DM, unless it was already sent there.
     fn answer_of(
         &self,
         epoch: PolicyEpoch,
@@ -76,7 +78,7 @@ impl ShardHandle {
         let facts = read::facts(rows, absent, &action)?;
         let Ok(permit) = decide(absent, &action, &content, &self.now(epoch, &answer, &facts)) else { return Ok(None) };
         let mut item = permitted(&permit, answer);
-        // An absent person cannot be asked or warned, so a reply that a content rule stops is not sent.
+        // An absent user cannot be asked or warned, so a reply that a content rule stops is not sent.
         let stopped = self.screen(epoch, rows, &mut item, &content)?.is_some();
         Ok((!stopped).then_some(item))
     }

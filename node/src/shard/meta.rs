@@ -1,4 +1,4 @@
-//! The meta group: nodes, placement, people.
+//! The handle to `meta`, the Raft group for nodes, placement and users.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::error::{MembershipError, ProposeError};
 use super::proposer::Proposals;
 use super::replica::Replica;
 
-/// This node's replica of meta. Clones are handles to the same one.
+/// This node's replica of `meta`. Clones refer to the same replica.
 #[derive(Clone)]
 pub struct MetaShard {
     replica: Replica,
@@ -34,10 +34,10 @@ impl MetaShard {
         MetaShard { replica, proposals, view }
     }
 
-    /// Proposes a command and waits until it is applied here. `view` shows it then.
+    /// Proposes a command and waits until it is applied on this node, and so visible in `view`.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn propose(&self, command: MetaCommand) -> Result<MetaOutcome, ProposeError> {
         let now = self.leads();
         if !now.serving {
@@ -49,15 +49,15 @@ impl MetaShard {
         outcome
     }
 
-    /// Hands the leadership over, as [`ShardHost::transfer_leader`](super::ShardHost::transfer_leader) does.
+    /// Transfers the leadership, as [`ShardHost::transfer_leader`](super::ShardHost::transfer_leader) does.
     ///
     /// # Errors
-    /// Those of `ShardHost::transfer_leader`.
+    /// Fails like `ShardHost::transfer_leader`.
     pub async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
         self.replica.transfer_leader(to).await
     }
 
-    /// Meta's state as applied here, now and from now on.
+    /// Subscribes to the state of `meta` as applied on this node.
     pub fn view(&self) -> watch::Receiver<Arc<MetaView>> {
         self.view.clone()
     }

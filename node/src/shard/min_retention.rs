@@ -1,5 +1,6 @@
-//! Minimum retention: the longest of the room's rule, the rules of the writer's groups, and those of groups that the
-//! writer was in at the time of writing. In a branch its origin's rule counts too, and for a bot its owners' rules.
+//! Minimum retention. A message's minimum is the longest of its room's rule, the rules of its writer's groups, and the
+//! rules of groups that the writer was in at the time of writing. In a branch the origin's rule also counts, and for a
+//! bot its owners' rules.
 
 use std::collections::HashMap;
 
@@ -18,15 +19,15 @@ use super::{
     handle::{ShardHandle, unreadable},
 };
 
-/// The minimum retention rules, with a cache of each writer's.
+/// The minimum retention rules, with a cache of the rules that apply to each writer.
 pub(super) struct MinRetention {
     rooms: HashMap<RoomId, LeastTime>,
     groups: HashMap<GroupId, LeastTime>,
     known: HashMap<PersonId, Writer>,
     meta: Option<ShardRows>,
-    /// The rows of the shard whose rooms are asked about.
+    /// The rows of the shard that holds the rooms.
     rows: ShardRows,
-    /// The room that was asked about last, and its origin if it is a branch.
+    /// The most recently queried room, and its origin if it is a branch.
     last_room: Option<(RoomId, Option<RoomId>)>,
 }
 
@@ -51,7 +52,7 @@ impl MinRetention {
         Ok(all)
     }
 
-    /// The room that this one branches from, if any.
+    /// Returns the origin of `room`, if it is a branch.
     pub(super) fn origin(&mut self, room: RoomId) -> Result<Option<RoomId>, StoreError> {
         if let Some((_, origin)) = self.last_room.filter(|(last, _)| *last == room) {
             return Ok(origin);
@@ -61,7 +62,7 @@ impl MinRetention {
         Ok(origin)
     }
 
-    /// The rules for what a person wrote in a room at a time.
+    /// Returns the rules that apply to a message that `person` wrote in `room` at `time_us`.
     fn rules(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<Vec<LeastTime>, StoreError> {
         let mut found: Vec<LeastTime> = self.rooms.get(&room).copied().into_iter().collect();
         if !self.rooms.is_empty()
@@ -90,13 +91,13 @@ impl MinRetention {
         Ok(found)
     }
 
-    /// For how long what a person wrote in a room at a time must be kept, microseconds.
+    /// Returns the minimum retention, in microseconds, of a message that `person` wrote in `room` at `time_us`.
     pub(super) fn of(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<i64, StoreError> {
         let rules = self.rules(room, person, time_us)?;
         Ok(rules.into_iter().map(micros).max().unwrap_or(0))
     }
 
-    /// Whether that may be erased at `now_us`.
+    /// Decides whether a message that `person` wrote in `room` at `time_us` may be erased at `now_us`.
     pub(super) fn judge(
         &mut self,
         room: RoomId,
@@ -116,7 +117,7 @@ impl MinRetention {
     }
 }
 
-/// Whether these rules allow erasing at `now_us` what was written at `time_us`.
+/// Decides whether `rules` allow a message written at `time_us` to be erased at `now_us`.
 fn strictest(rules: impl IntoIterator<Item = LeastTime>, time_us: i64, now_us: i64) -> Least {
     let lasting = rules.into_iter().filter(|least| time_us.saturating_add(micros(*least)) > now_us);
     lasting.map(|least| if least.strict { Least::Locked } else { Least::ByTwo }).max().unwrap_or(Least::Over)
@@ -126,7 +127,7 @@ fn strictest(rules: impl IntoIterator<Item = LeastTime>, time_us: i64, now_us: i
 pub(super) struct MinRetentionCheck {
     times: MinRetention,
     room: RoomId,
-    /// Two people have approved the early erasure of what was written before this time, in microseconds UTC.
+    /// Two people have approved the early erasure of messages written before this time, in microseconds UTC.
     let_go_us: i64,
     now_us: i64,
     /// Set if the rules could not be read. The check's results must then not be used to erase anything.
@@ -139,7 +140,8 @@ impl MinRetentionCheck {
         self.times.rooms.is_empty() && self.times.groups.is_empty()
     }
 
-    /// Like `judge`, for an entry that may hold an emoji. Every rule counts from the last possible use of an emoji.
+    /// Like `check`, for an entry that may hold an emoji. Every rule's period then runs from the emoji's last possible
+    /// use.
     pub(super) fn judge_with_emoji(&mut self, person: PersonId, time_us: i64, last_use_us: Option<i64>) -> Least {
         let by_use = last_use_us.map(|last_us| strictest(self.times.all_rules(), last_us, self.now_us));
         let by_use = by_use.filter(|least| *least == Least::Locked || time_us >= self.let_go_us);
@@ -172,7 +174,7 @@ impl ShardHandle {
             times: MinRetention::new(meta, self.rows()).map_err(unreadable)?,
             room,
             let_go_us: let_go.map_err(unreadable)?,
-            // While the time is uncertain, no retention period counts as over.
+            // While the time is uncertain, no retention period counts as expired.
             now_us: self.surely_us().unwrap_or(i64::MIN),
             failed: None,
         })

@@ -1,10 +1,10 @@
-//! Shards: one replicated state machine each, with one task that proposes and one way to read.
+//! Shards. Each is a replicated state machine with a single proposer task and a single read path.
 //!
-//! [`ShardHost`] owns all replicas of this node. A [`Replica`] has what every shard has: leadership, membership and
-//! reads. [`ShardHandle`] adds proposals for rooms, and [`MetaShard`] those for meta.
+//! [`ShardHost`] owns all replicas of this node. A [`Replica`] provides the parts common to all shards: leadership,
+//! membership and reads. [`ShardHandle`] adds proposals for room shards, and [`MetaShard`] adds them for `meta`.
 //!
-//! A person's command is proposed only with a permit from `policy`. A read is either confirmed by a quorum or says how
-//! old it is. After [`ProposeError::Unknown`] a command may have been committed or may yet be, and is to be retried
+//! A user's command is proposed only with a permit from `policy`. A read is either confirmed by a quorum or reports its
+//! staleness. After [`ProposeError::Unknown`], a command may have been committed or may still be, and must be retried
 //! with the same request id.
 
 mod batch;

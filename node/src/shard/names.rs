@@ -6,7 +6,7 @@ use hansard_domain::ShardId;
 use hansard_domain::meta::MetaView;
 use tokio::sync::watch;
 
-/// "meta", or the shard's ordinal; "-" for one that is not placed yet.
+/// Returns "meta" or the shard's ordinal, or "-" for a shard that is not placed yet.
 pub(crate) fn name_of(view: &MetaView, shard: ShardId) -> String {
     match view.shards.iter().position(|place| place.shard == shard) {
         Some(ordinal) => ordinal.to_string(),
@@ -15,12 +15,12 @@ pub(crate) fn name_of(view: &MetaView, shard: ShardId) -> String {
     }
 }
 
-/// Names of shards, as meta has them now.
+/// Looks up shard names in the current view of `meta`.
 #[derive(Clone, Default)]
 pub(super) struct Names(Option<watch::Receiver<Arc<MetaView>>>);
 
 impl Names {
-    /// Those that this replica of meta knows.
+    /// Creates the lookup. Without a view, only `meta` itself has a name.
     pub(super) fn of(view: Option<watch::Receiver<Arc<MetaView>>>) -> Self {
         Self(view)
     }

@@ -1,4 +1,5 @@
-//! Members without a vote: every node has a replica of meta, and offices have copies of other shards.
+//! Observers, the members without a vote. Every node has a replica of `meta`, and offices have replicas of other
+//! shards.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +11,10 @@ use super::replica::Replica;
 use crate::raft::{Member, NodeInfo};
 
 impl Replica {
-    /// Adds a member without a vote, and does not wait until it has caught up. Repeating it changes nothing.
+    /// Adds an observer without waiting for it to catch up. Idempotent.
     ///
     /// # Errors
-    /// Not the leader, or another change under way.
+    /// Fails if this node is not the leader, or another change is in progress.
     pub async fn add_observer(&self, node: NodeInfo) -> Result<(), MembershipError> {
         let within = self.inner.tuning.propose_timeout;
         let added = tokio::time::timeout(within, self.inner.group.add_learner(node.id, node.into(), false)).await;
@@ -21,18 +22,18 @@ impl Replica {
         added.map_err(late)?.map(drop).map_err(membership_error)
     }
 
-    /// Removes a member without a vote.
+    /// Removes an observer.
     ///
     /// # Errors
-    /// Not the leader, or another change under way.
+    /// Fails if this node is not the leader, or another change is in progress.
     pub async fn remove_observer(&self, node: u64) -> Result<(), MembershipError> {
         self.change("removing an observer", ChangeMembers::RemoveNodes(BTreeSet::from([node]))).await
     }
 
-    /// Changes which members vote; those that no longer do stay as observers.
+    /// Changes which members vote. Former voters stay as observers.
     ///
     /// # Errors
-    /// Not the leader, one of them is no member, or another change under way.
+    /// Fails if this node is not the leader, a new voter is not a member, or another change is in progress.
     pub async fn set_voters(&self, voters: BTreeSet<u64>) -> Result<(), MembershipError> {
         self.change_votes(ChangeMembers::ReplaceAllVoters(voters)).await
     }
@@ -40,7 +41,7 @@ impl Replica {
     /// Completes a change that is in [joint consensus](Replica::is_joint). Does nothing if there is none.
     ///
     /// # Errors
-    /// Not the leader, or the first step is not committed.
+    /// Fails if this node is not the leader, or the change's first step is not committed.
     pub async fn finish_change(&self) -> Result<(), MembershipError> {
         match self.is_joint() {
             true => self.change_votes(ChangeMembers::AddVoterIds(BTreeSet::new())).await,
