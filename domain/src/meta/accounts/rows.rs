@@ -1,4 +1,5 @@
-//! The rows of accounts, credentials, groups and acts. As in all rows, readable text is sealed.
+//! The rows of accounts, credentials, groups and approval requests. As in all rows, readable text is wrapped in a
+//! `Sealed` envelope.
 
 use bytes::Bytes;
 
@@ -41,34 +42,32 @@ fn take_sealed(r: &mut Reader<'_>) -> Result<Attributes, CodecError> {
     Ok(attributes)
 }
 
-/// Without its key it is not taken for something that is empty.
+/// Returns an envelope's plaintext, or `None` if it is encrypted. Without the key, a row must not appear empty.
 fn clear(sealed: Sealed) -> Option<Bytes> {
     Some(sealed).filter(|sealed| sealed.scheme == 0).map(|sealed| sealed.bytes)
 }
 
-/// What is known of a person or of a group, and how often it was changed.
+/// The row of a user or a group: its attributes and their revision.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Account {
-    /// Grows with every change.
+    /// Incremented by every change.
     pub revision: u64,
-    /// When it was made, microseconds UTC.
+    /// The creation time, in microseconds UTC.
     pub created_us: i64,
-    /// When it was last changed, microseconds UTC.
+    /// The time of the last change, in microseconds UTC.
     pub changed_us: i64,
-    /// A group's members; 0 for a person.
+    /// A group's number of members. It is 0 for a user.
     pub members: u64,
-    /// What is known.
     pub attributes: Attributes,
 }
 
 impl Account {
-    /// The same after a change at this time.
+    /// Returns the next revision of the row, with these attributes.
     pub(super) fn next(&self, time_us: i64, attributes: Attributes) -> Self {
         let created_us = if self.revision == 0 { time_us } else { self.created_us };
         Self { revision: self.revision + 1, created_us, changed_us: time_us, members: self.members, attributes }
     }
 
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_varint(self.revision);
@@ -79,10 +78,10 @@ impl Account {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "account row", |r| {
             let (revision, created_us, changed_us) = (r.varint()?, r.i64()?, r.i64()?);
@@ -92,7 +91,6 @@ impl Account {
 }
 
 impl Credential {
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, self.kind as u8];
         out.put_array(self.person.as_bytes());
@@ -102,10 +100,10 @@ impl Credential {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "credential row", |r| {
             let kind = CredentialKind::from_number(r.u8()?).ok_or(r.malformed())?;
@@ -117,7 +115,7 @@ impl Credential {
     }
 }
 
-/// A person's credentials: which, of which kind, and when they end, seconds since 1970.
+/// The id, kind and expiry time (in Unix seconds) of each of a user's credentials.
 pub(super) type Keyring = Vec<(CredentialId, CredentialKind, i64)>;
 
 pub(super) fn encode_keyring(keyring: &Keyring) -> Vec<u8> {
@@ -142,7 +140,7 @@ pub(super) fn decode_keyring(bytes: &[u8]) -> Result<Keyring, CodecError> {
     })
 }
 
-/// What is kept with an account: its revision and the text.
+/// Encodes an account's notes row: the revision and the text.
 pub(super) fn encode_notes(revision: u64, text: &str) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.put_varint(revision);
@@ -158,7 +156,7 @@ pub(super) fn decode_notes(bytes: &[u8]) -> Result<(u64, String), CodecError> {
     })
 }
 
-/// The owner of something unique.
+/// Encodes a row of the unique index: the id of the value's owner.
 pub(super) fn encode_owner(owner: &[u8; 16]) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.put_array(owner);
@@ -170,7 +168,6 @@ pub(super) fn decode_owner(bytes: &[u8]) -> Result<[u8; 16], CodecError> {
 }
 
 impl Act {
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, self.state as u8];
         self.deed.encode_to(&mut out);
@@ -182,10 +179,10 @@ impl Act {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "approval request row", |r| {
             let state = match r.u8()? {
@@ -203,16 +200,16 @@ impl Act {
     }
 }
 
-/// Who are operators by an act, which acts wait, and how many people there are.
+/// The single row that lists the open approval requests and the operators, and counts the users.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Board {
-    /// The number of the last act.
+    /// The number of the newest approval request.
     pub(super) last_act: u64,
-    /// Ascending.
+    /// The numbers of the open approval requests, ascending.
     pub(super) open: Vec<u64>,
-    /// Ascending.
+    /// Sorted by id.
     pub(super) operators: Vec<PersonId>,
-    /// People with a user name who are no bots.
+    /// The number of accounts that have a user name and are not bots.
     pub(super) users: u64,
 }
 
@@ -240,7 +237,7 @@ impl Board {
     }
 }
 
-/// Reads a row of these tables and writes it again; see [`crate::fuzzing`]. `None`: it is none of them.
+/// Decodes and re-encodes a row for [`crate::fuzzing`]. Returns `None` if the table is not an account table.
 pub(crate) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
     Some(match table {
         Table::Account | Table::Group => Account::decode(bytes).map(|row| row.encode()),

@@ -1,4 +1,4 @@
-//! Accounts are created, changed and ended; what one person may not do alone waits for a second.
+//! Tests accounts, credentials, groups and approval requests.
 
 use super::*;
 use crate::base::ids::{ClusterId, CredentialId, GroupId, RequestId, ShardId};
@@ -21,12 +21,12 @@ pub(super) struct World {
     pub(super) rows: MemRows,
     drawn: u64,
     pub(super) now_us: i64,
-    /// The feature level that commands are made at.
+    /// The feature level at which commands are proposed.
     pub(super) level: u64,
 }
 
 impl World {
-    /// Ann, Ben and Cid have accounts.
+    /// Returns a world in which Ann, Ben and Cid have accounts.
     fn new() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
@@ -87,7 +87,7 @@ impl World {
         found.account
     }
 
-    /// Olga is an operator, as a node's machine wanted it.
+    /// Returns a world in which Olga became an operator through an invitation from a node's machine.
     pub(super) fn with_operator() -> Self {
         let mut world = Self::new();
         let secret = [7; 32];
@@ -131,7 +131,7 @@ pub(super) fn token(secret: [u8; 32], person: PersonId, kind: CredentialKind) ->
 pub(super) fn invitation(secret: [u8; 32], by: PersonId, operator: bool) -> AccountAction {
     let AccountAction::MakeCredential { id, mut attributes, data, .. } = token(secret, by, CredentialKind::Invitation)
     else {
-        unreachable!("it is one")
+        unreachable!("a credential")
     };
     attributes.set_flag(Attribute::Operator, operator);
     AccountAction::MakeCredential { id, kind: CredentialKind::Invitation, person: by, attributes, data }
@@ -139,13 +139,13 @@ pub(super) fn invitation(secret: [u8; 32], by: PersonId, operator: bool) -> Acco
 
 // Promise one-person-one-account.
 #[test]
-fn people_are_found_by_what_is_unique_in_them_and_by_the_beginnings_of_words() {
+fn users_are_found_by_unique_attribute_or_word_prefix() {
     let mut world = World::new();
     let found = |world: &World, query| {
         let Ok(found) = find_people(&world.rows, query, &[], 10, |_| Ok(true));
         found.items.into_iter().map(|person| person.person).collect::<Vec<_>>()
     };
-    let Ok(Some(ann)) = person_by_user_name(&world.rows, "ANN@example.com") else { panic!("whatever its case") };
+    let Ok(Some(ann)) = person_by_user_name(&world.rows, "ANN@example.com") else { panic!("case is ignored") };
     assert_eq!(ann.person, ANN);
     let Ok(Some(ben)) = person_by_external_id(&world.rows, "id-ben") else { panic!("by id") };
     assert_eq!(ben.person, BEN);
@@ -175,7 +175,7 @@ fn people_are_found_by_what_is_unique_in_them_and_by_the_beginnings_of_words() {
 
 // Promise directory-is-followed.
 #[test]
-fn who_has_read_an_older_account_changes_nothing() {
+fn account_change_with_stale_revision_is_refused() {
     let mut world = World::new();
     let rename = |revision| AccountAction::ChangeAccount {
         person: ANN,
@@ -189,7 +189,7 @@ fn who_has_read_an_older_account_changes_nothing() {
 }
 
 #[test]
-fn people_change_what_is_theirs_unless_the_directory_says_it() {
+fn users_edit_own_profile_unless_directory_manages_it() {
     let mut world = World::new();
     world.ok(ANN, RuleId::PeopleKeepAccounts, changed(ANN, Attribute::Title, "Boss"));
     for bad in [changed(ANN, Attribute::UserName, "root"), changed(ANN, Attribute::Owner, "")] {
@@ -206,7 +206,7 @@ fn people_change_what_is_theirs_unless_the_directory_says_it() {
 
 // Promise revoked-within-a-second.
 #[test]
-fn who_leaves_the_company_is_out_at_once_and_stays_in_the_record() {
+fn deactivation_revokes_tokens_but_keeps_the_account() {
     let mut world = World::new();
     let mut changes = Attributes::default();
     changes.set_flag(Attribute::Inactive, true);
@@ -215,13 +215,13 @@ fn who_leaves_the_company_is_out_at_once_and_stays_in_the_record() {
     assert_eq!((epoch.epoch, epoch.not_before_s), (1, START_US / 1_000_000 + 1));
     let late = token([3; 32], ANN, CredentialKind::Token);
     assert_eq!(world.refused(ANN, RuleId::PeopleKeepAccounts, late), Refusal::PersonInactive);
-    let Ok(Some(ann)) = person(&world.rows, ANN) else { panic!("people are never deleted") };
+    let Ok(Some(ann)) = person(&world.rows, ANN) else { panic!("users are never deleted") };
     assert_eq!(ann.account.attributes.text(Attribute::Name), "ann Müller");
 }
 
 // Promise one-person-one-account.
 #[test]
-fn one_person_comes_by_another_subject_and_keeps_what_the_directory_made() {
+fn linking_a_subject_merges_the_directorys_account() {
     let mut world = World::new();
     let before = PersonId::from_bytes([0xd1; 16]);
     let enroll = MetaAction::EnrollPerson { person: before, issuer: "https://id".into(), subject: "old-sub".into() };
@@ -236,7 +236,7 @@ fn one_person_comes_by_another_subject_and_keeps_what_the_directory_made() {
 }
 
 #[test]
-fn a_credential_ends_for_its_holder_its_owner_or_an_operator_and_all_routers_hear_of_it() {
+fn holder_can_revoke_credential_but_other_users_cannot() {
     let mut world = World::new();
     let id = id_of_hash(&[3; 32]);
     world.ok(ANN, RuleId::PeopleKeepAccounts, token([3; 32], ANN, CredentialKind::Token));
@@ -252,7 +252,7 @@ fn a_credential_ends_for_its_holder_its_owner_or_an_operator_and_all_routers_hea
 }
 
 #[test]
-fn the_browser_after_the_last_ends_the_first_and_a_token_too_many_is_refused() {
+fn credential_limit_evicts_oldest_browser_but_refuses_tokens() {
     let mut world = World::new();
     let secret = |number: usize| {
         let mut secret = [0; 32];
@@ -271,7 +271,7 @@ fn the_browser_after_the_last_ends_the_first_and_a_token_too_many_is_refused() {
 }
 
 #[test]
-fn a_password_is_never_in_the_record_and_a_repeated_request_may_have_another_hash_of_it() {
+fn password_hash_is_excluded_from_audit_log_and_deduplication() {
     let mut world = World::new();
     let password = |data: &'static str| {
         MetaAction::Account(AccountAction::MakeCredential {
@@ -285,7 +285,7 @@ fn a_password_is_never_in_the_record_and_a_repeated_request_may_have_another_has
     let rule = RuleId::PeopleKeepAccounts.number();
     assert!(matches!(world.run_as(900, ANN, rule, password("phc-1")), MetaOutcome::Committed { repeated: false, .. }));
     let size = world.meta.record_size();
-    let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, size - 1) else { panic!("it is an entry") };
+    let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, size - 1) else { panic!("no entry") };
     assert_eq!((entry.header.kind, entry.header.person), (Kind::CredentialCreated, Some(ANN)));
     assert!(!format!("{:?}", entry.body).contains("phc"));
     assert!(matches!(world.run_as(900, ANN, rule, password("phc-2")), MetaOutcome::Committed { repeated: true, .. }));
@@ -295,7 +295,7 @@ fn a_password_is_never_in_the_record_and_a_repeated_request_may_have_another_has
 
 // Promise two-person-rule.
 #[test]
-fn the_operators_role_waits_for_another_operator_or_for_a_day_where_there_is_none() {
+fn operator_role_needs_approval_or_a_days_wait() {
     let mut world = World::with_operator();
     let give = |person, operator| AccountAction::AskAct(Deed::SetOperator { person, operator });
     world.ok(OLGA, RuleId::OperatorsOperate, give(ANN, true));
@@ -307,10 +307,10 @@ fn the_operators_role_waits_for_another_operator_or_for_a_day_where_there_is_non
     world.now_us += ALONE_US;
     world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, by_itself);
     assert!(world.account(ANN).attributes.has(Attribute::Operator));
-    assert_eq!(world.meta.view().epoch_of(ANN).epoch, 1, "sessions learn of it");
+    assert_eq!(world.meta.view().epoch_of(ANN).epoch, 1, "sessions are notified");
 
     world.ok(OLGA, RuleId::OperatorsOperate, give(BEN, true));
-    let Ok(Some(waits)) = act(&world.rows, 2) else { panic!("asked for") };
+    let Ok(Some(waits)) = act(&world.rows, 2) else { panic!("no request") };
     assert_eq!((waits.state, waits.alone_us), (ActState::Open, 0), "there is a second operator by now");
     world.ok(ANN, RuleId::OperatorsOperate, AccountAction::RefuseAct(2));
     assert_eq!(world.refused(ANN, RuleId::OperatorsOperate, AccountAction::ConfirmAct(2)), Refusal::ActEnded);
@@ -325,7 +325,7 @@ fn the_operators_role_waits_for_another_operator_or_for_a_day_where_there_is_non
 }
 
 #[test]
-fn a_restore_refuses_an_act_before_its_day_is_over() {
+fn restore_can_reject_but_not_approve_pending_request() {
     let mut world = World::with_operator();
     world.ok(OLGA, RuleId::OperatorsOperate, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
     let refuse = AccountAction::RefuseAct(1);
@@ -333,18 +333,18 @@ fn a_restore_refuses_an_act_before_its_day_is_over() {
     let confirm = AccountAction::ConfirmAct(1);
     assert_eq!(world.refused(PersonId::SYSTEM, RuleId::OperatorsRestore, confirm), Refusal::OwnAct);
     world.ok(PersonId::SYSTEM, RuleId::OperatorsRestore, refuse);
-    let Ok(Some(refused)) = act(&world.rows, 1) else { panic!("asked for") };
+    let Ok(Some(refused)) = act(&world.rows, 1) else { panic!("no request") };
     assert_eq!((refused.state, refused.ended_by), (ActState::Refused, PersonId::SYSTEM));
 }
 
 // Promise two-person-rule.
 #[test]
-fn whom_the_company_names_an_operator_no_other_one_alone_locks_out() {
+fn single_operator_cannot_lock_out_operator_with_role_claim() {
     let mut world = World::with_operator();
     let AccountAction::MakeCredential { id, kind, person, mut attributes, data } =
         token([5; 32], ANN, CredentialKind::Browser)
     else {
-        unreachable!("it is one")
+        unreachable!("a credential")
     };
     attributes.set_flag(Attribute::Operator, true);
     let sign_in = AccountAction::MakeCredential { id, kind, person, attributes, data };
@@ -357,23 +357,23 @@ fn whom_the_company_names_an_operator_no_other_one_alone_locks_out() {
     let take = AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: false });
     world.ok(OLGA, RuleId::OperatorsOperate, take.clone());
     world.ok(BEN, RuleId::OperatorsOperate, AccountAction::ConfirmAct(1));
-    assert_eq!(world.account(ANN).attributes.number(Attribute::Claimed), Some(-1), "the company's word is over");
+    assert_eq!(world.account(ANN).attributes.number(Attribute::Claimed), Some(-1), "the role claim is revoked");
     assert_eq!(world.refused(OLGA, RuleId::OperatorsOperate, take), Refusal::InvalidAction);
     let mut again = Attributes::default();
     again.set_number(Attribute::Claimed, Some(world.now_us / 1_000_000));
     let again = AccountAction::ChangeAccount { person: ANN, revision: 0, changes: again };
-    assert_eq!(world.refused(ANN, RuleId::PeopleKeepAccounts, again), Refusal::NotOperator, "nor does it come back");
+    assert_eq!(world.refused(ANN, RuleId::PeopleKeepAccounts, again), Refusal::NotOperator, "it stays revoked");
     world.ok(OLGA, RuleId::OperatorsOperate, lock_out);
 }
 
 #[test]
-fn a_browsers_session_is_found_by_what_the_companys_sign_in_calls_it_until_it_ends() {
+fn session_is_found_by_provider_id_until_revoked() {
     let mut world = World::new();
     let mut named = |secret: [u8; 32]| {
         let AccountAction::MakeCredential { id, kind, person, attributes, data } =
             token(secret, ANN, CredentialKind::Browser)
         else {
-            unreachable!("it is one")
+            unreachable!("a credential")
         };
         let attributes = attributes.with(Attribute::ExternalId, "s1");
         world.ok(ANN, RuleId::PeopleKeepAccounts, AccountAction::MakeCredential { id, kind, person, attributes, data });
@@ -389,7 +389,7 @@ fn a_browsers_session_is_found_by_what_the_companys_sign_in_calls_it_until_it_en
 
 // Promise two-person-rule.
 #[test]
-fn who_an_operator_invites_as_an_operator_waits_for_the_second_yes() {
+fn invited_operator_gets_role_only_after_approval() {
     let mut world = World::with_operator();
     world.ok(OLGA, RuleId::OperatorsOperate, invitation([9; 32], OLGA, true));
     let eve = PersonId::from_bytes([0xe1; 16]);
@@ -407,12 +407,12 @@ fn who_an_operator_invites_as_an_operator_waits_for_the_second_yes() {
 
 // Promise two-person-rule.
 #[test]
-fn who_has_lost_a_password_chooses_another_one_but_for_operators() {
+fn reset_link_sets_new_password_except_for_operators() {
     let mut world = World::with_operator();
     let reset = |secret, guest: PersonId| {
         let AccountAction::MakeCredential { id, kind, person, attributes, data } = invitation(secret, OLGA, false)
         else {
-            unreachable!("it is one")
+            unreachable!("a credential")
         };
         let attributes = attributes.with(Attribute::Guest, guest.as_bytes());
         AccountAction::MakeCredential { id, kind, person, attributes, data }
@@ -426,7 +426,7 @@ fn who_has_lost_a_password_chooses_another_one_but_for_operators() {
         data: "phc".into(),
     };
     world.ok(PersonId::from_bytes([0xee; 16]), RuleId::InvitedEnter, accept);
-    let Ok(Some(password)) = credential(&world.rows, password_id(BEN)) else { panic!("it is Ben's") };
+    let Ok(Some(password)) = credential(&world.rows, password_id(BEN)) else { panic!("no password") };
     assert_eq!((password.person, &password.data[..]), (BEN, &b"phc"[..]));
     let Ok(Some(found)) = find_person(&world.rows, OWN_ISSUER, &id_of_hash(&[8; 32]).to_string()) else {
         panic!("found by the invitation")
@@ -435,7 +435,7 @@ fn who_has_lost_a_password_chooses_another_one_but_for_operators() {
 }
 
 #[test]
-fn groups_count_their_members_and_end_when_they_are_empty() {
+fn group_counts_members_and_is_deletable_only_when_empty() {
     let mut world = World::new();
     let id = GroupId::from_bytes([5; 16]);
     let rule = RuleId::DirectoryKeepsPeople;
@@ -450,7 +450,7 @@ fn groups_count_their_members_and_end_when_they_are_empty() {
     };
     world.ok(CID, rule, members(&[ANN, BEN], &[CID]));
     world.ok(CID, rule, members(&[ANN], &[BEN]));
-    let Ok(Some((_, group))) = find_group(&world.rows, "SUPPORT", "") else { panic!("whatever its case") };
+    let Ok(Some((_, group))) = find_group(&world.rows, "SUPPORT", "") else { panic!("case is ignored") };
     assert_eq!((group.members, group.revision), (1, 3));
     let by_letters = |world: &World, query| {
         let Ok(found) = find_groups(&world.rows, query, &[], 10);
@@ -469,7 +469,7 @@ fn groups_count_their_members_and_end_when_they_are_empty() {
 }
 
 #[test]
-fn a_bot_is_its_owners_and_settings_are_kept_for_all_clients() {
+fn only_owner_creates_bot_and_stale_settings_are_refused() {
     let mut world = World::new();
     let bot = PersonId::from_bytes([0xb0; 16]);
     let mut attributes = Attributes::default().with(Attribute::Name, "Builds").with(Attribute::Owner, ANN.as_bytes());
@@ -490,7 +490,7 @@ fn a_bot_is_its_owners_and_settings_are_kept_for_all_clients() {
 }
 
 #[test]
-fn the_first_level_has_no_accounts() {
+fn account_actions_are_refused_at_feature_level_1() {
     let mut world = World::new();
     let (request, salt) = (RequestId::from_bytes([0xff; 16]), Salt::default());
     let action = MetaAction::Account(AccountAction::EndCredential(CredentialId::default()));

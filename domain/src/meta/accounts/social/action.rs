@@ -1,4 +1,4 @@
-//! The actions on faces, custom groups and custom emoji.
+//! The actions on avatars, custom groups and custom emoji.
 
 use super::Picture;
 use crate::base::ids::{GroupId, PersonId};
@@ -9,82 +9,67 @@ use crate::meta::accounts::audit::wanted;
 use crate::model::field::Field;
 
 wanted! {
-    /// An action on a face, a custom group or a custom emoji.
+    /// An action on an avatar, a custom group or a custom emoji.
     enum SocialAction;
 
-    /// Somebody has a new picture.
+    /// Sets a user's avatar.
     SetFace {
-        /// Whose.
         person: PersonId,
-        /// The picture.
         picture: Picture,
     } makes FaceSet;
 
-    /// A person or an operator removes the picture.
+    /// Removes an avatar, at the request of its user or an operator.
     RemoveFace {
-        /// Whose.
         person: PersonId,
     } makes FaceRemoved;
 
-    /// A records officer erases a person's picture, if there is one.
+    /// Erases a user's avatar, if there is one, at the request of a records officer.
     EraseFace {
-        /// Whose.
         person: PersonId,
-        /// The number of the case; empty if there is none.
+        /// The case number, or empty if there is no case.
         case: String,
-        /// The legal ground.
+        /// The legal basis for the erasure.
         ground: String,
     } makes FaceErased;
 
-    /// There is a new custom group.
+    /// Creates a custom group.
     CreateGroup {
-        /// The id to give.
+        /// The id to assign.
         group: GroupId,
-        /// Its name.
         name: String,
-        /// Its first members.
         members: Vec<PersonId>,
     } makes CustomGroupCreated;
 
-    /// A custom group has another name.
+    /// Renames a custom group.
     RenameGroup {
-        /// Which.
         group: GroupId,
-        /// The new name.
         name: String,
     } makes CustomGroupRenamed;
 
-    /// A custom group has other members.
+    /// Adds and removes members of a custom group.
     ChangeMembers {
-        /// Which.
         group: GroupId,
-        /// Who comes in.
         add: Vec<PersonId>,
-        /// Who goes.
         remove: Vec<PersonId>,
     } makes CustomGroupMembersChanged;
 
-    /// A custom group is no more.
+    /// Deletes a custom group.
     EndGroup {
-        /// Which.
         group: GroupId,
     } makes CustomGroupEnded;
 
-    /// There is a new custom emoji.
+    /// Adds a custom emoji.
     AddEmoji {
-        /// Its name.
         name: String,
-        /// The picture.
         picture: Picture,
     } makes EmojiAdded;
 
-    /// A custom emoji is no more.
+    /// Removes a custom emoji.
     RemoveEmoji {
-        /// Its name.
         name: String,
     } makes EmojiRemoved;
 
-    /// Erases the content of an entry of `meta` that changed a profile, and whatever the profile still shows of it.
+    /// Erases the content of a `meta` entry that changed a profile, and removes that content from the profile.
     EraseProfile {
         /// The entry's author.
         person: PersonId,
@@ -92,13 +77,13 @@ wanted! {
         index: u64,
         /// The revision of the legal holds that the proposer checked.
         holds: u64,
-        /// The legal ground; empty if the entry has expired.
+        /// The legal basis for the erasure, or empty if the entry has expired.
         ground: String,
     } makes ProfileErased;
 }
 
 impl SocialAction {
-    /// Whom it is about.
+    /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
             Self::SetFace { person, .. }
@@ -109,7 +94,7 @@ impl SocialAction {
         }
     }
 
-    /// The name that it brings before others.
+    /// Returns the group or emoji name that the action publishes.
     pub fn new_name(&self) -> Option<&str> {
         match self {
             Self::CreateGroup { name, .. } | Self::RenameGroup { name, .. } | Self::AddEmoji { name, .. } => Some(name),
@@ -117,7 +102,7 @@ impl SocialAction {
         }
     }
 
-    /// Whether it counts towards the daily limit. Taking something away never does.
+    /// Whether the action counts towards the daily limit. Removals never count.
     pub(super) fn adds(&self) -> bool {
         match self {
             Self::SetFace { .. } => true,
@@ -127,8 +112,8 @@ impl SocialAction {
     }
 }
 
-/// Whether a custom group or emoji can have this name. ASCII keeps out look-alikes from other scripts, and the letter
-/// keeps an emoji out of `10:30:00`.
+/// Whether `name` is valid for a custom group or emoji. Allowing only ASCII excludes look-alikes from other scripts.
+/// Requiring a letter stops `10:30:00` from being read as containing an emoji.
 pub fn is_handle(name: &str) -> bool {
     (2..=MAX_HANDLE_BYTES).contains(&name.len())
         && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))

@@ -1,4 +1,4 @@
-//! Custom emoji. Their pictures have a table of their own, so that a list does not read them.
+//! Custom emoji. Their pictures are in a separate table, so that listing emoji does not read the pictures.
 
 use super::rows::name_key;
 use super::{CustomEmoji, Picture, count, manages, usage};

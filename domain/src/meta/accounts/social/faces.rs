@@ -1,4 +1,4 @@
-//! People's pictures. The account has the digest, so that clients know when to fetch the picture again.
+//! Users' avatars. The account stores the picture's digest, so that clients know when to fetch the picture again.
 
 use super::Picture;
 use crate::base::ids::PersonId;
@@ -15,13 +15,13 @@ pub(super) fn set(cx: &mut Cx<'_, '_>, person: PersonId, picture: &Picture) -> C
     put(cx, person, Some(picture)).map(Ok)
 }
 
-/// Removes a person's picture, if there is one.
+/// Removes a user's avatar, if there is one.
 pub(in crate::meta::accounts) fn remove(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     if has_face(cx, person)? { put(cx, person, None) } else { Ok(()) }
 }
 
-/// Removes a person's picture on a legal ground, and has it scrubbed from the disks together with their earlier ones.
-/// This is the step in `meta` of a person's erasure, so their push subscriptions go in the same way.
+/// Erases a user's avatar on a legal basis, and has it and all earlier avatars scrubbed from disk. This is the step of
+/// a user's erasure that runs in `meta`, so it erases their push subscriptions too.
 pub(super) fn erase(cx: &mut Cx<'_, '_>, person: PersonId, case: &str, ground: &str) -> Checked {
     if !audit::keeps_records(cx)? {
         return Ok(Err(Refusal::NotOfficer));
@@ -29,7 +29,7 @@ pub(super) fn erase(cx: &mut Cx<'_, '_>, person: PersonId, case: &str, ground: &
     if let Err(refusal) = audit::check_erasure(cx, case, ground)? {
         return Ok(Err(refusal));
     }
-    // A restore repeats an erasure, for which the holds that it brings back had been lifted.
+    // Skip the hold check when a restore replays an erasure: the restored holds had been lifted before that erasure.
     if cx.actor != PersonId::SYSTEM && has_face(cx, person)? && audit::holds_person(cx.stage, person)? {
         return Ok(Err(Refusal::Held));
     }

@@ -1,4 +1,4 @@
-//! Custom groups. They are small, so a group's row has its members.
+//! Custom groups. They are small, so the members are stored in the group's row.
 
 use super::rows::name_key;
 use super::{CustomGroup, count, manages, usage};
@@ -64,7 +64,7 @@ pub(super) fn delete(cx: &mut Cx<'_, '_>, id: GroupId, group: &CustomGroup) -> R
     count(cx, group.creator, |usage| usage.groups -= 1)
 }
 
-/// Writes a group with further members.
+/// Adds members to a group and writes its row.
 fn put_with(cx: &mut Cx<'_, '_>, id: GroupId, mut group: CustomGroup, add: &[PersonId]) -> Checked {
     group.members.extend(add);
     group.members.sort_unstable();

@@ -1,8 +1,8 @@
-//! What people add themselves: faces, custom groups and custom emoji.
+//! Content that users add themselves: avatars, custom groups and custom emoji.
 //!
-//! All of it has tables of its own, which the rule book, scopes, retention and the company's directory never read. So a
-//! custom group gives no power, and takes no name away from the company. Walls and content rules are checked before a
-//! command is proposed, as they are for messages.
+//! This content has its own tables, which the policy, scopes, retention and the company's directory never read. So a
+//! custom group grants no permissions, and never blocks a name for the company's groups. Information barriers and
+//! content rules are checked before a command is proposed, as they are for messages.
 
 mod action;
 mod emoji;
@@ -39,7 +39,7 @@ use crate::store::rows::Table;
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// Changes the state, or not at all.
+/// Applies a social action. A refused action changes nothing.
 pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &SocialAction) -> Checked {
     if cx.level < SOCIAL {
         return Ok(Err(Refusal::LevelTooLow));
@@ -75,7 +75,7 @@ fn usage(cx: &Cx<'_, '_>, person: PersonId) -> Result<Usage, ReadFailed> {
     Ok(get(cx.stage, Table::Usage, person.as_bytes())?.unwrap_or_default())
 }
 
-/// Changes a creator's counts, and those of the whole cluster.
+/// Updates the usage counters of a creator and of the whole cluster.
 fn count(cx: &mut Cx<'_, '_>, creator: PersonId, change: fn(&mut Usage)) -> Result<(), ReadFailed> {
     for person in [creator, PersonId::SYSTEM] {
         let mut counts = usage(cx, person)?;

@@ -25,7 +25,7 @@ pub(super) const ATTRIBUTES: [(Attribute, &str); 6] = [
 /// A field that a user writes outside rooms.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ProfileField {
-    /// An attribute of the user's account, by its label.
+    /// An attribute of the user's account, identified by its label.
     Account(&'static str),
     /// The user's avatar.
     Avatar,
@@ -37,18 +37,15 @@ pub enum ProfileField {
     Bot,
     /// The name and the reason in a contact request.
     ContactRequest,
-    /// A name that identifies a new account, by its label. `meta` keeps it permanently.
+    /// A name that identifies a new account, with the field's label. `meta` keeps such names permanently.
     AccountName(&'static str),
 }
 
 /// A new value of a field.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProfileItem {
-    /// The field.
     pub field: ProfileField,
-    /// What the user typed.
     pub text: String,
-    /// What the user uploaded.
     pub picture: Option<Picture>,
 }
 
@@ -57,7 +54,8 @@ impl ProfileItem {
         Self { field, text: text.to_owned(), picture: picture.cloned() }
     }
 
-    /// The text that content rules check. Rules have spaces between words, which names of groups and emoji cannot have.
+    /// Returns the text that content rules check. Rules separate words by spaces, which group and emoji names cannot
+    /// contain, so a variant of the name with spaces is appended.
     pub fn screened(&self) -> String {
         match self.field {
             ProfileField::Emoji | ProfileField::Group => {
@@ -67,7 +65,7 @@ impl ProfileItem {
         }
     }
 
-    /// The message that records it.
+    /// Returns the message that records this value in the profile history.
     pub fn message(&self) -> Content {
         let label = match self.field {
             ProfileField::Account(label) | ProfileField::AccountName(label) => label,
@@ -85,22 +83,22 @@ impl ProfileItem {
     }
 }
 
-/// The name and the picture's SHA-256 in a message that records an emoji. Users cannot imitate such a message, because
-/// only profile histories have pictures.
+/// Parses the emoji's name and its picture's SHA-256 from a message that records an emoji. Users cannot imitate such a
+/// message, because only profile histories have pictures.
 pub fn emoji_in(message: &Content) -> Option<(&str, &str)> {
     let text = message.text.as_deref().filter(|_| message.picture.is_some())?;
     text.split_once("Custom emoji: ")?.1.strip_suffix(')')?.split_once(" (picture with SHA-256 ")
 }
 
-/// Whether users change their own profile. Users cannot set an e-mail address, so a change that has one comes from the
-/// identity provider; and only the company directory's account declares itself a bot.
+/// Whether the change is a user's own edit of their profile. Users cannot set an e-mail address, so a change that has
+/// one comes from the identity provider. Only the company directory's account declares itself a bot.
 pub(in crate::meta::accounts) fn is_own_change(actor: PersonId, person: PersonId, changes: &Attributes) -> bool {
     actor == person && !changes.speaks_of(Attribute::Email) && !changes.speaks_of(Attribute::Bot)
 }
 
 /// The attributes that record where an account's new name comes from.
 pub(in crate::meta::accounts) fn name_origin(before: &Attributes, is_chosen: bool) -> Attributes {
-    // A user chose a bot's first name too.
+    // A bot has no assigned name, because a user chose its initial name too.
     let assigned = if is_chosen && !before.has(Attribute::Owner) { before.assigned_name() } else { "" };
     let mut origin = Attributes::default().with(Attribute::AssignedName, assigned);
     origin.set_flag(Attribute::NameChosen, is_chosen);
@@ -150,7 +148,7 @@ pub fn profile_items(actor: PersonId, action: &MetaAction) -> Vec<ProfileItem> {
     }
 }
 
-/// The picture that an action replaces or removes, with its author.
+/// Returns the picture that an action replaces or removes, with its author.
 pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option<(PersonId, ProfileItem)>, R::Error> {
     let MetaAction::Account(AccountAction::Social(action)) = action else { return Ok(None) };
     let avatar = |person, old: Picture| (person, ProfileItem::new(ProfileField::Avatar, "", Some(&old)));
@@ -167,8 +165,8 @@ pub fn replaced_picture<R: Rows>(rows: &R, action: &MetaAction) -> Result<Option
     })
 }
 
-/// The request id of the message that records a request in a profile history. It is public, so it must not depend on
-/// the user's text.
+/// Derives the request id of the message that records a request in a profile history. The id is public, so it must not
+/// depend on the user's text.
 pub fn history_request(request: RequestId, message: &Content) -> RequestId {
     let note = message.automatic.as_ref().map_or([0; 2], |_| [1, u8::from(message.picture.is_some())]);
     RequestId::derive_answer(&[b"profile history", request.as_bytes(), &note])

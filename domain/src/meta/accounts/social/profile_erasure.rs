@@ -25,7 +25,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Reads a row, either committed or as apply has left it.
+/// A function that reads a row, from either the committed or the staged state.
 type Get<'a, E> = &'a dyn Fn(Table, &[u8]) -> Result<Option<Bytes>, E>;
 
 /// Whether entries of `meta` of this kind can hold user-written content.
@@ -45,8 +45,8 @@ pub const fn is_profile_kind(kind: Kind) -> bool {
     )
 }
 
-/// The text of an action that other users cannot read: client settings, or the label of a token or passkey. It is in no
-/// profile history and never expires, but is erased with the profile.
+/// Returns an action's text if other users cannot read it: client settings, or the label of a token or passkey. Such
+/// text is in no profile history and never expires, but is erased with the profile.
 fn private_text(action: &MetaAction) -> Option<&str> {
     let MetaAction::Account(action) = action else { return None };
     let text = match action {
@@ -77,7 +77,7 @@ pub fn is_answered<R: Rows>(rows: &R, person: PersonId, request: RequestId) -> R
 /// An entry of `meta` that holds user-written content. The change may have been refused.
 #[derive(Clone, Debug)]
 pub struct ProfileEntry {
-    /// Its header. The actor is the author.
+    /// The entry's header, whose actor is the author.
     pub header: Header,
     action: MetaAction,
     texts: Vec<String>,
@@ -97,7 +97,7 @@ enum Published {
 }
 
 impl ProfileEntry {
-    /// Returns `None` for other entries, and for those that are erased already.
+    /// Returns `None` if the entry has no user-written content, or is already erased.
     pub fn of(header: &Header, body: &Body) -> Option<Self> {
         let kind = header.refused.map_or(Some(header.kind), |refused| Kind::from_number(refused.action));
         let Body::Kept { content, .. } = body else { return None };
@@ -113,12 +113,12 @@ impl ProfileEntry {
         (!texts.is_empty()).then_some(Self { header: *header, action, texts })
     }
 
-    /// Whether one of these legal holds covers it.
+    /// Whether one of these legal holds covers the entry.
     pub fn is_held(&self, holds: &[Reach]) -> bool {
         holds.iter().any(|hold| hold.has_time(self.header.time_us) && self.matches(hold))
     }
 
-    /// Whether it published a picture that is still shown and under a hold. The time of the upload does not matter.
+    /// Whether the entry published a picture that is still shown and under a hold, regardless of the upload time.
     pub fn shows_held_picture<R: Rows>(&self, rows: &R, holds: &[Reach]) -> Result<bool, R::Error> {
         let published = self.published(&|table, key| rows.get(table, key))?;
         let is_picture = matches!(published, Some(Published::Avatar(_) | Published::Emoji(_)));
@@ -128,7 +128,7 @@ impl ProfileEntry {
         Ok(is_picture && holds.iter().any(covers))
     }
 
-    /// Whether it published an emoji that is still available.
+    /// Whether the entry published an emoji that is still available.
     pub fn shows_emoji<R: Rows>(&self, rows: &R) -> Result<bool, R::Error> {
         let published = self.published(&|table, key| rows.get(table, key))?;
         Ok(matches!(published, Some(Published::Emoji(_))))
@@ -138,7 +138,8 @@ impl ProfileEntry {
         hold.has_profile(self.header.actor) && self.texts.iter().any(|text| hold.has_word(text))
     }
 
-    /// Whether other users can still read its content, or the content is private. Such an entry does not expire.
+    /// Whether other users can still read the entry's content, or the content is private. Such an entry does not
+    /// expire.
     pub fn is_in_use<R: Rows>(&self, rows: &R, now_us: i64) -> Result<bool, R::Error> {
         if private_text(&self.action).is_some() {
             return Ok(true);
@@ -146,7 +147,7 @@ impl ProfileEntry {
         Ok(self.published(&|table, key| rows.get(table, key))?.is_some_and(|row| row.is_in_use(now_us)))
     }
 
-    /// The action that erases it. `ground` is empty if it has expired.
+    /// Returns the action that erases the entry. `ground` is empty if the entry has expired.
     pub fn erasure(&self, holds: u64, ground: &str) -> MetaAction {
         let (person, index, ground) = (self.header.actor, self.header.index, ground.to_owned());
         MetaAction::Account(AccountAction::Social(SocialAction::EraseProfile { person, index, holds, ground }))
@@ -202,7 +203,7 @@ impl ProfileEntry {
         })
     }
 
-    /// Has the rows that ever held its content scrubbed from the disks.
+    /// Marks every row that ever held the entry's content to be scrubbed from disk.
     fn scrub(&self, cx: &mut Cx<'_, '_>) {
         let MetaAction::Account(action) = &self.action else { return };
         match action {
@@ -276,8 +277,9 @@ impl Published {
     }
 }
 
-/// The changes that remove `written` from an account. A chosen name gives way to the assigned one.
-/// `has_origin` is true if the change recorded that its name was chosen, so that an equal assigned name is not a copy.
+/// Returns the changes that remove `written` from an account. A chosen name is replaced by the assigned name.
+/// `has_origin` is true if the change recorded that its name was chosen. An equal assigned name is then not a copy of
+/// it, and is kept.
 fn removal(account: &Attributes, written: &Attributes, has_origin: bool) -> Attributes {
     let name = written.text(Attribute::Name);
     let has_name = |attribute| !name.is_empty() && account.text(attribute) == name;
@@ -301,7 +303,7 @@ fn removal(account: &Attributes, written: &Attributes, has_origin: bool) -> Attr
     changes
 }
 
-/// Finds the contact request that was made at a time. Requests are numbered in the order of their times.
+/// Finds the contact request that was made at `time_us`. Requests are numbered in chronological order.
 fn contact_request<E>(get: Get<'_, E>, time_us: i64) -> Result<Option<Published>, E> {
     let head = get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     let (mut low, mut high) = (1, head.map_or(0, |head| head.last_ask));

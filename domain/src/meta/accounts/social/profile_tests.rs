@@ -38,7 +38,7 @@ fn has_secret(world: &World) -> bool {
 
 // Promise erased-is-gone.
 #[test]
-fn an_erased_value_of_either_level_is_in_no_row() {
+fn erased_profile_value_remains_in_no_row() {
     let picture = || Picture::new(SECRET.into());
     let social = [
         SocialAction::SetFace { person: ANN, picture: picture() },
@@ -120,7 +120,7 @@ fn the_assigned_name_survives_erasure_even_if_the_user_typed_it() {
 
 // Promise holds-keep.
 #[test]
-fn a_hold_keeps_the_current_picture_even_if_it_is_older_than_the_hold() {
+fn hold_protects_current_picture_uploaded_before_its_period() {
     let mut world = World::with_operator();
     let add = |data: &'static str| SocialAction::AddEmoji { name: "deal".into(), picture: Picture::new(data.into()) };
     let [old, _, current] = [add("old"), SocialAction::RemoveEmoji { name: "deal".into() }, add(SECRET)]
@@ -133,7 +133,7 @@ fn a_hold_keeps_the_current_picture_even_if_it_is_older_than_the_hold() {
 }
 
 #[test]
-fn only_a_replaced_value_expires_and_only_under_current_holds() {
+fn expiry_needs_replaced_value_and_current_holds_revision() {
     let mut world = World::with_operator();
     let entry = write(&mut world, GOVERNED_CONTENT, set(Attribute::Office, SECRET));
     assert_eq!(erase(&mut world, &entry, 0, ""), Err(Refusal::PolicyChanged));
@@ -144,7 +144,7 @@ fn only_a_replaced_value_expires_and_only_under_current_holds() {
 }
 
 #[test]
-fn a_replica_that_applies_an_entry_together_with_its_erasure_has_the_same_rows() {
+fn batching_entry_with_its_erasure_gives_same_rows() {
     let world = World::with_operator();
     let erase =
         SocialAction::EraseProfile { person: ANN, index: world.meta.record_size(), holds: 0, ground: "why".into() };

@@ -11,38 +11,34 @@ use crate::model::field::Field;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// What means a whole room after an `@`, here or in other messengers.
+/// Mentions that address a whole room, here or in other messengers.
 const EVERYBODY: [&str; 6] = ["here", "all", "channel", "room", "everyone", "everybody"];
 
-/// A person's picture.
 pub fn face<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Picture>, R::Error> {
     get(rows, Table::Face, person.as_bytes())
 }
 
-/// The custom emoji of this name.
 pub fn emoji<R: Rows>(rows: &R, name: &str) -> Result<Option<CustomEmoji>, R::Error> {
     get(rows, Table::Emoji, &name_key(name))
 }
 
-/// The picture of the custom emoji of this name.
 pub fn emoji_picture<R: Rows>(rows: &R, name: &str) -> Result<Option<Picture>, R::Error> {
     get(rows, Table::EmojiPicture, &name_key(name))
 }
 
-/// The custom group with this id.
 pub fn group<R: Rows>(rows: &R, id: GroupId) -> Result<Option<CustomGroup>, R::Error> {
     get(rows, Table::CustomGroup, id.as_bytes())
 }
 
 impl CustomGroup {
-    /// Its members above `after`, at most `limit`, in the form of those of the company's groups.
+    /// Returns up to `limit` members with ids greater than `after`, in the same form as for the company's groups.
     pub fn members_after(&self, after: Option<&[u8; 16]>, limit: usize) -> Listing<[u8; 16]> {
         let mut rest = self.members.iter().map(PersonId::as_bytes).filter(|id| Some(*id) > after);
         Listing { items: rest.by_ref().take(limit).copied().collect(), more: rest.next().is_some() }
     }
 }
 
-/// At most `limit` of the custom groups above `after` that are `wanted`.
+/// Returns up to `limit` custom groups that match `filter` and have ids greater than `after`.
 pub fn list_groups<R: Rows>(
     rows: &R,
     after: Option<GroupId>,
@@ -54,7 +50,7 @@ pub fn list_groups<R: Rows>(
     list(rows, Table::CustomGroup, &from, limit, wanted, item)
 }
 
-/// At most `limit` of the custom emoji that follow the one named `after` and are `wanted`.
+/// Returns up to `limit` custom emoji that match `filter` and follow the emoji named `after`.
 pub fn list_emoji<R: Rows>(
     rows: &R,
     after: Option<&str>,
@@ -65,8 +61,8 @@ pub fn list_emoji<R: Rows>(
     list(rows, Table::Emoji, &from, limit, wanted, |_, emoji| emoji)
 }
 
-/// Whether a custom group of this name could be taken for everybody, for a user name, or for a group of the company,
-/// whatever stands between the words.
+/// Whether a custom group of this name could be mistaken for a room-wide mention, a user name or a company group, with
+/// any separator between its words.
 pub fn is_reserved<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
     let words: Vec<&str> = name.split(['-', '_']).filter(|word| !word.is_empty()).collect();
     let mut spellings = vec![name.to_owned()];
@@ -83,8 +79,8 @@ pub fn is_reserved<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
     Ok(false)
 }
 
-/// Whether a custom group may be given this name. Beyond [`is_reserved`], which is cheap enough for lists, it compares
-/// with the company's groups without their accents and punctuation.
+/// Whether a custom group may be given this name. In addition to [`is_reserved`], which is cheap enough for listings,
+/// this compares the name with the company's groups, ignoring accents and punctuation.
 pub fn may_be_named<R: Rows>(rows: &R, name: &str) -> Result<bool, R::Error> {
     let alike = find_groups(rows, name, &[], MAX_PAGE)?.items;
     let is_taken =
@@ -96,7 +92,7 @@ fn get<R: Rows, T: Field>(rows: &R, table: Table, key: &[u8]) -> Result<Option<T
     Ok(rows.get(table, key)?.map(|row| expect_intact(decode(&row), table)))
 }
 
-/// The cluster's limits bound how many rows are passed over.
+/// Returns a filtered page of a table. The cluster-wide limits on groups and emoji bound the number of rows scanned.
 fn list<R: Rows, T: Field, Item>(
     rows: &R,
     table: Table,
@@ -105,7 +101,7 @@ fn list<R: Rows, T: Field, Item>(
     wanted: impl Fn(&T) -> Result<bool, R::Error>,
     item: impl Fn(&[u8], T) -> Item,
 ) -> Result<Listing<Item>, R::Error> {
-    // `wanted` may read rows itself, so it runs after the scan.
+    // `filter` may read rows itself, so it runs after the scan.
     let mut all = Vec::new();
     rows.scan(table, from, &keys::end_of(&[]), false, &mut |key, row| {
         all.push((key.to_vec(), expect_intact(decode::<T>(row), table)));

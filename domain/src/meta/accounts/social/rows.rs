@@ -12,54 +12,50 @@ use crate::model::field::{Field, coded};
 use crate::store::rows::Table;
 
 coded! {
-    /// A small picture, as a router has encoded it.
+    /// A small picture, as encoded by a router.
     struct Picture {
-        /// The record keeps this alone, so that the picture can be erased.
+        /// The audit log stores only the digest, so that the picture can be erased.
         digest: Digest,
         /// PNG or JPEG.
         data: Vec<u8>,
     }
 
-    /// A group that somebody made for mentions.
+    /// A user-created group for mentions.
     struct CustomGroup {
-        /// Its name.
         name: String,
-        /// Who made it. They manage it, member or not.
+        /// The creator manages the group, even without being a member.
         creator: PersonId,
-        /// Ascending.
+        /// Sorted by id.
         members: Vec<PersonId>,
     }
 
-    /// An emoji that somebody added.
+    /// A user-created emoji.
     struct CustomEmoji {
-        /// Its name, without colons.
+        /// The name, without colons.
         name: String,
-        /// Who added it.
         creator: PersonId,
-        /// The digest of its picture.
+        /// The digest of the emoji's picture.
         digest: Digest,
     }
 
-    /// How much of their limits a person has used. The system's row counts for the whole cluster.
+    /// A user's usage, counted against the limits. The row of `PersonId::SYSTEM` counts for the whole cluster.
     struct Usage {
-        /// Custom groups that exist.
+        /// The number of existing custom groups.
         groups: u64,
-        /// Custom emoji that exist.
+        /// The number of existing custom emoji.
         emoji: u64,
-        /// The day of the last change, since 1970 in UTC.
+        /// The UTC day of the last change, in days since 1970.
         day: i64,
-        /// The changes of that day.
+        /// The number of changes on that day.
         changes: u64,
     }
 }
 
 impl Picture {
-    /// Its media type.
     pub fn media_type(&self) -> &'static str {
         if self.data.starts_with(b"\x89PNG") { "image/png" } else { "image/jpeg" }
     }
 
-    /// The picture with these bytes.
     pub fn new(data: Vec<u8>) -> Self {
         Self { digest: Digest(sha256(&data)), data }
     }
@@ -70,7 +66,7 @@ impl Picture {
 pub struct Digest(pub [u8; 32]);
 
 impl Digest {
-    /// The digest of an account's face, if it has one.
+    /// Returns the digest of an account's avatar, if it has one.
     pub fn of_face(account: &Attributes) -> Option<Self> {
         account.get(Attribute::Face).try_into().ok().map(Self)
     }
@@ -106,12 +102,12 @@ impl Field for Vec<u8> {
     }
 }
 
-/// Keys are not sealed, so a name stands in them as its hash.
+/// Returns the key for a name. Keys are not encrypted, so the name is hashed.
 pub(super) fn name_key(name: &str) -> [u8; 32] {
     sha256(name.as_bytes())
 }
 
-/// Reads a row of these tables and writes it again; see [`crate::fuzzing`]. `None`: it is none of them.
+/// Decodes and re-encodes a row for [`crate::fuzzing`]. Returns `None` for the tables of other modules.
 pub(in crate::meta::accounts) fn row(table: Table, bytes: &[u8]) -> Option<Result<Vec<u8>, CodecError>> {
     fn again<T: Field>(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
         decode::<T>(bytes).map(|row| encode(&row))

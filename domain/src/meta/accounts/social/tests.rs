@@ -1,4 +1,4 @@
-//! Faces, custom groups and custom emoji: who changes them, their bounds, and their bytes.
+//! Tests the permissions, limits and encoding of avatars, custom groups and custom emoji.
 
 use super::*;
 use crate::base::ids::{GroupId, HoldId};
@@ -53,7 +53,7 @@ fn add_emoji(name: &str) -> SocialAction {
 }
 
 #[test]
-fn an_erased_face_is_in_no_row_and_a_held_one_stays() {
+fn avatar_is_erased_from_all_rows_unless_held() {
     let mut world = world();
     let case = AuditAction::SaveCase { number: "1".into(), title: "Leak".into(), closed: false };
     let extent = Extent { people: vec![BEN], ..Extent::default() };
@@ -72,7 +72,7 @@ fn an_erased_face_is_in_no_row_and_a_held_one_stays() {
 }
 
 #[test]
-fn an_account_that_is_joined_to_another_leaves_no_face_behind() {
+fn merging_an_account_removes_its_avatar() {
     let mut world = world();
     assert_eq!(world.social(BEN, set_face(BEN)), Ok(()));
     let Ok(Some(ben)) = person(&world.rows, BEN) else { panic!("Ben is known") };
@@ -82,7 +82,7 @@ fn an_account_that_is_joined_to_another_leaves_no_face_behind() {
 }
 
 #[test]
-fn members_change_members_and_creators_and_operators_all_else() {
+fn only_creator_or_operator_manages_groups_and_emoji() {
     let mut world = world();
     let (rename, end) =
         (SocialAction::RenameGroup { group: GROUP, name: "dinner".into() }, SocialAction::EndGroup { group: GROUP });
@@ -114,7 +114,7 @@ fn members_change_members_and_creators_and_operators_all_else() {
 }
 
 #[test]
-fn a_custom_group_is_none_of_the_company_and_keeps_no_name_from_it() {
+fn custom_group_does_not_block_company_group_name() {
     let mut world = world();
     assert_eq!(world.social(ANN, create(GROUP, "legal-team")), Ok(()));
     assert_eq!(accounts::group(&world.rows, GROUP), Ok(None));
@@ -139,7 +139,7 @@ fn a_custom_group_is_none_of_the_company_and_keeps_no_name_from_it() {
 
 // Promise resources-are-bounded.
 #[test]
-fn what_one_person_adds_is_bounded_and_taking_away_is_not() {
+fn additions_are_limited_per_user_but_removals_are_not() {
     let mut world = world();
     for number in 0..MAX_CUSTOM_GROUPS_A_PERSON {
         let id = GroupId::from_bytes(u128::from(number).to_be_bytes());
@@ -167,7 +167,7 @@ fn what_one_person_adds_is_bounded_and_taking_away_is_not() {
 
 // Promise rolling-upgrades.
 #[test]
-fn the_formats_are_fixed_and_wait_for_their_level() {
+fn social_formats_match_golden_file_and_need_feature_level() {
     assert_eq!(World::with_operator().social(ANN, set_face(ANN)), Err(Refusal::LevelTooLow));
     let (mut world, mut lines) = (world(), Vec::new());
     let other = GroupId::from_bytes([1; 16]);
