@@ -44,23 +44,23 @@ mod tests {
     #[test]
     fn newest_keys_of_each_provider_are_cached() {
         let kept = ProviderKeyCache::default();
-        let told = |origin: &str, keys: &'static str, told_us| wire::ProviderKeys {
+        let key_set = |origin: &str, keys: &'static str, told_us| wire::ProviderKeys {
             origin: origin.to_owned(),
             keys: keys.into(),
             told_us,
         };
-        let keys = |told: wire::ProviderKeys| String::from_utf8(kept.share(&told, 100).keys.to_vec()).unwrap();
-        assert_eq!(keys(told("a", "", 0)), "", "the first router receives no keys");
-        assert_eq!(keys(told("a", "one", 10)), "one");
-        assert_eq!(keys(told("a", "", 0)), "one", "a router that starts while the provider is down");
-        assert_eq!(keys(told("a", "older", 9)), "one");
-        assert_eq!(keys(told("b", "", 0)), "", "another provider");
-        assert_eq!(keys(told("a", "ahead", i64::MAX)), "ahead");
-        assert_eq!(kept.share(&told("a", "two", 101), 101).keys, "two", "a fast clock does not block later keys");
+        let keys = |set: wire::ProviderKeys| String::from_utf8(kept.share(&set, 100).keys.to_vec()).unwrap();
+        assert_eq!(keys(key_set("a", "", 0)), "", "the first router receives no keys");
+        assert_eq!(keys(key_set("a", "one", 10)), "one");
+        assert_eq!(keys(key_set("a", "", 0)), "one", "a router that starts while the provider is down");
+        assert_eq!(keys(key_set("a", "older", 9)), "one");
+        assert_eq!(keys(key_set("b", "", 0)), "", "another provider");
+        assert_eq!(keys(key_set("a", "ahead", i64::MAX)), "ahead");
+        assert_eq!(kept.share(&key_set("a", "two", 101), 101).keys, "two", "a fast clock does not block later keys");
         for origin in 0..2 * ORIGINS {
-            kept.share(&told(&origin.to_string(), "x", 50 + origin as i64), 200);
+            kept.share(&key_set(&origin.to_string(), "x", 50 + origin as i64), 200);
         }
         assert_eq!(kept.0.lock().unwrap().len(), ORIGINS);
-        assert_eq!(keys(told("a", "", 0)), "two", "the oldest are evicted first");
+        assert_eq!(keys(key_set("a", "", 0)), "two", "the oldest are evicted first");
     }
 }

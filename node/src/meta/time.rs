@@ -27,7 +27,7 @@ pub(crate) async fn run(node: &ClusterMember) {
             && meta.view().borrow().cluster.is_some()
         {
             match noted(node, &meta).await {
-                Ok(Some(noted)) => judge(node, &meta, noted).await,
+                Ok(Some(stored)) => judge(node, &meta, stored).await,
                 Ok(None) => {}
                 Err(error) => tracing::error!(%error, "failed to read the trusted cluster time"),
             }
