@@ -1,4 +1,4 @@
-//! Tells the routers of this node's office that it is alone and for how long yet, and what it has revoked.
+//! Notifies the routers of this node's office of its isolation, its remaining lease time, and its local revocations.
 
 use std::time::Duration;
 
@@ -15,10 +15,11 @@ use crate::{
     outbox::directory_updates::{revoked_person, revoked_token},
 };
 
-/// How long the quorum, which is in the office, may take to confirm its leader.
+/// The timeout for the quorum, which is inside the office, to confirm its leader.
 const CONFIRM: Duration = Duration::from_secs(1);
 
-/// Keeps `deferrals` up to date, and tells routers while this node leads the first shard. Runs until it is aborted.
+/// Keeps `deferrals` up to date, and notifies the routers while this node leads the first shard. Runs until the task is
+/// aborted.
 pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) {
     loop {
         let _ = tokio::time::timeout_at(node.host.tick(HEARTBEAT).deadline(), deferrals.changed.notified()).await;
@@ -37,7 +38,7 @@ async fn tell(node: &ClusterMember, deferrals: &Deferrals, directory: &Directory
     }
     let mut news = None;
     if standing_in(node).is_some() || !waiting.commands.is_empty() {
-        // A leader that was deposed would vouch for a list that lacks the newest revocations.
+        // Confirm leadership first, because a deposed leader could send a list that lacks the newest revocations.
         tokio::time::timeout(CONFIRM, first.read_index()).await.ok()?.ok()?;
         waiting = deferrals.refresh(&first).ok()?;
         let shard = bytes(first.id());

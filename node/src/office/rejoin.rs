@@ -1,5 +1,6 @@
-//! What an office makes up for once it hears `meta` again: it passes on what it has deferred, and records who was
-//! revoked meanwhile and spoke here. Each step may be repeated, by this leader or the next.
+//! Catches up after an office can reach `meta` again: forwards the deferred commands, and records which users posted in
+//! the office during the partition although they were revoked during it. Every step is idempotent, also across leader
+//! changes.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -20,22 +21,24 @@ use crate::{
     shard::{ShardHandle, Standing},
 };
 
-/// How often the shards that this node leads are looked at.
+/// The interval between checks of the shards that this node leads.
 pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 
-/// People whose commands are passed on at once: each command takes two trips to another office.
+/// The maximum number of users whose commands are forwarded concurrently. Each command takes two trips to another
+/// office.
 const AT_ONCE: usize = 64;
 
-/// How long this node's replica may take to apply what `meta` has committed.
+/// How long to wait for this node's replica to apply a command that `meta` has committed.
 const CATCHING_UP: Duration = Duration::from_secs(5);
 
-/// For how long after a cut a revocation counts as one of the cut, in seconds. `meta` keeps a person's latest one
-/// alone, and the office's own, which it passes on then, would hide an earlier one of another office.
+/// For how long after a partition a revocation still counts as made during the partition, in seconds. `meta` keeps only
+/// a user's latest revocation, so a revocation that this office forwards afterwards would hide an earlier one from
+/// another office.
 const PASSING_ON_S: i64 = 60;
 
-/// Runs until it is aborted.
+/// Catches up periodically while `meta` is reachable. Runs until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals) {
-    // For each shard, the index at which the last cut began that was looked through.
+    // For each shard, the start index of the last partition that was checked.
     let mut checked: BTreeMap<ShardId, u64> = BTreeMap::new();
     loop {
         node.host.tick(PERIOD).await;
@@ -51,7 +54,8 @@ pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals) {
     }
 }
 
-/// Passes on the commands about each person in their order; first of those whom something was taken from.
+/// Forwards each user's deferred commands in order. Users whose commands only start sessions go last, so that
+/// revocations take effect first.
 async fn pass_on_all(node: &ClusterMember, deferrals: &Deferrals, shard: &ShardHandle) -> Option<()> {
     if deferred::head(&shard.rows()).ok()?.count == 0 {
         return None;
@@ -74,14 +78,14 @@ async fn pass_on_all(node: &ClusterMember, deferrals: &Deferrals, shard: &ShardH
     Some(())
 }
 
-/// `None`: it goes on waiting.
+/// Forwards one deferred command. Returns `None` if the command stays deferred.
 async fn pass_on(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -> Option<()> {
     let session = waiting.session();
     let stands = session.is_none() || waiting.still_stands(&node.host.meta()?.rows()).ok()?;
     let Deferred { index, actor, request, rule, action, .. } = waiting;
     let done = stands && commit(node, MetaCommand { rule, ..meta::command(node, actor, request, action) }).await?;
     if !done && let Some((id, session)) = session {
-        // Routers of this office know the session, and hear of its end as of any other.
+        // The office's routers already know the session, so revoke its token to notify them in the usual way.
         let end = MetaAction::RevokeToken { token: id.to_string(), expires_s: session.expires_s() };
         commit(node, meta::command(node, PersonId::SYSTEM, request, end)).await?;
     }
@@ -89,8 +93,8 @@ async fn pass_on(node: &ClusterMember, shard: &ShardHandle, waiting: Deferred) -
     shard.record_for_meta(PersonId::SYSTEM, request, Action::PassOn { index }, &none).await.ok().map(drop)
 }
 
-/// Whether `meta` has done it, or refused it; `None` if that is not known. What is done is in this node's view, so that
-/// routers are told of it before the office's own list lets go of it.
+/// Returns whether `meta` committed the command or refused it, or `None` if the outcome is unknown. Waits until a
+/// committed command is in this node's view, so that routers learn of it before it leaves the office's own list.
 async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
     let kind = command.action.kind().name();
     match meta::propose(node, command).await.ok()? {
@@ -106,7 +110,7 @@ async fn commit(node: &ClusterMember, command: MetaCommand) -> Option<bool> {
     }
 }
 
-/// Records each person who was revoked during the shard's last cut, and spoke in the shard during it.
+/// Records each user who was revoked during the shard's last partition and posted in the shard during that partition.
 async fn note_who_spoke(node: &ClusterMember, shard: &ShardHandle, checked: &mut BTreeMap<ShardId, u64>) -> Option<()> {
     let cut = office::state(&shard.rows()).ok()?.cut.filter(|cut| checked.get(&shard.id()) != Some(&cut.index))?;
     let (from_us, until_us) = (cut.since_us, cut.back?.time_us);

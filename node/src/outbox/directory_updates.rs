@@ -1,4 +1,4 @@
-//! Converts meta's state into directory updates for routers: all of it, or what has changed.
+//! Converts the state of `meta` into full or incremental directory updates for routers.
 
 use hansard_domain::{
     PersonId,
@@ -22,7 +22,7 @@ pub(crate) fn all(view: &MetaView) -> Directory {
     }
 }
 
-/// What is new, if anything is.
+/// Builds the update from `before` to `now`, or returns `None` if nothing has changed.
 pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directory> {
     let Some(before) = before else {
         return Some(Directory { revoked: revoked_since(&MetaView::default(), now), ..all(now) });
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_only_what_is_new() {
+    fn incremental_update_contains_only_changes() {
         let mut before = MetaView { cluster: Some(ClusterId::from_bytes([1; 16])), revision: 3, ..MetaView::default() };
         before.tokens.insert("old".into(), 9);
         let mut now = MetaView { revision: 4, ..before.clone() };

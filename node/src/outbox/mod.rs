@@ -1,4 +1,5 @@
-//! The send queue of one router's link: bounded, ordered within a room, and taken in batches by the link's writer.
+//! The send queue of one router's link. It is bounded, preserves order within a room, and is drained in batches by the
+//! link's writer.
 
 pub(crate) mod directory_updates;
 mod pending_directory;
@@ -25,44 +26,47 @@ use crate::{
     sync::{Mutex, Share},
 };
 
-/// Rooms that one router may subscribe to: beyond any router's need, and a bound for what one link costs.
+/// The maximum number of rooms that one router may subscribe to. It exceeds any router's needs, and bounds the cost of
+/// a link.
 pub(crate) const MAX_SUBSCRIPTIONS: usize = 262_144;
-/// Bytes of entries that may wait for one link. Beyond it, its subscriptions lag and are fed from storage.
+/// The maximum bytes of entries queued for one link. Above this, the link's subscriptions lag and are fed from storage.
 const FEED_BYTES: usize = 2 << 20;
 
-/// The pump resumes when fewer bytes of entries are queued. Half the limit makes it work in a few large steps.
+/// The pump resumes when fewer bytes of entries than this are queued. At half the limit, it works in a few large steps.
 const PUMP_BYTES: usize = FEED_BYTES / 2;
 
-/// The most feed items that may be queued for a link before new subscriptions wait. It equals the subscription limit
+/// The maximum number of feed items queued for a link before new subscriptions wait. It equals the subscription limit
 /// because each subscription starts with one item.
 const FEEDS: usize = MAX_SUBSCRIPTIONS;
 
-/// Typing and presence that may wait for one link; more are dropped, they are worthless when late.
+/// The maximum number of typing and presence signals queued for one link. Further signals are dropped, since late
+/// signals are useless.
 const SIGNALS: usize = 4_096;
 
-/// Bytes of signals in one response, not counting the one that crosses the limit. Presence may name many rooms.
+/// The maximum bytes of signals in one response, not counting the signal that crosses the limit. A presence signal may
+/// list many rooms.
 const SIGNAL_BYTES: usize = 64 << 10;
 
-/// A response is closed at so many bytes: far below gRPC's limit of 4 MiB for a message, and few enough to be encoded
-/// at once.
+/// The size at which a response is complete. It is far below gRPC's message limit of 4 MiB, and small enough to encode
+/// in one go.
 const RESPONSE_BYTES: usize = 256 << 10;
 
-/// The first version of the link's messages that has commits in lists.
+/// The first version of the link protocol that sends commit acks as compact lists.
 const LISTS: u32 = 2;
 
-/// What a commit weighs in a list, bytes: an id, a seq and a time.
+/// The estimated size of a commit ack in a list, in bytes: an id, a seq and a time.
 const COMMIT_BYTES: usize = 20;
 
-/// What an entry weighs beside its content, and the beginning or end of a subscription, bytes.
+/// The estimated size of an entry without its content, and of a subscription's start or end marker, in bytes.
 const ENTRY_OVERHEAD: usize = 64;
 
-/// Permission for one call to be in flight: on its link, and for its shard on that link.
+/// The permits that one in-flight call holds, on its link and for its shard on that link.
 pub(crate) struct Permit {
-    /// Bounds the link.
+    /// Limits the calls per link.
     pub(crate) _link: OwnedSemaphorePermit,
-    /// Bounds one shard.
+    /// Limits the calls per shard.
     pub(crate) _shard: Option<Share>,
-    /// Bounds the bytes of pages, of the shard and of the link.
+    /// Limits the bytes of pages, per shard and per link.
     pub(crate) _page: Option<[OwnedSemaphorePermit; 2]>,
 }
 
@@ -70,7 +74,7 @@ pub(crate) struct Permit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Full;
 
-/// Replies, feeds, directory updates and signals that wait for one link.
+/// The replies, feeds, directory updates and signals that are queued for one link.
 #[derive(Default)]
 pub(crate) struct Outbox {
     state: Mutex<State>,
@@ -83,10 +87,10 @@ pub(crate) struct Outbox {
 #[derive(Default)]
 struct State {
     welcome: Option<LinkWelcome>,
-    /// The router reads commits in lists.
+    /// Whether the router supports commit acks in lists.
     lists: bool,
     committed: Committed,
-    /// Of the calls in `committed`.
+    /// The permits of the calls in `committed`.
     permits: Vec<Permit>,
     replies: VecDeque<(NodeReply, Option<Permit>)>,
     feeds: VecDeque<(RoomId, Item)>,
@@ -104,7 +108,7 @@ enum Item {
 }
 
 impl Outbox {
-    /// The first message, for a router that speaks this version of the link's messages.
+    /// Queues the link's first message. `protocol` is the router's version of the link protocol.
     pub(crate) fn welcome(&self, welcome: LinkWelcome, protocol: u32) {
         self.change(|state| {
             state.welcome = Some(welcome);
@@ -112,7 +116,7 @@ impl Outbox {
         });
     }
 
-    /// A proposal was committed; see [`Outbox::reply`].
+    /// Queues the ack of a committed proposal. See [`Outbox::reply`].
     pub(crate) fn proposed(&self, id: u64, proposed: Proposed, permit: Permit) {
         self.change(|state| {
             let Proposed { seq, time_us, repeated, provisional } = proposed;
@@ -128,15 +132,15 @@ impl Outbox {
         });
     }
 
-    /// An answer. Its permit bounds how many calls are under way, and is given back when the answer is on its way.
+    /// Queues a reply. Its permit limits the number of calls in flight, and is released when the writer takes the
+    /// reply.
     pub(crate) fn reply(&self, reply: NodeReply, permit: Option<Permit>) {
         self.change(|state| state.replies.push_back((reply, permit)));
     }
 
-    /// A room's next entries, unless the queue is full.
+    /// Queues a room's next entries, unless the queue is full.
     pub(crate) fn entries(&self, room: RoomId, mut entries: Vec<Entry>) -> Result<(), Full> {
-        // Copies, so that the frames that they came in and the blocks that they were read from are not kept alive while
-        // they wait.
+        // Copy the content, so that queued entries do not keep their network frames or storage blocks alive.
         entries.iter_mut().for_each(|entry| entry.content = Bytes::copy_from_slice(&entry.content));
         let bytes = weight(&entries);
         let mut state = self.state.lock();
@@ -169,12 +173,12 @@ impl Outbox {
         });
     }
 
-    /// News for the router's directory; merged with those that still wait.
+    /// Queues a directory update, merging it with any pending update.
     pub(crate) fn directory(&self, news: Directory) {
         self.change(|state| state.directory.add(news));
     }
 
-    /// Typing, presence or a read mark; dropped when too much waits.
+    /// Queues a typing indicator, presence or read mark. Drops the signal if the queue is full.
     pub(crate) fn signal(&self, signal: Signal) {
         self.change(|state| {
             if state.signals.len() < SIGNALS {
@@ -183,7 +187,7 @@ impl Outbox {
         });
     }
 
-    /// Queues the response to a watch. It replaces an unsent response for the same shard, which it covers.
+    /// Queues the response to a watch. It supersedes any unsent response for the same shard.
     pub(crate) fn changes(&self, changes: ShardChanges) {
         self.change(|state| {
             state.changes.retain(|queued| queued.shard != changes.shard);
@@ -191,7 +195,7 @@ impl Outbox {
         });
     }
 
-    /// Nothing more will be taken; the writer ends after what waits.
+    /// Closes the outbox. The writer sends the messages that are already queued, and then exits.
     pub(crate) fn close(&self) {
         self.change(|state| state.closed = true);
         self.space.notify_waiters();
@@ -199,14 +203,14 @@ impl Outbox {
         self.gone.notify_waiters();
     }
 
-    /// The writer is gone: what waits is dropped, and the permits of its calls with it.
+    /// Closes the outbox after the writer has exited. Drops all queued messages and releases their permits.
     pub(crate) fn abandon(&self) {
         self.close();
         let waiting = State { closed: true, ..State::default() };
         drop(std::mem::replace(&mut *self.state.lock(), waiting));
     }
 
-    /// Returns when the link is closed.
+    /// Waits until the link is closed.
     pub(crate) async fn closed(&self) {
         loop {
             let gone = self.gone.notified();
@@ -217,7 +221,7 @@ impl Outbox {
         }
     }
 
-    /// Waits until the router has read enough of what it is fed to subscribe to more, or the link is closed.
+    /// Applies backpressure: waits until the router has read enough to add more subscriptions, or the link is closed.
     pub(crate) async fn listens(&self) {
         loop {
             let taken = self.taken.notified();
@@ -248,7 +252,8 @@ impl Outbox {
         }
     }
 
-    /// The next batch; `None` when the link is closed and all is sent. For one writer.
+    /// Waits for the next batch. Returns `None` once the link is closed and the queue is empty. Only one task may call
+    /// this.
     pub(crate) async fn next(&self) -> Option<LinkResponse> {
         loop {
             {
@@ -317,7 +322,8 @@ impl State {
         (!empty).then_some(response)
     }
 
-    /// One feed per room for as long as order allows it: nothing may follow an `ended` in the same feed.
+    /// Moves queued feed items into `response`, merging the items of a room into one feed where order allows it.
+    /// Nothing may follow an `ended` in the same feed.
     fn take_feeds(&mut self, response: &mut LinkResponse, mut bytes: usize) {
         let mut open: HashMap<RoomId, usize> = HashMap::new();
         while bytes < RESPONSE_BYTES
@@ -374,7 +380,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn batches_what_waits_and_keeps_order_within_a_room() {
+    async fn batches_preserve_order_within_a_room() {
         let outbox = Outbox::default();
         outbox.subscribed(room(1), 4);
         outbox.entries(room(1), vec![entry(5, 1)]).unwrap();
@@ -392,7 +398,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn is_bounded_and_says_when_there_is_room_again() {
+    async fn full_queue_refuses_entries_until_drained() {
         let outbox = Outbox::default();
         let mut taken = 0;
         while outbox.entries(room(1), vec![entry(taken + 1, 16 << 10)]).is_ok() {
@@ -412,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_keeps_nothing_but_itself() {
+    fn queued_entry_does_not_keep_its_frame_alive() {
         let (outbox, frame) = (Outbox::default(), Bytes::from(vec![b'x'; 1 << 20]));
         outbox.entries(room(1), vec![Entry { seq: 1, content: frame.slice(..100), ..Entry::default() }]).unwrap();
         assert!(frame.is_unique());
@@ -420,7 +426,7 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[tokio::test]
-    async fn signals_that_name_many_rooms_leave_in_parts() {
+    async fn large_signals_are_split_across_responses() {
         let outbox = Outbox::default();
         let rooms = vec![Bytes::copy_from_slice(&[7; 16]); 64];
         (0..SIGNALS).for_each(|_| outbox.signal(Signal { rooms: rooms.clone(), ..Signal::default() }));
@@ -433,10 +439,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_router_that_subscribes_and_never_reads_is_held_back() {
+    async fn router_that_subscribes_without_reading_gets_backpressure() {
         let outbox = Outbox::default();
         for _ in 0..FEEDS {
-            outbox.listens().now_or_never().expect("there is room");
+            outbox.listens().now_or_never().expect("the queue has capacity");
             outbox.subscribed(room(1), 0);
         }
         let mut listens = Box::pin(outbox.listens());
@@ -446,7 +452,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn commits_go_in_lists_to_those_who_read_them() {
+    async fn commit_acks_use_lists_if_router_supports_them() {
         let proposed = |repeated| Proposed { seq: 3, time_us: 4, repeated, provisional: false };
         let link = std::sync::Arc::new(tokio::sync::Semaphore::new(3));
         for (protocol, in_lists) in [(LISTS, 2), (LISTS - 1, 0)] {
@@ -459,7 +465,7 @@ mod tests {
             assert!(outbox.next().await.unwrap().welcome.is_some());
             assert_eq!(link.available_permits(), 0);
             let response = outbox.next().await.unwrap();
-            assert_eq!(link.available_permits(), 3, "they are on their way");
+            assert_eq!(link.available_permits(), 3, "sent replies release their permits");
             let Committed { calls, seqs, times_us } = response.committed.unwrap_or_default();
             assert_eq!((calls.len(), seqs.len(), times_us.len()), (in_lists, in_lists, in_lists));
             assert!(in_lists == 0 || (calls, seqs, times_us) == (vec![7, 9], vec![3, 3], vec![4, 4]));

@@ -1,5 +1,5 @@
-//! Directory updates that wait to be sent to a router. Revocations accumulate over the years, so they are sent in
-//! parts; their revision and the freshness flag go with the last part.
+//! Directory updates that are queued for a router. Revocations accumulate over the years, so they are sent in parts.
+//! The revision and the freshness flag are sent with the last part.
 
 use std::{
     collections::VecDeque,
@@ -13,20 +13,21 @@ use prost::Message;
 
 use super::directory_updates;
 
-/// Bytes of revocations in one message: what a response has besides stays short, and gRPC takes messages of 4 MiB.
+/// The maximum bytes of revocations in one message. The rest of a response is small, so the total stays below gRPC's
+/// limit of 4 MiB.
 pub(super) const PART_BYTES: usize = 256 << 10;
 
-/// What a message adds to each revocation in it: the field's number and its length.
+/// The protobuf overhead of each revocation in a message: the field number and the length.
 const FIELD_BYTES: usize = 3;
 
-/// The updates that wait for one link, merged as far as possible.
+/// The updates that are queued for one link, merged as far as possible.
 #[derive(Default)]
 pub(super) struct PendingDirectory {
     /// Revocations from before the link opened that have not been sent yet.
     before: Option<Before>,
-    /// What was revoked since.
+    /// Revocations made since the link opened.
     revoked: VecDeque<Revocation>,
-    /// All else, merged.
+    /// All other changes, merged into one update.
     news: Option<Directory>,
 }
 
@@ -36,7 +37,7 @@ impl PendingDirectory {
         self.before = Some(Before { view, token: None, person: None });
     }
 
-    /// Adds news to those that wait.
+    /// Merges an update into the pending updates.
     pub(super) fn add(&mut self, mut news: Directory) {
         self.revoked.extend(std::mem::take(&mut news.revoked));
         let Some(waiting) = &mut self.news else {
@@ -65,7 +66,7 @@ impl PendingDirectory {
         }
     }
 
-    /// The next message, if there is anything to tell.
+    /// Returns the next message, or `None` if no update is pending.
     pub(super) fn take(&mut self) -> Option<Directory> {
         let news = self.news.as_mut()?;
         let (mut revoked, mut bytes) = (Vec::new(), 0);
@@ -84,7 +85,7 @@ impl PendingDirectory {
     }
 }
 
-/// A cursor over a view's revocations, which are sent tokens first, then people.
+/// A cursor over a view's revocations, which yields the tokens first and then the users.
 struct Before {
     view: Arc<MetaView>,
     token: Option<String>,
@@ -127,7 +128,7 @@ mod tests {
     use crate::rpc::server::LINK_MESSAGE;
 
     #[test]
-    fn news_are_merged() {
+    fn pending_updates_are_merged() {
         let mut untold = PendingDirectory::default();
         let revoked = |token: &str| vec![directory_updates::revoked_token(token, 9)];
         untold.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });
@@ -137,10 +138,10 @@ mod tests {
         assert_eq!(untold.take(), None);
     }
 
-    // Promise revoked-within-a-second: However much was ever revoked, a restarted router is told all of it before it
-    // admits anybody.
+    // Promise revoked-within-a-second: A restarted router receives all revocations, however many there are, before it
+    // admits any client.
     #[test]
-    fn a_newcomer_is_told_all_that_was_ever_revoked_in_short_messages_and_only_then_that_it_is_fresh() {
+    fn new_router_gets_all_revocations_in_parts_before_fresh_flag() {
         const PEOPLE: usize = 200_000;
         let id = |n: usize| (n as u128).to_be_bytes();
         let view = MetaView {

@@ -1,6 +1,6 @@
-//! Moves leaderships to the nodes that placement prefers: one at a time, and only after leaders have been stable for a
-//! while. A node whose disk is nearly full or whose clock is wrong hands over all that others can take, because
-//! messages to the shards that it leads are refused.
+//! Transfers leadership to the nodes that the placement prefers, one shard at a time, and only after leaders have been
+//! stable for a while. A node whose disk is nearly full or whose clock is wrong transfers every leadership that it can,
+//! because the shards that it leads refuse messages.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -13,20 +13,20 @@ use hansard_domain::{
 use super::leaders;
 use crate::{links::DirectoryHub, member::ClusterMember};
 
-/// The time between two checks.
+/// The interval between checks.
 pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
 
-/// So many rounds without any change of leaders make a cluster stable.
+/// The number of rounds without a leader change after which the cluster counts as stable.
 const STABLE: u32 = 5;
 
 /// The pause between two leadership transfers on a node that must not lead.
 const BREATH: Duration = Duration::from_millis(20);
 
-/// How many rounds the clock must have been wrong. When all clocks are set at once, each node sees the others change at
-/// a different moment.
+/// The number of rounds for which the clock must be wrong before the node gives up leadership. When all clocks are set
+/// at once, each node sees the others change at a different moment.
 const CERTAIN: u32 = 2;
 
-/// Runs until it is aborted.
+/// Balances leadership periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     let me = node.local.id;
     let mut before = BTreeMap::new();
@@ -47,7 +47,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
         let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let next = match leaves {
             true => next_evacuation(&with_meta_voters(node, &view), &before, me, tries, may_lead),
-            // Every node comes to the same answer; the one that leads the shard acts.
+            // Every node computes the same transfer, and only the shard's current leader performs it.
             false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
         };
         let Some((shard, heir)) = next else { continue };
@@ -62,8 +62,8 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     }
 }
 
-/// The view with the voters that meta really has. A leader whose clock is wrong can change them but not record that, and
-/// the only node that can take over may be the new one.
+/// Returns the view with the actual Raft voters of `meta`. A leader whose clock is wrong can change the voters but
+/// cannot record the change, and the new voter may be the only node that can take over.
 fn with_meta_voters(node: &ClusterMember, view: &MetaView) -> MetaView {
     let mut view = view.clone();
     if let (Some(place), Some(meta)) = (&mut view.meta, node.host.meta()) {
@@ -72,8 +72,8 @@ fn with_meta_voters(node: &ClusterMember, view: &MetaView) -> MetaView {
     view
 }
 
-/// Picks the next shard that a node which must not lead hands over, and its new leader. The choice rotates with each
-/// attempt, because one transfer may keep failing.
+/// Picks the next shard to transfer away from a node that must not lead, and its new leader. The choice rotates with
+/// each attempt, because one transfer may keep failing.
 fn next_evacuation(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,

@@ -1,5 +1,5 @@
-//! Carries placement out, on the node that leads meta: one step at a time, each of which may be repeated. What is to be
-//! done follows from meta's state alone, so another leader goes on where this one stopped.
+//! The placement controller, which runs on the leader of `meta` and moves replicas in idempotent steps. Each step
+//! follows only from the state of `meta`, so a new leader resumes where the previous leader stopped.
 
 use std::time::Duration;
 
@@ -37,16 +37,16 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(500);
 /// The pause between two steps. It is short because filling or emptying a node takes one step per shard.
 const BREATH: Duration = Duration::from_millis(20);
 
-/// Rounds in an hour.
+/// The number of rounds in an hour.
 const HOURLY: usize = 7_200;
 
-/// How long to look for a shard's leader when making a step.
+/// How long to search for a shard's leader when taking a step.
 const SEARCH: Duration = Duration::from_secs(8);
 
-/// How long to look for a shard's leader when auditing its voters.
+/// How long to search for a shard's leader when auditing its voters.
 const AUDIT: Duration = Duration::from_secs(1);
 
-/// Runs until it is aborted; idles while another node leads meta.
+/// Takes placement steps while this node leads `meta`. Runs until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
     let (mut turn, mut pause) = (0, PERIOD);
     loop {
@@ -70,7 +70,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
                 );
             }
             audit(node, directory, &view(), turn).await;
-            // The audit may have taken long, and nodes may have come or gone.
+            // Read the view again, because nodes may have joined or left during the audit.
             step(node, directory, &meta, &view()).await
         };
         match done {
@@ -84,7 +84,7 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_loc
     }
 }
 
-/// Puts the first state into meta: the cluster's id, its nodes, and shards spread over them.
+/// Writes the initial state to `meta`: the cluster's id, its nodes, and the shards spread over those nodes.
 async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let cluster = node.binding.cluster().ok_or("this node leads meta but has no cluster id")?;
     let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.random_bytes())).collect();
@@ -94,7 +94,7 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     if for_load_tests && level < LOAD_TESTS {
         return Err(format!("a load-test cluster requires all initial nodes to support feature level {LOAD_TESTS}"));
     }
-    // A command of the first level names no level: see `MetaView::raised_to`.
+    // Commands at the first feature level carry level 0: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
     let command = meta::by_system(node, steps::found(cluster, shards, nodes, for_load_tests));
     done(propose(node, MetaCommand { level, ..command }).await)?;
@@ -102,9 +102,9 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     Ok(())
 }
 
-/// Aligns one shard's members with its placement, taking the shards in turn. A controller that stopped during a move may
-/// have left other voters, or its change may take effect late. An unreachable voter could not catch up, so the next
-/// step replaces it.
+/// Aligns one shard's Raft members with its placement, taking the shards in turn. They can differ if a controller
+/// stopped during a move, or if its change took effect late. Skips shards with an unreachable voter, which could not
+/// catch up, and which the next step replaces.
 async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, turn: usize) {
     let Some(place) = view.shards.get(turn % view.shards.len().max(1)) else { return };
     if !place.voters.iter().all(|voter| node.reachable(*voter)) {
@@ -153,8 +153,8 @@ async fn step(
             move_shard(node, directory, view, wanted).await
         }
         Some(Next::Retire(id)) => {
-            // Placement no longer lists the node, but a shard still might. A node that still votes must not be switched
-            // off.
+            // The placement no longer lists the node, but a shard's Raft membership still might. A node that still
+            // votes must not be switched off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
                     align_members(node, directory, view, place, SEARCH).await?;
@@ -168,8 +168,9 @@ async fn step(
     done.map(|()| true)
 }
 
-/// An interrupted move can remove a decommissioning voter from a shard without recording that in meta. That voter cannot
-/// be added again, so `wanted` would never succeed if it kept it. Returns the placement that replaces it first.
+/// Returns the placement that completes an interrupted move, if there is one. Such a move may have removed a
+/// decommissioning voter from a shard without recording that in `meta`. The voter cannot be added again, so `wanted`
+/// could never succeed while it lists that voter.
 async fn finish_interrupted_move(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -188,7 +189,8 @@ async fn finish_interrupted_move(
     Ok(None)
 }
 
-/// Gives a shard these voters and observers, then says so in meta. Messages flow meanwhile.
+/// Changes a shard's voters and observers to `wanted`, and then records the new placement in `meta`. The shard stays
+/// available.
 async fn move_shard(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -225,7 +227,7 @@ async fn move_shard(
     }
 }
 
-/// An operator moves one replica. The caller holds `Placement::move_lock`.
+/// Moves one replica at an operator's request. The caller holds `Placement::move_lock`.
 pub(crate) async fn move_replica(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -234,7 +236,7 @@ pub(crate) async fn move_replica(
     from: u64,
     to: u64,
 ) -> Result<(), String> {
-    // Waiting for the controller's lock may have taken long enough to lose the leadership.
+    // This node may have lost leadership while it waited for the controller's lock.
     if !meta.leadership().borrow().serving {
         return Err("this node no longer leads meta; try again".to_owned());
     }
@@ -258,7 +260,7 @@ pub(crate) async fn move_replica(
     }
 }
 
-/// An operator hands a leadership over.
+/// Transfers a shard's leadership at an operator's request.
 pub(crate) async fn transfer_leader(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -269,7 +271,7 @@ pub(crate) async fn transfer_leader(
     adjust(node, directory, view, shard, Change::Leader(to), SEARCH).await
 }
 
-/// Changes meta's state.
+/// Proposes an action to `meta` on behalf of the cluster.
 pub(super) async fn put(node: &ClusterMember, action: MetaAction) -> Result<(), String> {
     done(propose(node, meta::by_system(node, action)).await)
 }

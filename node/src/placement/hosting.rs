@@ -1,4 +1,4 @@
-//! Opens and removes replicas as meta's placement says, and passes changes of their leaders on to the routers.
+//! Opens and removes replicas to match the placement in `meta`, and forwards their leader changes to the routers.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -22,24 +22,24 @@ use crate::{
     sync::Mutex,
 };
 
-/// How often placement is compared with what is open, besides whenever either changes.
+/// The interval between comparisons of the placement with the open replicas. A change to either also triggers a
+/// comparison.
 pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
 /// When each replica was last requested by a node that is moving it here.
 pub(crate) struct Hosting {
-    /// How long a replica that placement does not know is kept after it was requested.
+    /// How long to keep a requested replica that the placement does not list.
     keep: Duration,
     started: Instant,
     asked: Mutex<HashMap<ShardId, Instant>>,
 }
 
 impl Hosting {
-    /// Nothing was asked for yet.
     pub(crate) fn new(keep: Duration) -> Self {
         Self { keep, started: Instant::now(), asked: Mutex::default() }
     }
 
-    /// Another node wants this replica here.
+    /// Records that another node has requested a replica of this shard on this node.
     pub(crate) fn ask(&self, shard: ShardId) {
         self.asked.lock().insert(shard, Instant::now());
     }
@@ -55,7 +55,7 @@ impl Hosting {
     }
 }
 
-/// Runs until it is aborted.
+/// Keeps the hosted replicas in line with the placement, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember, hosting: &Hosting, routers: &Arc<Routers>, counters: &Counters) {
     let mut watchers: HashMap<ShardId, JoinHandle<()>> = HashMap::new();
     let mut hosted = node.host.changed();
@@ -77,7 +77,7 @@ pub(crate) async fn run(node: &ClusterMember, hosting: &Hosting, routers: &Arc<R
         };
         tokio::select! {
             alive = changed => if !alive {
-                // The replica of meta has stopped. It may be reopened, and until then there are no updates to wait for.
+                // The replica of `meta` has stopped. Until it is reopened, there are no updates to wait for.
                 views = None;
                 tokio::time::sleep(PERIOD).await;
             },
@@ -131,8 +131,8 @@ async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, 
     }
 }
 
-/// Removes a replica that has moved away. The shard is asked first, because a Raft group relies on each of its voters
-/// whatever the placement says.
+/// Removes a replica that has moved away. Checks with the shard's leader first, because a Raft group relies on each of
+/// its voters regardless of the placement.
 async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView, shard: ShardId) {
     match leader_calls::is_member(node, &routers.directory, view, shard, node.local.id).await {
         Ok(false) if hosting.may_remove(shard) => {}
@@ -141,7 +141,7 @@ async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view
             return tracing::debug!(%shard, why, "keeping a moved replica until its shard is reachable");
         }
     }
-    // It may have been requested since.
+    // The replica may have been requested again in the meantime.
     match node.host.remove_unless(shard, || !hosting.may_remove(shard)).await {
         Ok(true) => tracing::info!(%shard, "removed a replica that moved to another node"),
         Ok(false) => return,
@@ -166,7 +166,7 @@ fn watch_leaders(
     }
 }
 
-/// Follows one replica's leader until the replica stops.
+/// Publishes a replica's leader changes until the replica stops.
 async fn watch(routers: Arc<Routers>, counters: Counters, replica: Replica) {
     let shard = replica.id();
     let mut leadership = replica.leadership();

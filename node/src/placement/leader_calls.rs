@@ -16,31 +16,32 @@ use crate::{
     member::{ClusterMember, info_of},
 };
 
-/// How long one change may take: a new replica catches up meanwhile. It is asked for again after that, and goes on.
+/// The timeout for one membership change, which includes a new replica's catch-up. After a timeout the change is
+/// requested again, and resumes.
 const CHANGE: Duration = Duration::from_secs(60);
 
 /// The timeout for a query to a shard's leader, and for finding that leader.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// The time between two rounds through the voters.
+/// The delay between two passes over the voters.
 const ROUND: Duration = Duration::from_millis(300);
 
-/// These nodes, as meta knows them.
+/// Looks up these nodes in `meta`.
 pub(super) fn infos(view: &MetaView, ids: &[NodeId]) -> Result<Vec<wire::NodeInfo>, String> {
     let find = |id: &NodeId| view.nodes.get(id).map(|row| info_of(row).into()).ok_or(format!("unknown node {id}"));
     ids.iter().map(find).collect()
 }
 
-/// What a leader is asked.
+/// A request to a shard's leader.
 enum LeaderRequest {
     Change(Change),
     Members,
 }
 
-/// The members, if they were asked for; or the node that may lead instead (0: unknown).
+/// The shard's members (empty unless requested), or as `Err` the presumed leader (0 if unknown).
 type LeaderReply = Result<BTreeSet<NodeId>, NodeId>;
 
-/// Changes a shard. The leader is looked for as long as `search`.
+/// Changes a shard's members or leader. Searches for the current leader for up to `search`.
 pub(super) async fn adjust(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -52,7 +53,7 @@ pub(super) async fn adjust(
     ask_leader(node, directory, view, shard, LeaderRequest::Change(change), search).await.map(drop)
 }
 
-/// Whether a node is a member of a shard, as a quorum of it knows.
+/// Whether a node is in a shard's committed Raft membership.
 pub(super) async fn is_member(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -64,7 +65,7 @@ pub(super) async fn is_member(
     Ok(members.contains(&who))
 }
 
-/// Asks the presumed leader, then all voters, and any leader that they name.
+/// Sends a request to the presumed leader, then to all voters, and follows any leader hint that they return.
 async fn ask_leader(
     node: &ClusterMember,
     directory: &DirectoryHub,

@@ -1,5 +1,5 @@
-//! The leader of each shard. A node learns it from its own replica where it has one, and otherwise from the greetings
-//! of the nodes that lead. Thus all nodes see the same, and balancing does not pass leaderships back and forth.
+//! Determines the leader of each shard. A node uses its own replica if it has one, and otherwise the leaders' `Greet`
+//! responses. All nodes thus see the same leaders, and balancing does not move leadership back and forth.
 
 use std::collections::BTreeMap;
 
@@ -7,23 +7,23 @@ use hansard_domain::{NodeId, ShardId};
 
 use crate::{links::DirectoryHub, member::ClusterMember};
 
-/// Shards and who leads them, with the terms.
+/// The term and leader of each shard.
 pub(crate) type Leaders = BTreeMap<ShardId, (u64, NodeId)>;
 
-/// All leaders that are known.
+/// Returns all known leaders.
 pub(crate) fn leaders(node: &ClusterMember, directory: &DirectoryHub) -> Leaders {
     let Some(view) = node.view() else { return Leaders::new() };
     let others = view.nodes.keys().filter(|id| **id != node.local.id && node.reachable(**id));
     let told = others.flat_map(|id| node.registry.leads(*id).into_iter().map(|(shard, term)| (shard, term, *id)));
-    // A replica that has moved away stays for a while, and hears of no leader.
+    // A replica that has moved away stays open for a while, but no longer learns of new leaders.
     let votes = |shard| view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
     let mut leaders = all(directory.leaders(), told, |shard| votes(shard) && node.host.replica(shard).is_some());
     leaders.retain(|shard, _| view.places().any(|place| place.shard == *shard));
     leaders
 }
 
-/// Merges what the local replicas know (`heard`) with what other nodes claim to lead (`told`). The claim with the
-/// newest term wins, except that the local voter of a `hosted` shard takes precedence.
+/// Merges the leaders that the local replicas know (`local`) with the shards that other nodes report to lead
+/// (`reported`). The newest term wins, except that the local voter of a `hosted` shard takes precedence.
 fn all(
     heard: Leaders,
     told: impl Iterator<Item = (ShardId, u64, NodeId)>,
@@ -46,7 +46,7 @@ mod tests {
         ShardId::from_bytes([number; 16])
     }
 
-    // Promise moves-are-online: Balancing hands no leadership back and forth, however many nodes there are.
+    // Promise moves-are-online: Balancing never moves leadership back and forth, however many nodes there are.
     /// Node 1 has replicas of shards 1 and 2, node 2 of 1 and 3, and shard 4 is elsewhere.
     #[test]
     fn nodes_that_know_different_shards_see_the_same_leaders() {
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_term_counts_and_a_replica_knows_better_than_who_led_it() {
+    fn newest_term_wins_unless_shard_has_local_voter() {
         let told = [(shard(1), 4, 1), (shard(1), 6, 3), (shard(1), 5, 2), (shard(2), 4, 1)];
         let here = |hosted: ShardId| hosted == shard(2);
         assert_eq!(all(BTreeMap::new(), told.into_iter(), here), [(shard(1), (6, 3))].into(), "shard 2 is electing");
@@ -72,7 +72,7 @@ mod tests {
         assert_eq!(
             all(moved_away.into(), told.into_iter(), here),
             known,
-            "who left shard 1 knows no newer leader of it"
+            "a removed replica of shard 1 has a stale leader"
         );
         let heard = [(shard(2), (3, 2))];
         assert_eq!(all(heard.into(), told.into_iter(), here), [(shard(1), (6, 3)), (shard(2), (3, 2))].into());

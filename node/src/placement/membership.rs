@@ -22,10 +22,11 @@ use crate::{
     shard::{MembershipError, Replica},
 };
 
-/// How long to wait for a silent new replica. A node that merely restarts is back sooner.
+/// How long to wait for an unreachable new replica. A node that merely restarts returns sooner.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Changes a shard that this node leads. `Some(leader)`: it does not, and that one may (0: unknown).
+/// Changes the members or leader of a shard that this node leads. If this node is not the leader, returns `Some` with
+/// the presumed leader (0 if unknown).
 pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change) -> Result<Option<NodeId>, Status> {
     let Some(replica) = node.host.replica(shard) else { return Ok(Some(0)) };
     let now = *replica.leadership().borrow();
@@ -44,8 +45,8 @@ pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change)
     done.map(|()| None).map_err(|error| failed(&error))
 }
 
-/// Gives the shard these voters and observers. A new observer catches up before anything else changes, as the placement
-/// counts it as a copy from then on.
+/// Changes the shard's voters and observers. A new observer catches up first, because the placement counts it as a
+/// complete replica afterwards.
 async fn change_members(
     node: &ClusterMember,
     replica: &Replica,
@@ -71,7 +72,8 @@ async fn change_members(
     replica.change_membership(voters.into_values().collect(), observers, objection).await
 }
 
-/// The members of a shard that this node leads, voters or not. `Err`: it does not, and that one may (0: unknown).
+/// Returns the voters and observers of a shard that this node leads. If this node is not the leader, the inner `Err`
+/// holds the presumed leader (0 if unknown).
 pub(crate) async fn members(node: &ClusterMember, shard: ShardId) -> Result<Result<BTreeSet<NodeId>, NodeId>, Status> {
     let Some(replica) = node.host.replica(shard) else { return Ok(Err(0)) };
     if !replica.leadership().borrow().serving {
@@ -80,8 +82,8 @@ pub(crate) async fn members(node: &ClusterMember, shard: ShardId) -> Result<Resu
     replica.committed_members().await.map(Ok).map_err(|error| failed(&error))
 }
 
-/// Whether these voters and observers are consistent with the placement that this node knows. A change that waits long
-/// may be superseded by one from a newer controller.
+/// Whether these voters and observers are consistent with the placement that this node knows. A slow change may be
+/// superseded by a change from a newer controller.
 fn is_wanted(node: &ClusterMember, shard: ShardId, members: [&BTreeSet<NodeId>; 2], epoch: u64) -> bool {
     let Some(view) = node.view() else { return true };
     let Some(place) = view.place(shard) else { return true };
@@ -89,14 +91,14 @@ fn is_wanted(node: &ClusterMember, shard: ShardId, members: [&BTreeSet<NodeId>; 
     place.epoch < epoch || (place.epoch == epoch && placed.each_ref() == members)
 }
 
-/// Whether one of these is on its way out of the cluster, or has gone.
+/// Whether any of these nodes is decommissioned or being decommissioned.
 fn is_leaving(node: &ClusterMember, fresh: &[NodeId]) -> bool {
     let Some(view) = node.view() else { return false };
     let leaves = |row: &NodeRow| matches!(row.state, NodeState::Decommissioning | NodeState::Decommissioned);
     fresh.iter().any(|id| view.nodes.get(id).is_some_and(leaves))
 }
 
-/// An error if one of these nodes has been silent for so long, during the change, that waiting for it is pointless.
+/// Returns an error if any of these nodes has been unreachable during the change for so long that waiting is pointless.
 fn silent(node: &ClusterMember, fresh: &[NodeId], begun: Instant) -> Option<MembershipError> {
     let silent = |id: &&NodeId| begun.elapsed() > PATIENCE && !node.registry.heard_within(**id, PATIENCE);
     fresh.iter().find(silent).map(|id| MembershipError::Silent { node: *id, after: PATIENCE })

@@ -1,4 +1,4 @@
-//! Chooses the voters of the meta group: a few nodes, spread over sites. All other nodes are learners.
+//! Chooses the voters of the `meta` group: a few nodes, spread over sites. All other nodes are learners.
 
 use std::{
     cmp::Reverse,
@@ -19,14 +19,14 @@ use crate::{
     shard::{MembershipError, MetaShard},
 };
 
-/// A node as the choice sees it.
+/// A node that is eligible to be a voter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) id: u64,
     pub(super) site: String,
 }
 
-/// How many voters a cluster of so many nodes should have; one with fewer nodes has all of them.
+/// Returns the target number of voters for a cluster of this size. In a smaller cluster, all nodes vote.
 fn seats(nodes: usize) -> usize {
     match nodes {
         0..5 => 3,
@@ -34,10 +34,10 @@ fn seats(nodes: usize) -> usize {
     }
 }
 
-/// Returns meta's next voters, with at most one seat changed, or `None` if nothing should change now. `active` are the
-/// eligible nodes, and `leader` keeps its seat. `answers` says whether a node is reachable and, if it does not vote
-/// yet, caught up. A removal must leave a responsive majority; otherwise the change could neither complete nor be
-/// undone, and meta would stay leaderless.
+/// Returns the next voters of `meta`, with at most one voter added or removed, or `None` if nothing should change now.
+/// `active` are the eligible nodes, and `leader` stays a voter. `is_ready` returns whether a node is reachable and, if
+/// it does not vote yet, caught up. A removal must leave a responsive majority. Otherwise the change could neither
+/// complete nor be undone, and `meta` would stay leaderless.
 pub(super) fn next_voters(
     active: &[Candidate],
     voters: &BTreeSet<u64>,
@@ -78,7 +78,7 @@ pub(super) fn next_voters(
     best.filter(|best| most > at(&best.site) + 1).map(|best| with(best.id))
 }
 
-/// Whether a majority of these voters answers.
+/// Whether a majority of these voters is ready.
 fn has_quorum(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
     voters.iter().filter(|id| answers(**id)).count() > voters.len() / 2
 }
@@ -88,7 +88,7 @@ fn answers(node: &ClusterMember, meta: &MetaShard, voters: &BTreeSet<u64>, id: u
     node.reachable(id) && (voters.contains(&id) || meta.keeps_up(id))
 }
 
-/// Takes one step towards the right membership. True: something was done.
+/// Takes one step towards the target membership of `meta`. Returns whether anything changed.
 pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView) -> Result<bool, String> {
     if meta.is_joint() {
         meta.finish_change().await.map_err(|error| error.to_string())?;
@@ -130,7 +130,7 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
     Ok(true)
 }
 
-/// Says in meta's own state who its voters are.
+/// Records the actual voters of `meta` in its placement. Returns whether anything changed.
 async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<u64>) -> Result<bool, String> {
     let Some(place) = &view.meta else { return Ok(false) };
     if place.voters.iter().copied().collect::<BTreeSet<_>>() == *voters {
@@ -141,8 +141,8 @@ async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<
     Ok(true)
 }
 
-/// Changes meta's voters to these nodes, all of which are already members. Returns false if it first transferred the
-/// leadership to one of them, which must then finish the change.
+/// Changes the voters of `meta` to these nodes, all of which are already members. Returns `false` if this node first
+/// had to transfer leadership to one of them, which must then finish the change.
 pub(super) async fn move_meta(
     node: &ClusterMember,
     meta: &MetaShard,
@@ -194,29 +194,29 @@ mod tests {
         for _ in 0..20 {
             match next_voters(active, &voters, leader, |id| !lost.contains(&id)) {
                 Some(next) => {
-                    assert!(next.symmetric_difference(&voters).count() == 1, "one seat at a time");
+                    assert!(next.symmetric_difference(&voters).count() == 1, "one voter changes at a time");
                     voters = next;
                 }
                 None => return voters.into_iter().collect(),
             }
         }
-        panic!("it does not settle");
+        panic!("the voters do not converge");
     }
 
     #[test]
-    fn three_of_four_and_five_of_six() {
+    fn voter_count_is_three_or_five_by_cluster_size() {
         assert_eq!(settle(&nodes(&["a", "b", "c", "a"]), &[1, 2, 3], 1), [1, 2, 3]);
         assert_eq!(settle(&nodes(&["a", "b", "c", "a", "b", "c"]), &[1, 2, 3], 1), [1, 2, 3, 4, 5]);
         assert_eq!(settle(&nodes(&["a", "b", "c"]), &[1], 1), [1, 2, 3]);
     }
 
     #[test]
-    fn spreads_over_sites() {
+    fn voters_are_spread_over_sites() {
         assert_eq!(settle(&nodes(&["a", "a", "a", "b", "c"])[..4], &[1, 2, 3], 1), [1, 2, 4]);
     }
 
     #[test]
-    fn replaces_who_may_vote_no_more_and_keeps_the_leader() {
+    fn ineligible_voter_is_replaced_and_leader_is_kept() {
         let mut active = nodes(&["a", "b", "c", "b"]);
         active.remove(1);
         assert_eq!(settle(&active, &[1, 2, 3], 1), [1, 3, 4]);
@@ -225,39 +225,39 @@ mod tests {
     }
 
     #[test]
-    fn a_voter_that_goes_waits_for_a_successor_that_is_out_of_reach() {
+    fn leaving_voter_waits_for_unreachable_successor() {
         let mut active = nodes(&["a", "b", "c", "b"]);
         active.remove(1);
         assert_eq!(settle_without(&[4], &active, &[1, 2, 3], 1), [1, 2, 3]);
-        assert_eq!(settle_without(&[4], &active, &[1, 2, 3, 4], 1), [1, 3, 4], "one too many needs none");
+        assert_eq!(settle_without(&[4], &active, &[1, 2, 3, 4], 1), [1, 3, 4], "a surplus voter needs no successor");
         assert_eq!(settle(&active, &[1, 2, 3], 1), [1, 3, 4]);
         active.remove(2);
         assert_eq!(settle(&active, &[1, 2, 3], 1), [1, 3], "there is no other node");
     }
 
     #[test]
-    fn unreachable_nodes_get_no_seat() {
+    fn unreachable_nodes_do_not_become_voters() {
         let active = nodes(&["a", "b", "c", "d", "e"]);
         assert_eq!(settle_without(&[5], &active, &[1, 2, 3], 1), [1, 2, 3, 4]);
     }
 
     #[test]
-    fn whoever_is_lost_leaves_before_whoever_answers() {
+    fn unreachable_voter_is_removed_before_reachable_voter() {
         let all = nodes(&["a", "b", "c", "d"]);
         let active = [all[0].clone(), all[3].clone()];
-        assert_eq!(settle_without(&[3, 4], &active, &[1, 2, 3], 1), [1, 2, 3], "both stay until 4 answers");
+        assert_eq!(settle_without(&[3, 4], &active, &[1, 2, 3], 1), [1, 2, 3], "both stay until 4 responds");
         assert_eq!(step(&[3], &active, &[1, 2, 3, 4], 1), [1, 2, 4]);
-        assert_eq!(step(&[3], &all[..3], &[1, 2, 3], 1), [1, 2, 3], "a seat is not lost by a moment's absence");
+        assert_eq!(step(&[3], &all[..3], &[1, 2, 3], 1), [1, 2, 3], "a briefly unreachable voter stays");
         assert_eq!(step(&[3], &all, &[1, 2, 3, 4], 1), [1, 2, 4]);
         assert_eq!(settle_without(&[3], &active, &[1, 2, 3], 1), [1, 4]);
     }
 
     #[test]
-    fn nobody_leaves_whom_the_others_need_for_a_majority() {
+    fn voter_needed_for_quorum_is_not_removed() {
         let all = nodes(&["a", "b", "c", "d", "e"]);
         let active = [all[0].clone(), all[2].clone()];
-        assert_eq!(settle_without(&[3], &active, &[1, 2, 3], 1), [1, 2, 3], "1 and 3 could decide nothing");
+        assert_eq!(settle_without(&[3], &active, &[1, 2, 3], 1), [1, 2, 3], "1 and 3 would have no quorum");
         assert_eq!(step(&[2, 5], &all[..4], &[1, 2, 3, 4, 5], 1), [1, 2, 3, 4]);
-        assert_eq!(step(&[2, 5], &all[..4], &[1, 2, 3, 4], 1), [1, 3, 4], "2 goes, which does not answer");
+        assert_eq!(step(&[2, 5], &all[..4], &[1, 2, 3, 4], 1), [1, 3, 4], "the unreachable node 2 is removed");
     }
 }

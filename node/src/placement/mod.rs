@@ -1,4 +1,4 @@
-//! Turns the placement in meta into reality: opens, moves and removes replicas, and balances leaderships.
+//! Implements the placement in `meta`: opens, moves and removes replicas, and balances leadership.
 
 pub(crate) mod balance;
 pub(crate) mod controller;
@@ -15,7 +15,7 @@ pub(crate) use controller::{move_replica, transfer_leader};
 pub(crate) use hosting::Hosting;
 pub(crate) use leaders::leaders;
 
-/// A node's state for carrying placement out.
+/// The state of a node's placement jobs.
 pub(crate) struct Placement {
     pub(crate) hosting: Hosting,
     pub(crate) rescues: rescue::Rescues,

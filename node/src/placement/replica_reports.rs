@@ -1,6 +1,7 @@
-//! How far the replicas on other nodes have applied, as those nodes report it.
+//! Polls the other nodes for how far their replicas have applied.
 //!
-//! A leader knows only what its followers once acknowledged, not whether they still have it or have applied it.
+//! A leader knows only which entries its followers once acknowledged, not whether they still have them or have applied
+//! them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,13 +21,13 @@ use crate::{
 /// The interval between polls of the other nodes.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
-/// How long an answer may take.
+/// The timeout for one poll.
 const ANSWER: Duration = Duration::from_secs(2);
 
 /// How long a report stays valid: until three further polls have gone unanswered.
 const COUNTS: Duration = Duration::from_secs(15);
 
-/// Asks all nodes. Runs until it is aborted.
+/// Polls all reachable nodes periodically, until the task is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
         let due = applied(node);
@@ -47,7 +48,7 @@ async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) 
     let Some(info) = node.lookup(other) else { return };
     let Ok(mut client) = node.peer_clients.client(&info.address) else { return };
     let request = wire::ReplicasRequest { cluster: node.binding.to_wire() };
-    // A node that does not answer is unreachable, or runs a release without this call.
+    // If the call fails, the node is unreachable or runs a release without this call.
     let Ok(Ok(answer)) = tokio::time::timeout(ANSWER, client.replicas(request)).await else { return };
     let answer = answer.into_inner();
     let held = answer.replicas.into_iter().filter_map(|replica| {
@@ -60,19 +61,19 @@ async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) 
     node.registry.note_failed_links(other, answer.failed_links);
 }
 
-/// What this node has of a shard.
+/// Builds the report for a local replica.
 pub(crate) fn local_report(replica: &Replica) -> ReplicaReport {
     let now = replica.status();
     let root = Bytes::copy_from_slice(&now.record.root);
     ReplicaReport { applied: now.applied_index, size: now.record.size, root, lacks: replica.lag().apply }
 }
 
-/// Free bytes of a node's disk, if it is known.
+/// Returns a node's free disk space in bytes, if it is known.
 pub(crate) fn disk_free(node: &ClusterMember, id: NodeId) -> Option<u64> {
     if id == node.local.id { Some(node.store.stats().view().free_bytes) } else { node.registry.disk_free(id, COUNTS) }
 }
 
-/// What this node has, as it tells others.
+/// Handles another node's poll by reporting this node's replicas, free disk space and failed links.
 pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
     let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
     let state = |replica: Replica| {
@@ -86,13 +87,13 @@ pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
     }
 }
 
-/// What each other node has of a shard, as far as it has said so lately.
+/// Returns the other nodes' recent reports on their replicas of a shard.
 pub(crate) fn of_peers(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId, ReplicaReport> {
     node.registry.replica_reports(shard, COUNTS)
 }
 
-/// Returns how many entries the slowest follower lacks, by this leader's replication progress or by the follower's own
-/// report. Returns `None` if this replica does not lead.
+/// Returns the number of entries by which the slowest follower lags, according to this leader's replication progress or
+/// the follower's own report. Returns `None` if this replica is not the leader.
 pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option<u64> {
     let taken = replica.lag().replication?;
     let status = replica.status();
