@@ -1,11 +1,11 @@
 //! The checks. Each has a test beneath it that shows it can fail.
 
 pub mod alerts;
-pub mod floors;
+pub mod crate_layers;
 pub mod imports;
-pub mod inner_floors;
 pub mod length;
 pub mod links;
+pub mod module_layers;
 pub mod names;
 pub mod orphans;
 pub mod promises;
@@ -21,9 +21,9 @@ use crate::{finding::Finding, tree::Tree};
 pub fn all(tree: &Tree) -> Vec<Finding> {
     let checks = [
         alerts::check,
-        floors::check,
+        crate_layers::check,
         imports::check,
-        inner_floors::check,
+        module_layers::check,
         length::check,
         links::check,
         names::check,
