@@ -6,5 +6,6 @@
 pub mod checks;
 pub mod finding;
 pub mod markdown;
+pub mod modules;
 pub mod source;
 pub mod tree;

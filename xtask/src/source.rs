@@ -1,5 +1,7 @@
 //! A rough scanner for Rust source. The checks do not need a full parser.
 
+use crate::tree::Tree;
+
 /// Returns each line with its number, from 1, without the text after `//`. A `//` inside a string removes too much,
 /// which can hide a finding but never causes a false one.
 pub fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
@@ -85,10 +87,23 @@ pub fn has_word(line: &str, word: &str) -> bool {
 }
 
 /// The modules that a file declares for its tests only: `#[cfg(test)]`, then `mod name;`.
-pub fn test_modules(text: &str) -> impl Iterator<Item = &str> {
+fn test_modules(text: &str) -> impl Iterator<Item = &str> {
     let pairs = text.lines().zip(text.lines().skip(1));
     let tests = pairs.filter(|(attribute, _)| attribute.trim() == "#[cfg(test)]");
     tests.filter_map(|(_, line)| line.trim().strip_suffix(';')?.rsplit_once("mod ").map(|(_, name)| name))
+}
+
+/// Returns the path prefixes of modules that are compiled only for tests: `folder/name.rs` and `folder/name/`.
+pub fn test_files(tree: &Tree) -> Vec<String> {
+    let files = tree.with_extension("rs").flat_map(|(path, text)| {
+        let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
+        let below = match name {
+            "lib.rs" | "main.rs" | "mod.rs" => folder,
+            _ => path.trim_end_matches(".rs"),
+        };
+        test_modules(text).flat_map(move |module| [format!("{below}/{module}.rs"), format!("{below}/{module}/")])
+    });
+    files.collect()
 }
 
 /// A file without its inline test module, which comes last by convention.

@@ -2,7 +2,7 @@
 
 use crate::{
     finding::Finding,
-    source::{code_lines, has_word, test_modules, without_tests},
+    source::{code_lines, has_word, test_files, without_tests},
     tree::Tree,
 };
 
@@ -47,7 +47,7 @@ const FORBIDDEN: [(&str, &[&str], &str); 8] = [
 /// Checks the sources of the crates above, tests left out.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
-    let tests = test_folders(tree);
+    let tests = test_files(tree);
     for (folder, words, why) in FORBIDDEN {
         for (path, text) in tree.with_extension("rs").filter(|(path, _)| path.starts_with(folder)) {
             if tests.iter().any(|test| path.starts_with(test)) {
@@ -61,19 +61,6 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
         }
     }
     findings
-}
-
-/// Where modules for tests only are: `folder/name.rs` and `folder/name/`.
-pub(super) fn test_folders(tree: &Tree) -> Vec<String> {
-    let files = tree.with_extension("rs").flat_map(|(path, text)| {
-        let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-        let below = match name {
-            "lib.rs" | "main.rs" | "mod.rs" => folder,
-            _ => path.trim_end_matches(".rs"),
-        };
-        test_modules(text).flat_map(move |module| [format!("{below}/{module}.rs"), format!("{below}/{module}/")])
-    });
-    files.collect()
 }
 
 #[cfg(test)]

@@ -87,7 +87,7 @@ fn occurrences(tree: &Tree) -> BTreeMap<Key<'_>, Vec<Occurrence<'_>>> {
             index.entry(words[0]).or_default().push((words, forms[0]));
         }
     }
-    let test_modules = test_modules(tree);
+    let test_modules = source::test_files(tree);
     let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
     let files = EXTENSIONS.iter().flat_map(|extension| tree.with_extension(extension));
     for (path, text) in files.filter(|(path, _)| !EXEMPT.iter().any(|exempt| path.contains(exempt))) {
@@ -105,19 +105,6 @@ fn occurrences(tree: &Tree) -> BTreeMap<Key<'_>, Vec<Occurrence<'_>>> {
         }
     }
     found
-}
-
-/// Returns the file and the folder of each module that is compiled only for tests.
-fn test_modules(tree: &Tree) -> Vec<String> {
-    let mut paths = vec![];
-    for (path, text) in tree.with_extension("rs") {
-        let suffixes = ["/mod.rs", "/lib.rs", "/main.rs", ".rs"];
-        let folder = suffixes.iter().find_map(|suffix| path.strip_suffix(suffix)).unwrap_or(path);
-        for name in source::test_modules(text) {
-            paths.extend([format!("{folder}/{name}.rs"), format!("{folder}/{name}/")]);
-        }
-    }
-    paths
 }
 
 /// Returns the prose of a file, by area. Code spans and identifiers are left out, because public names cannot change.
