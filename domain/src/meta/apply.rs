@@ -1,4 +1,4 @@
-//! Applies one command of `meta`: first deduplication, then its effect, then its entry in the record.
+//! Applies one `meta` command: first deduplication, then its effect, then its audit log entry.
 
 use std::borrow::Cow;
 
@@ -61,7 +61,7 @@ pub(super) fn apply(
     answer(stage, view, command, outcome, false)
 }
 
-/// Changes the state, or not at all.
+/// Applies a command's effect. A refused command changes nothing.
 pub(super) fn effect(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -86,7 +86,7 @@ pub(super) fn effect(
             found
         }
         MetaAction::EnrollPerson { person, issuer, subject } => {
-            // Who comes by themselves is enrolled by the system.
+            // Users who sign in by themselves are enrolled by the system, which has no quota.
             let counted = match command.actor {
                 PersonId::SYSTEM => Ok(()),
                 by => quota::count(stage, by, Quota::Person, command.stamp_us)?,
@@ -165,13 +165,13 @@ pub(super) fn effect(
     Ok(result)
 }
 
-/// A feature level comes into force. The first level's rows had no place for the time, nor has what is written at it.
+/// Raises the feature level. The row format of level 1 has no field for the time, so a level 1 command stores 0.
 fn raise(view: &mut MetaView, command: &MetaCommand, level: u64, time_us: i64) {
     view.raised_to = level;
     view.raised_us = if command.level > FIRST { time_us } else { 0 };
 }
 
-/// Adds the command's entry to the record, as done or as refused.
+/// Appends the command's entry to the audit log, as committed or refused. Returns the fingerprint for deduplication.
 fn record(
     stage: &mut Stage<'_>,
     command: &MetaCommand,
@@ -220,7 +220,7 @@ fn record(
     let content = told.recorded();
     let commitment = command.salt.commit(&content);
     stage.record(&header, &commitment, &command.salt, &Sealed::clear(content));
-    // A request that comes again is known by what it asked for.
+    // A retry is recognised by the action as it was requested, not as it was logged.
     let asked = match told {
         Cow::Borrowed(_) => commitment,
         Cow::Owned(_) => command.salt.commit(&command.action.recorded()),
@@ -228,8 +228,8 @@ fn record(
     Ok(Fingerprint::Salted(command.salt, asked))
 }
 
-/// What a command's entry says. Whoever makes an account draws an id for somebody new; who was there before keeps
-/// theirs, and the entry is about that one.
+/// Returns the action to write to the audit log. The creator of an account proposes a new user id. If the subject
+/// already has an id, it keeps that id, and the entry names it instead.
 fn told<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaAction>, ReadFailed> {
     if let MetaAction::Account(action) = &command.action
         && command.level >= ACCOUNTS_NAME_HOLDERS
@@ -242,7 +242,7 @@ fn told<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaA
     Ok(Cow::Borrowed(&command.action))
 }
 
-/// The first answer to a request that comes again.
+/// Returns the original outcome of a retried request. Refuses a different request that reuses the id.
 fn repeat(
     stage: &mut Stage<'_>,
     view: &MetaView,
@@ -254,7 +254,7 @@ fn repeat(
             Fingerprint::Salted(salt, commitment) => salt.commit(&command.action.recorded()) == *commitment,
             Fingerprint::Event | Fingerprint::Nothing => false,
         };
-    // An enrolment offers another id each time; what counts is whom it is for.
+    // Each retry of an enrolment proposes a new user id, so its fingerprint differs. The subject identifies it instead.
     let enrolment =
         matches!(command.action, MetaAction::EnrollPerson { .. }) && row.action == Kind::PersonEnrolled.number();
     if !same && !enrolment {

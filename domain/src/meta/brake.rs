@@ -1,6 +1,6 @@
-//! The brake: content that one account suddenly sends to many is stopped, and the account may write in only a few rooms
-//! until an operator releases it or a day has passed. Nodes count in memory; what they have stopped is stored here, so
-//! that it survives a change of leader.
+//! The spam throttle. Content that one account suddenly sends to many conversations is blocked, and the account may
+//! write in only a few rooms until an operator releases it or a day has passed. Nodes count in memory. The resulting
+//! blocks are stored here, so that they survive a change of leader.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,32 +24,33 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
-/// Of [`Stop::what`]: nothing is sent, but the company's directory would lock out as many people as `talks` says.
+/// A special [`SendBlock::fingerprint`] that marks a blocked mass deactivation by the company's directory.
+/// `conversations` is then the number of users that it would deactivate.
 pub const LEAVERS: u64 = u64::MAX;
 
-/// The actions on the brake.
+/// An action of the spam throttle.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BrakeAction {
-    /// Something goes no further.
+    /// Blocks a sender's content.
     Stop {
-        /// Who sends it.
+        /// The sender.
         person: PersonId,
-        /// What it is, as nodes know it again.
+        /// The fingerprint by which nodes recognise the content.
         what: u64,
-        /// Where its link leads; empty for a text or a file.
+        /// The host of the link, or empty if the content is a text or a file.
         host: String,
-        /// In how many talks it is.
+        /// The number of conversations that have received the content.
         talks: u64,
     },
-    /// It goes on.
+    /// Lifts a block.
     Release {
-        /// Who sends it.
+        /// The sender.
         person: PersonId,
     },
 }
 
 impl BrakeAction {
-    /// The kind of entry that it makes.
+    /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
             Self::Stop { .. } => Kind::SendingStopped,
@@ -57,19 +58,19 @@ impl BrakeAction {
         }
     }
 
-    /// Whether actions of this kind are among these.
+    /// Whether entries of this kind are written by a throttle action.
     pub const fn has(kind: Kind) -> bool {
         matches!(kind, Kind::SendingStopped | Kind::SendingReleased)
     }
 
-    /// Whom it is about.
+    /// Returns the sender whom the action affects.
     pub const fn person(&self) -> PersonId {
         match self {
             Self::Stop { person, .. } | Self::Release { person } => *person,
         }
     }
 
-    /// All fields, canonical.
+    /// Returns the canonical encoding of all fields.
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         out.put_array(self.person().as_bytes());
@@ -81,10 +82,10 @@ impl BrakeAction {
         out.into()
     }
 
-    /// Reads what `content` wrote.
+    /// Decodes the output of `content`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "spam throttle command");
         let person = PersonId::from_bytes(r.array()?);
@@ -100,40 +101,39 @@ impl BrakeAction {
     }
 }
 
-/// What was stopped of somebody last.
+/// The most recent spam throttle block of a sender.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stop {
-    /// What it is, as nodes know it again.
+    /// The fingerprint by which nodes recognise the content.
     pub what: u64,
-    /// Where its link leads; empty for a text or a file.
+    /// The host of the link, or empty if the content is a text or a file.
     pub host: String,
-    /// In how many talks it was.
+    /// The number of conversations that had received the content.
     pub talks: u64,
-    /// When, microseconds UTC.
+    /// When the block began, in microseconds UTC.
     pub since_us: i64,
-    /// Who lets it go on; the system while nobody does.
+    /// The operator who lifted the block, or `PersonId::SYSTEM` if it has not been lifted.
     pub released_by: PersonId,
-    /// Since when, microseconds UTC; 0 while nobody does.
+    /// When the block was lifted, in microseconds UTC, or 0 if it has not been.
     pub released_us: i64,
 }
 
 impl Stop {
-    /// Whether it goes no further.
+    /// Whether the block has not been lifted and has not expired.
     pub fn holds(&self, now_us: i64) -> bool {
         self.released_us == 0 && now_us < self.ends_us()
     }
 
-    /// Whether an operator has looked at it lately, and lets it go on.
+    /// Whether an operator lifted the block within the last `STOP_LIFE_US`.
     pub fn is_released(&self, now_us: i64) -> bool {
         self.released_us != 0 && now_us < self.released_us + STOP_LIFE_US
     }
 
-    /// When it ends by itself, microseconds UTC.
+    /// Returns when the block expires, in microseconds UTC.
     pub fn ends_us(&self) -> i64 {
         self.since_us + STOP_LIFE_US
     }
 
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_u64(self.what);
@@ -145,10 +145,10 @@ impl Stop {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "spam throttle row");
         r.version(VERSION)?;
@@ -161,7 +161,7 @@ impl Stop {
     }
 }
 
-/// Changes the state, or not at all.
+/// Applies a throttle action. A refused action changes nothing.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -176,7 +176,7 @@ pub(super) fn apply(
     let before =
         stage.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped));
     let after = match action {
-        // Only nodes have counted.
+        // Only nodes count messages, so only the system may block.
         BrakeAction::Stop { .. } if command.actor != PersonId::SYSTEM => return Ok(Err(Refusal::NotAllowed)),
         BrakeAction::Stop { .. } if !is_known(stage, person)? => return Ok(Err(Refusal::PersonUnknown)),
         BrakeAction::Stop { what, host, talks, .. } => {
@@ -188,7 +188,7 @@ pub(super) fn apply(
             let (what, host, talks, released_by) = (*what, host.clone(), *talks, PersonId::SYSTEM);
             Stop { what, host, talks, since_us: time_us, released_by, released_us: 0 }
         }
-        // Or a stolen operator's account would go on.
+        // Otherwise a compromised operator account could lift its own block.
         BrakeAction::Release { .. } if voice(stage, person)? == voice(stage, command.actor)? => {
             return Ok(Err(Refusal::OwnAct));
         }
@@ -206,7 +206,7 @@ pub(super) fn apply(
     Ok(Ok(()))
 }
 
-/// Forgets what has ended by itself, when there is much of it.
+/// Removes the expired blocks, if the number of blocks has reached its limit.
 fn forget_some(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
     if view.stopped.len() < MAX_STOPPED {
         return;
@@ -220,7 +220,7 @@ fn forget_some(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
     }
 }
 
-/// Whose messages are stopped, and until when, as the view has it.
+/// Loads the view's map from each blocked sender to the expiry time of their block.
 pub(super) fn load<R: Rows>(rows: &R) -> Result<BTreeMap<PersonId, i64>, R::Error> {
     let mut found = BTreeMap::new();
     rows.scan(Table::Stopped, &[], &keys::end_of(&[]), false, &mut |key, value| {
@@ -237,12 +237,12 @@ fn person_of(key: &[u8]) -> PersonId {
     PersonId::from_slice(key).expect("keys of this table are people")
 }
 
-/// What was stopped of somebody last, if anything was.
+/// Returns a sender's most recent block, if any.
 pub fn stop<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Stop>, R::Error> {
     Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped)))
 }
 
-/// People above `after`, at most `limit`, with what was stopped of them and goes no further.
+/// Returns up to `limit` senders with an active block and an id greater than `after`.
 pub fn stops<R: Rows>(
     rows: &R,
     after: Option<PersonId>,
@@ -297,7 +297,7 @@ mod tests {
 
     // Promise brake-stops-spread.
     #[test]
-    fn what_is_stopped_stays_so_for_a_day_unless_an_operator_lets_it_go_on() {
+    fn block_lasts_a_day_unless_an_operator_lifts_it() {
         let mut rows = MemRows::default();
         let Ok(mut meta) = Meta::load(&rows);
         let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
@@ -316,7 +316,7 @@ mod tests {
             (Err(Refusal::NotAllowed), Err(Refusal::NotStopped))
         );
         assert_eq!(run(10, PersonId::SYSTEM, stop()), Ok(()));
-        assert_eq!(run(20 + STOP_LIFE_US, OLGA, release()), Err(Refusal::NotStopped), "it has ended by itself");
+        assert_eq!(run(20 + STOP_LIFE_US, OLGA, release()), Err(Refusal::NotStopped), "already expired");
         assert_eq!(run(30 + STOP_LIFE_US, PersonId::SYSTEM, stop()), Ok(()));
         let now_us = START_US + 40 + STOP_LIFE_US;
         assert!(meta.view().is_stopped(ANN, now_us) && !meta.view().is_stopped(OLGA, now_us));
@@ -326,7 +326,7 @@ mod tests {
         assert_eq!(run(45 + STOP_LIFE_US, ANN, release()), Err(Refusal::OwnAct));
         assert_eq!(run(50 + STOP_LIFE_US, OLGA, release()), Ok(()));
         assert!(!meta.view().is_stopped(ANN, now_us));
-        let Ok(Some(released)) = super::stop(&rows, ANN) else { panic!("it is remembered") };
+        let Ok(Some(released)) = super::stop(&rows, ANN) else { panic!("the row is missing") };
         assert!(released.is_released(now_us + 100) && released.released_by == OLGA && !released.holds(now_us));
         assert_eq!(Stop::decode(&released.encode()), Ok(released));
     }

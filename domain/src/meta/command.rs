@@ -1,4 +1,5 @@
-//! Commands of the meta group. All their strings are content: sealed in the log, committed to in the record.
+//! Commands of the `meta` group. All their strings count as content: the Raft log wraps them in a `Sealed` envelope,
+//! and the audit log holds a commitment to them.
 
 use bytes::Bytes;
 
@@ -23,151 +24,142 @@ use crate::lookup::record::RecordEntry;
 use crate::model::field::Field;
 use crate::proposal::command::MIN_COMMAND_BYTES;
 
-/// Of the first feature level.
+/// The format version of feature level 1.
 const FIRST_VERSION: u8 = 1;
 
-/// The last byte of a founding for load tests. Other foundings end before it.
+/// The trailing byte that marks a bootstrap for load tests. Other bootstrap commands omit it.
 const FOR_LOAD_TESTS: u8 = 1;
 
 /// A requested change to the state of `meta`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MetaCommand {
-    /// The name of this intent; its scope is the actor.
+    /// The request id, which is unique per actor.
     pub request: RequestId,
-    /// Who wants it; [`PersonId::SYSTEM`] for the cluster itself.
+    /// The requesting user, or [`PersonId::SYSTEM`] for the cluster itself.
     pub actor: PersonId,
-    /// The leader's clock, microseconds UTC.
+    /// The leader's clock, in microseconds UTC.
     pub stamp_us: i64,
-    /// The feature level that the proposer knew to be in force; 0 before the first rise.
+    /// The cluster's feature level as the proposer knew it, or 0 before the level was first raised.
     pub level: u64,
-    /// The rule that permitted it.
+    /// The number of the rule that permitted the command.
     pub rule: u16,
-    /// Drawn by the proposer.
+    /// A random salt for the commitment, chosen by the proposer.
     pub salt: Salt,
-    /// What to do.
     pub action: MetaAction,
 }
 
 /// The actions of `meta`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum MetaAction {
-    /// The cluster begins.
+    /// Bootstraps the cluster.
     Found {
-        /// Its id.
         cluster: ClusterId,
-        /// Its nodes, all active.
+        /// The initial nodes, which are all active.
         nodes: Vec<NodeInfo>,
         /// Voters of the meta group.
         meta: Vec<NodeId>,
-        /// The room shards, by ordinal, and their voters.
+        /// The room shards and their voters, in ordinal order.
         shards: Vec<(ShardId, Vec<NodeId>)>,
-        /// Of the third feature level: it is for load tests, and stays so.
+        /// Permanently marks the cluster as one for load tests. Requires feature level 3.
         for_load_tests: bool,
     },
-    /// Gives a person an id, unless the person has one.
+    /// Assigns a user id to a subject, unless the subject already has one.
     EnrollPerson {
-        /// The id to give.
+        /// The id to assign.
         person: PersonId,
         /// The tokens' issuer.
         issuer: String,
         /// The tokens' subject.
         subject: String,
     },
-    /// Ends a token.
+    /// Revokes a token.
     RevokeToken {
-        /// Its id (`jti`).
+        /// The token's id (`jti`).
         token: String,
-        /// When it expires, or a bound on that; it is remembered until then. Seconds since 1970; 0 if nobody knows, so
-        /// that a repeated request is the same one.
+        /// The token's expiry time or an upper bound on it, in Unix seconds. The revocation is kept until then. If the
+        /// time is unknown, it is 0 instead of an estimate, so that retries are identical.
         expires_s: i64,
     },
-    /// Ends all of a person's tokens that were issued until now.
+    /// Revokes all tokens issued to a user so far.
     RevokePerson {
-        /// Whose.
         person: PersonId,
-        /// Tokens issued before this are revoked, seconds since 1970; 0: up to the second of the entry's own time, that
-        /// one included.
+        /// Tokens issued before this time are revoked, in Unix seconds. 0 means up to and including the second of the
+        /// entry's timestamp.
         not_before_s: i64,
     },
-    /// A node is there, or has another address.
+    /// Registers a node, or updates its address.
     RegisterNode(NodeInfo),
-    /// A standby node takes its share.
+    /// Activates a standby node, so that it receives shards.
     ActivateNode(NodeId),
-    /// A node gives up its shards.
+    /// Starts moving a node's shards to other nodes.
     DecommissionNode(NodeId),
-    /// A node without replicas is gone for good.
+    /// Permanently removes a node that has no replicas.
     RetireNode(NodeId),
-    /// A shard has other voters.
+    /// Sets a shard's voters.
     SetPlacement {
-        /// Which; the meta group included.
+        /// A room shard or `meta`.
         shard: ShardId,
-        /// Its voters; the first one is preferred as leader.
+        /// The first voter is the preferred leader.
         voters: Vec<NodeId>,
-        /// The epoch after the one that the proposer has seen.
+        /// The placement epoch that the proposer has seen, plus one.
         epoch: u64,
     },
-    /// Of the third feature level: the same for a shard that has observers.
+    /// Like `SetPlacement`, but also sets observers. Requires feature level 3.
     SetReplicas {
-        /// Which.
         shard: ShardId,
-        /// Its voters.
         voters: Vec<NodeId>,
-        /// Its replicas without a vote.
         observers: Vec<NodeId>,
-        /// The epoch after the one that the proposer has seen.
+        /// The placement epoch that the proposer has seen, plus one.
         epoch: u64,
     },
-    /// A room has another shard.
+    /// Assigns a room to another shard.
     MoveRoom {
-        /// Which.
         room: RoomId,
-        /// The shard's ordinal.
+        /// The target shard's ordinal.
         shard: u16,
-        /// Above the epoch of the move before.
+        /// Must be greater than the epoch of the room's previous move.
         epoch: u64,
     },
-    /// A feature level comes into force.
+    /// Raises the cluster's feature level.
     RaiseLevel(u64),
-    /// Of the second feature level: a node signs with another key from now on, or for the first time.
+    /// Sets or rotates a node's signing key. Requires feature level 2.
     SetNodeKey {
-        /// Which node.
         node: NodeId,
-        /// The public key, Ed25519.
+        /// The Ed25519 public key.
         key: NodeKey,
-        /// A signature of the new key with the one before, if there was one: see `hansard-evidence`.
+        /// The previous key's signature of the new key, if there was a previous key: see `hansard-evidence`.
         signature: Option<[u8; 64]>,
     },
-    /// Of the second feature level: accounts, credentials, groups, acts of two people.
+    /// An action on accounts, credentials, groups or approval requests. Requires feature level 2.
     Account(AccountAction),
-    /// Likewise: the rule book and contacts.
+    /// An action on the policy or on contacts. Requires feature level 2.
     Book(BookAction),
-    /// Likewise: what one account sends to many.
+    /// An action of the spam throttle. Requires feature level 2.
     Brake(BrakeAction),
-    /// The cluster goes on after a restore, under another id and on one node; all nodes of before are gone. While it is
-    /// down, by who restores it.
+    /// Continues a restored cluster under a new id and on a single node, dropping all previous nodes. The restore tool
+    /// applies it while the cluster is down.
     Restore {
-        /// Its id from now on.
+        /// The new cluster id.
         cluster: ClusterId,
-        /// Its one node.
+        /// The only node of the restored cluster.
         node: NodeInfo,
         /// See [`crate::restored::Statement`].
         statement: String,
     },
-    /// Of the third feature level: what time the cluster believes that it is. That makes no entry.
+    /// Records the trusted cluster time, without an audit log entry. Requires feature level 3.
     NoteTime(BelievedTime),
-    /// Likewise: a step of an office's rescue.
+    /// A step of an office's forced failover. Requires feature level 3.
     Rescue(RescueAction),
-    /// Likewise: an operator says where a shard is led or votes.
+    /// An operator's order on where a shard's leader or voters are placed. Requires feature level 3.
     OrderPlacement {
-        /// Which; the meta group included.
+        /// A room shard or `meta`.
         shard: ShardId,
-        /// What is ordered.
         order: Order,
     },
 }
 
 impl MetaAction {
-    /// The kind of entry that it makes.
+    /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
             Self::Found { .. } => Kind::ClusterFounded,
@@ -193,7 +185,8 @@ impl MetaAction {
         }
     }
 
-    /// The feature level from which on replicas can read it: nobody may propose it before.
+    /// Returns the lowest feature level at which replicas can decode the action. It must not be proposed below that
+    /// level.
     pub fn since(&self) -> u64 {
         match self {
             Self::Account(action) => action.since(),
@@ -206,15 +199,15 @@ impl MetaAction {
         }
     }
 
-    /// What an entry of `meta`'s record says was done, by its kind and its content.
+    /// Decodes the action of a `meta` audit log entry from the entry's kind and content.
     ///
     /// # Errors
-    /// It is no such content.
+    /// Fails if the content is malformed.
     pub fn of_entry(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         Self::from_content(kind, content)
     }
 
-    /// All fields, canonical.
+    /// Returns the canonical encoding of all fields.
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
@@ -285,7 +278,7 @@ impl MetaAction {
         out.into()
     }
 
-    /// What the record commits to and keeps.
+    /// Returns the encoding that the audit log stores and commits to.
     pub(crate) fn recorded(&self) -> Bytes {
         match self {
             Self::Account(action) => action.recorded().content(),
@@ -350,10 +343,10 @@ impl MetaAction {
 }
 
 impl MetaAction {
-    /// An action that people ask for by its kind and content: about accounts, the rule book, contacts or the brake.
+    /// Decodes an action that users can request: on accounts, the policy, contacts or the spam throttle.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the kind is not such an action or the content is malformed.
     pub fn of_people(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         match kind {
             kind if BookAction::has(kind) => BookAction::from_content(kind, content).map(Self::Book),
@@ -364,8 +357,8 @@ impl MetaAction {
 }
 
 impl MetaCommand {
-    /// The command that made an entry of `meta`'s record, but for what the record does not keep; none for a refusal,
-    /// and where the content needs a key.
+    /// Reconstructs the command of a `meta` audit log entry, without the fields that the log omits. Returns `None` for
+    /// a refusal or for encrypted content.
     pub fn of_entry(entry: &RecordEntry) -> Option<Self> {
         let header = &entry.header;
         if header.refused.is_some() {
@@ -376,7 +369,7 @@ impl MetaCommand {
         Some(Self { request, actor, stamp_us: header.time_us, level: header.level, rule, salt, action })
     }
 
-    /// The versioned bytes of one command, as nodes forward it.
+    /// Returns the versioned encoding in which nodes forward a single command.
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::new();
         out.put_level(FIRST_VERSION, self.level);
@@ -384,7 +377,6 @@ impl MetaCommand {
         out.into()
     }
 
-    /// Reads what `encode` wrote.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "meta command");
         let level = r.level(FIRST_VERSION)?;
@@ -424,7 +416,7 @@ pub struct MetaBatch {
 }
 
 impl MetaBatch {
-    /// The versioned bytes.
+    /// Returns the versioned encoding.
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::new();
         out.put_level(FIRST_VERSION, self.level());
@@ -433,7 +425,6 @@ impl MetaBatch {
         out.into()
     }
 
-    /// Reads what `encode` wrote.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "meta batch");
         let level = r.level(FIRST_VERSION)?;
@@ -447,7 +438,7 @@ impl MetaBatch {
         if batch.level() == level { Ok(batch) } else { Err(r.malformed()) }
     }
 
-    /// The highest feature level that a command was made at.
+    /// Returns the highest feature level among the commands.
     fn level(&self) -> u64 {
         self.commands.iter().map(|command| command.level).fold(FIRST, u64::max)
     }

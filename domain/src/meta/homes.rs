@@ -1,4 +1,4 @@
-//! Sets an office, and chooses the shards that are at home there. The controller then moves their replicas.
+//! Configures an office, and chooses its home shards. The controller then moves their replicas.
 
 use super::office::{FormerLease, Home, Office, OfficePlan};
 use super::orders::Orders;
@@ -10,16 +10,17 @@ use crate::limits::MAX_OFFICES;
 use crate::stage::Stage;
 use crate::store::rows::Table;
 
-/// By so much the clocks may leap and still be believed, microseconds: a former lease is remembered that much longer.
+/// The largest clock jump that is trusted immediately. A former lease is remembered for this much longer.
 const LEAP_US: i64 = 86_400 * 1_000_000;
 
-/// Whether the cluster, as it is, can do what is planned.
+/// Checks that the plan is feasible with the cluster's current nodes and shards.
 pub(super) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), Refusal> {
     let (site, wanted) = (plan.site.as_str(), usize::from(plan.shards));
     let is_new = !view.offices.contains_key(site);
     let active = view.nodes.values().filter(|node| node.state == NodeState::Active);
     let (there, outside): (Vec<_>, Vec<_>) = active.partition(|node| node.info.site == site);
-    // An office that has lost nodes can still get another lease, or fewer shards.
+    // Only adding shards needs enough nodes, so an office that has lost nodes can still change its lease or give up
+    // shards.
     let kept = view.shards_at(site).filter(|place| place.home.as_ref().is_some_and(|home| home.form == plan.form));
     let asks_for_more = wanted > kept.count();
     let available = view.shards.iter().filter(|place| place.home.is_none() || place.is_home(site)).count();
@@ -40,7 +41,7 @@ pub(super) fn check(view: &MetaView, plan: &OfficePlan) -> Result<(), Refusal> {
     }
 }
 
-/// Two people have said yes to the plan. `time_us`: no earlier than the time that the cluster believes.
+/// Applies an approved plan. `time_us` must not be earlier than the trusted cluster time.
 pub(super) fn set(stage: &mut Stage<'_>, view: &mut MetaView, plan: &OfficePlan, time_us: i64) -> Result<(), Refusal> {
     check(view, plan)?;
     let site = plan.site.as_str();
@@ -55,7 +56,7 @@ pub(super) fn set(stage: &mut Stage<'_>, view: &mut MetaView, plan: &OfficePlan,
         let place = &view.shards[ordinal];
         let home = chosen.contains(&ordinal).then(|| Home { site: site.to_owned(), form: plan.form });
         if (home.is_some() || place.is_home(site)) && home != place.home {
-            // Operators' orders were for the shard as it was, and would keep it from its home.
+            // Clear the operators' placement orders, which could keep the shard out of its new home.
             let place = ShardPlace { home, orders: Orders::default(), ..place.clone() };
             places::replace(stage, view, place);
         }
@@ -63,15 +64,15 @@ pub(super) fn set(stage: &mut Stage<'_>, view: &mut MetaView, plan: &OfficePlan,
     Ok(())
 }
 
-/// Forgets all offices: their nodes are gone.
+/// Removes all offices, because their nodes are gone.
 pub(super) fn forget(stage: &mut Stage<'_>, view: &mut MetaView) {
     for site in std::mem::take(&mut view.offices).into_keys() {
         stage.put(Table::Office, site.as_bytes(), None);
     }
 }
 
-/// The longer lease that an office may go by which does not hear of this one. It last heard of `meta` before now, so
-/// twice that lease from now it has stopped, however its clock drifts.
+/// Returns the longer, previous lease that an office may still use if it does not learn of the new one. The office last
+/// reached `meta` before now, so it will have stopped after twice that lease, however its clock drifts.
 fn former_lease(before: &Office, alone_s: u64, time_us: i64) -> Option<FormerLease> {
     let ends_us = time_us.saturating_add_unsigned(before.alone_s * 2_000_000).saturating_add(LEAP_US);
     let last = FormerLease { alone_s: before.alone_s, over_us: ends_us };
@@ -80,8 +81,8 @@ fn former_lease(before: &Office, alone_s: u64, time_us: i64) -> Option<FormerLea
     longer.reduce(|a, b| FormerLease { alone_s: a.alone_s.max(b.alone_s), over_us: a.over_us.max(b.over_us) })
 }
 
-/// The ordinals of an office's shards: those that it has, then spread ones. Those after its first come before those in
-/// front of it, as the first one speaks for the office and should stay the same.
+/// Chooses the ordinals of an office's shards: first its current shards, then spread shards. It prefers ordinals after
+/// the office's first shard, because that shard represents the office and should not change.
 fn choose(view: &MetaView, site: &str, wanted: usize) -> Vec<usize> {
     let ordinals = || 0..view.shards.len();
     let own = ordinals().filter(|at| view.shards[*at].is_home(site));

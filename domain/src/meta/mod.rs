@@ -1,7 +1,6 @@
-//! The cluster's own state machine: people, nodes, shards and their placement, and revocations.
+//! The cluster's own state machine: users, nodes, shards and their placement, and revocations.
 //!
-//! It runs in one Raft group, `meta`, on every node that founded the cluster; all others hold a copy of its
-//! [`MetaView`].
+//! It runs in one Raft group, `meta`, on every initial node. All other nodes hold a copy of its [`MetaView`].
 
 pub mod accounts;
 mod apply;

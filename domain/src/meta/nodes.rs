@@ -1,4 +1,4 @@
-//! The cluster's nodes: standby, active, decommissioning, gone.
+//! The life cycle of the cluster's nodes: standby, active, decommissioning, decommissioned.
 
 use super::rows::encode_node_row;
 use super::view::{MetaView, Node, NodeInfo, NodeKey, NodeState};
@@ -9,7 +9,7 @@ use crate::limits::{CROWDED_NODES, MAX_KNOWN_NODES, MAX_NODE_TEXT_BYTES, MAX_NOD
 use crate::stage::Stage;
 use crate::store::rows::Table;
 
-/// Learns of a node, or of its new address.
+/// Registers a node, or updates its address.
 pub(super) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info: &NodeInfo) -> Result<(), Refusal> {
     check(info)?;
     if view.living().any(|node| node.info.name == info.name && node.info.id != info.id) {
@@ -25,13 +25,13 @@ pub(super) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info: &NodeIn
     Ok(())
 }
 
-/// Whether one more node can be known. Where there are many, one that never held anything is forgotten for it: were it
-/// to come back, it would join like every other.
+/// Returns whether another node can be registered. If the node list is crowded, first evicts a node that never held
+/// data. An evicted node that returns joins like any new node.
 fn make_room(stage: &mut Stage<'_>, view: &mut MetaView, new: &NodeInfo) -> bool {
     if view.level() < GONE_NODES_MAKE_ROOM || view.nodes.len() < CROWDED_NODES {
         return view.nodes.len() < MAX_NODES;
     }
-    // A machine that starts with an empty disk again and again must not use up all places before anybody looks.
+    // A machine that keeps restarting with an empty disk must not use up all node slots before an operator notices.
     let is_former_self = |node: &&Node| node.state == NodeState::Standby && node.info.address == new.address;
     let is_in_the_way = |node: &&Node| node.held_nothing() && view.nodes.len() >= MAX_NODES;
     let spare = view.nodes.values().find(is_former_self).or_else(|| view.nodes.values().find(is_in_the_way));
@@ -41,8 +41,8 @@ fn make_room(stage: &mut Stage<'_>, view: &mut MetaView, new: &NodeInfo) -> bool
     view.living().count() < MAX_NODES && view.nodes.len() < MAX_KNOWN_NODES
 }
 
-/// Learns what a node signs with. Whoever checks a signature checks that the key before has signed this one; here it
-/// only must be signed.
+/// Sets a node's signing key. This only checks that a replacement key has a signature. Verifiers check that the
+/// previous key made it.
 pub(super) fn set_key(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -64,7 +64,7 @@ pub(super) fn set_key(
     Ok(())
 }
 
-/// Whether this can be a node at all.
+/// Validates a node's id, name, site and address.
 pub(super) fn check(info: &NodeInfo) -> Result<(), Refusal> {
     let fits = |text: &str| !text.is_empty() && text.len() <= MAX_NODE_TEXT_BYTES;
     let good = info.id != 0 && fits(&info.name) && info.site.len() <= MAX_NODE_TEXT_BYTES && fits(&info.address);
@@ -82,7 +82,7 @@ pub(super) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeI
     }
     match view.nodes.get(&id).filter(|_| view.level() >= GONE_NODES_MAKE_ROOM).cloned() {
         Some(node) if node.state == NodeState::Standby => {
-            // Nothing has to move, and it has signed nothing.
+            // A standby node has no replicas to move and has signed nothing, so it is decommissioned immediately.
             put(stage, view, Node { state: NodeState::Decommissioned, key: None, ..node });
             Ok(())
         }
@@ -90,7 +90,7 @@ pub(super) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeI
     }
 }
 
-/// A node was lost with its office. What it has is moved away, as from any node that is decommissioned.
+/// Starts decommissioning a node that was lost with its office, so that its replicas are reassigned.
 pub(super) fn fence(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) {
     if let Some(node) = view.nodes.get(&id).cloned() {
         put(stage, view, Node { state: NodeState::Decommissioning, ..node });

@@ -1,4 +1,4 @@
-//! Offices, and the shards that are at home in them.
+//! Offices and their home shards.
 
 use std::fmt;
 
@@ -8,39 +8,40 @@ use crate::model::field::Field;
 
 const VERSION: u8 = 1;
 
-/// What the company has set for a site. A site without it stops when it is cut off.
+/// The settings of an office. A site without these settings stops accepting changes when it is isolated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Office {
-    /// The lease: for how long its shards go on committing after they last heard of `meta`, in seconds.
+    /// The lease: how long the office's shards keep committing after their last contact with `meta`, in seconds.
     pub alone_s: u64,
-    /// For how much of that time people who are known may still sign in there, in seconds.
+    /// For how much of the lease existing users may still sign in at the isolated office, in seconds.
     pub sign_in_s: u64,
-    /// Whether a writer's ack waits for a copy outside the office, as long as one can be had.
+    /// Whether an ack waits for an off-site replica while one is reachable.
     pub beyond: bool,
-    /// Whether it never acks without an off-site copy, even while it is isolated. Implies `beyond`.
+    /// Whether the office never acks without an off-site replica, even while it is isolated. Implies `offsite_ack`.
     pub strict: bool,
-    /// Whether it has a replica of every shard.
+    /// Whether the office has a replica of every shard.
     pub copies: bool,
-    /// A longer lease of before, which it still believes in if it was cut off when that was shortened.
+    /// A previous, longer lease. The office still uses it if it was isolated when the lease was shortened.
     pub longer: Option<FormerLease>,
 }
 
 /// A lease that was shortened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FormerLease {
-    /// How long it was, in seconds.
+    /// The length of the lease, in seconds.
     pub alone_s: u64,
-    /// When it has surely ended for an office that never heard of the change, microseconds UTC.
+    /// When the lease has certainly expired for an office that never learned of the change, in microseconds UTC.
     pub over_us: i64,
 }
 
 impl Office {
-    /// An office with this lease, and all else as it is by default.
+    /// Returns the default settings with this lease.
     pub const fn new(alone_s: u64) -> Self {
         Self { alone_s, sign_in_s: alone_s, beyond: true, strict: false, copies: true, longer: None }
     }
 
-    /// The longest lease that the office may go by at this time, in seconds: a rescue waits for that.
+    /// Returns the longest lease that the office may be using at this time, in seconds. A forced failover waits that
+    /// long.
     pub fn longest_lease_s(&self, now_us: i64) -> u64 {
         self.longer.filter(|longer| now_us < longer.over_us).map_or(self.alone_s, |longer| longer.alone_s)
     }
@@ -68,7 +69,7 @@ impl Office {
     }
 }
 
-/// Writes `beyond` and `strict` as one byte. Feature level 3 has only the values 0 and 1.
+/// Writes `offsite_ack` and `strict` as one byte. Feature level 3 has only the values 0 and 1.
 fn put_acks(beyond: bool, strict: Option<bool>, out: &mut Vec<u8>) {
     out.put_u8(match (beyond, strict) {
         (false, _) => 0,
@@ -101,18 +102,18 @@ impl Field for FormerLease {
     }
 }
 
-/// How many of a shard's three voters are at its home.
+/// The layout of a shard's three voters relative to its home office.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Form {
-    /// Two; the third is at another site.
+    /// Two voters in the home office, and one off-site voter.
     Near = 1,
-    /// All; an observer has the copy outside.
+    /// All three voters in the home office, and an off-site observer.
     Inside = 2,
 }
 
 impl Form {
-    /// The form with this number, which is that of `hansard.v1.HomeForm`.
+    /// Converts a `hansard.v1.HomeForm` number.
     pub const fn from_number(number: u8) -> Option<Self> {
         match number {
             1 => Some(Self::Near),
@@ -121,7 +122,7 @@ impl Form {
         }
     }
 
-    /// How many voters are at home.
+    /// Returns the number of voters in the home office.
     pub const fn voters(self) -> usize {
         match self {
             Self::Near => 2,
@@ -142,12 +143,10 @@ impl Field for Form {
     }
 }
 
-/// The office that has a shard's majority, and leads it.
+/// A shard's home office, which has its leader and a majority of its voters.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Home {
-    /// The office.
     pub site: String,
-    /// Where the voters are.
     pub form: Form,
 }
 
@@ -164,7 +163,7 @@ impl Field for Home {
     }
 }
 
-/// The name of a site that can be an office. It has a fixed size, as everything in an act of two people has.
+/// The name of a site that can be an office. It has a fixed size, like every field of an approval request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct SiteName {
     len: u8,
@@ -172,10 +171,10 @@ pub struct SiteName {
 }
 
 impl SiteName {
-    /// Stands for the whole company where an office is asked for, so it names none.
+    /// The placeholder for the whole company where an office name is expected. It is not a valid office name.
     pub const COMPANY: &str = "*";
 
-    /// `None` if the name is empty or too long, or can't be shown.
+    /// Returns `None` if the name is empty, too long or [`Self::COMPANY`], or contains control characters.
     pub fn new(name: &str) -> Option<Self> {
         if name.is_empty() || name == Self::COMPANY || name.contains(char::is_control) {
             return None;
@@ -185,7 +184,6 @@ impl SiteName {
         Some(Self { len: u8::try_from(name.len()).ok()?, bytes })
     }
 
-    /// The name.
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.bytes[..usize::from(self.len)]).expect("built from valid UTF-8")
     }
@@ -209,29 +207,28 @@ impl Field for SiteName {
     }
 }
 
-/// What two operators set for a site.
+/// The requested settings of an office, which a second operator must approve.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct OfficePlan {
-    /// Which.
     pub site: SiteName,
-    /// How many shards are at home there.
+    /// The number of shards whose home is this office.
     pub shards: u16,
-    /// Where their voters are.
+    /// The voter layout of those shards.
     pub form: Form,
-    /// See [`Office::alone_s`].
+    /// See [`Office::lease_s`].
     pub alone_s: u64,
     /// See [`Office::sign_in_s`].
     pub sign_in_s: u64,
-    /// See [`Office::beyond`].
+    /// See [`Office::offsite_ack`].
     pub beyond: bool,
-    /// See [`Office::strict`]. `None` keeps the setting, as far as `beyond` allows.
+    /// See [`Office::strict`]. `None` keeps the current setting, unless `offsite_ack` is false.
     pub strict: Option<bool>,
     /// See [`Office::copies`].
     pub copies: bool,
 }
 
 impl OfficePlan {
-    /// Whether its times are within their bounds.
+    /// Whether the lease and the sign-in period are within their limits.
     pub fn is_bounded(&self) -> bool {
         (MIN_LEASE_S..=MAX_LEASE_S).contains(&self.alone_s) && self.sign_in_s <= self.alone_s
     }

@@ -1,4 +1,4 @@
-//! Operators' orders for a shard's placement. Balancing leaves such a shard alone until they give it back.
+//! Operators' orders for a shard's placement. Balancing skips such a shard until an operator releases it.
 
 use super::places;
 use super::view::MetaView;
@@ -9,37 +9,36 @@ use crate::level::PLACEMENT_ORDERS;
 use crate::limits::MAX_VOTERS;
 use crate::stage::Stage;
 
-/// A node does what another one did.
+/// A transfer of a leadership or a replica from one node to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Shift {
-    /// Who did it; the same as `to` if nobody else is known to have.
+    /// The previous node. It equals `to` if no other node is known to have had the role.
     pub from: NodeId,
-    /// Who does it.
     pub to: NodeId,
 }
 
-/// What an operator orders.
+/// An operator's placement order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Order {
-    /// The cluster places the shard by itself again.
+    /// Clears all orders, so that the cluster places the shard automatically again.
     Release,
-    /// `to` leads the shard, and `from` does not while anybody else can.
+    /// `to` leads the shard. `from` leads it only if no other node can.
     Lead(Shift),
     /// The replica that was on `from` stays on `to`.
     Vote(Shift),
 }
 
-/// All orders that hold for a shard.
+/// All orders that currently apply to a shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Orders {
-    /// Who leads.
+    /// The ordered leadership transfer.
     pub lead: Option<Shift>,
     /// Replicas that were moved.
     pub votes: Vec<Shift>,
 }
 
 impl Orders {
-    /// Whether the cluster is free to place the shard.
+    /// Whether there are no orders, so that the cluster is free to place the shard.
     pub fn is_empty(&self) -> bool {
         self.lead.is_none() && self.votes.is_empty()
     }
@@ -48,7 +47,8 @@ impl Orders {
         match order {
             Order::Release => *self = Self::default(),
             Order::Lead(shift) => {
-                // Who has it by an order had it from somebody, who is still to be relieved.
+                // If the leadership is passed on from an earlier order's target, keep the original `from`, which must
+                // stay relieved.
                 let before = self.lead.filter(|before| before.to == shift.from);
                 self.lead = Some(Shift { from: before.map_or(shift.from, |before| before.from), ..shift });
             }
@@ -57,7 +57,7 @@ impl Orders {
         }
     }
 
-    /// What still holds with these voters: who votes no more was not to stay, or is gone.
+    /// Returns the orders whose target is still among `voters`. The other orders are obsolete.
     pub(super) fn among(&self, voters: &[NodeId]) -> Self {
         let votes = |shift: &Shift| voters.contains(&shift.to);
         Self { lead: self.lead.filter(votes), votes: self.votes.iter().copied().filter(votes).collect() }
@@ -114,7 +114,7 @@ impl Order {
     }
 }
 
-/// An operator orders something of a shard.
+/// Applies an operator's placement order to a shard.
 pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, order: Order) -> Result<(), Refusal> {
     if view.level() < PLACEMENT_ORDERS {
         return Err(Refusal::LevelTooLow);
@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leadership_that_is_handed_on_was_its_first_leaders() {
+    fn chained_leadership_orders_keep_the_original_source_node() {
         let shift = |from, to| Shift { from, to };
         let mut orders = Orders::default();
         orders.add(Order::Lead(shift(1, 2)));

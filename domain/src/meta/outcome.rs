@@ -1,4 +1,4 @@
-//! The outcome of a command of `meta`.
+//! The outcome of a `meta` command, and its encoding.
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
@@ -6,35 +6,34 @@ use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
 
-/// What became of one meta command.
+/// The result of one `meta` command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MetaOutcome {
-    /// It is in force.
+    /// The command took effect.
     Committed {
-        /// The view's revision that has it.
+        /// The revision of the view that includes the change.
         revision: u64,
-        /// The entry's time, microseconds UTC.
+        /// The entry's timestamp, in microseconds UTC.
         time_us: i64,
-        /// The request was done before: this is the first answer.
+        /// Whether the request is a retry, and this is its original outcome.
         repeated: bool,
     },
-    /// To an enrolment: the person's id, perhaps an older one than was offered.
+    /// The result of an enrolment.
     Enrolled {
-        /// The id.
+        /// The user's id. It differs from the proposed id if the subject was already enrolled.
         person: PersonId,
-        /// The person's epoch.
         epoch: u64,
-        /// Tokens issued before this are revoked, seconds since 1970.
+        /// Tokens issued before this time are revoked, in Unix seconds.
         not_before_s: i64,
-        /// The person had this id before.
+        /// Whether the subject was already enrolled.
         repeated: bool,
     },
-    /// It has no effect.
+    /// The command had no effect.
     Refused(Refusal),
 }
 
 impl MetaOutcome {
-    /// The versioned bytes.
+    /// Returns the versioned encoding.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         match self {
@@ -59,7 +58,6 @@ impl MetaOutcome {
         out
     }
 
-    /// Reads what `encode` wrote.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "meta outcome");
         r.version(VERSION)?;

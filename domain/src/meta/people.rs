@@ -1,4 +1,4 @@
-//! People and their tokens.
+//! The enrolment of users and the revocation of their tokens.
 
 use super::accounts::audit::surely;
 use super::accounts::{Checked, push};
@@ -12,10 +12,11 @@ use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
 
-/// Tokens that one revocation forgets at most: keeps every command short, and still forgets faster than it learns.
+/// The maximum number of expired revocations that one new revocation purges. It keeps each command short, while still
+/// purging faster than revocations are added.
 const FORGET_AT_ONCE: usize = 16;
 
-/// The id of an issuer's subject.
+/// Returns the user id of an issuer's subject, if it is enrolled.
 pub(super) fn enrolled(stage: &Stage<'_>, issuer: &str, subject: &str) -> Result<Option<PersonId>, ReadFailed> {
     let row = stage.get(Table::Subject, &subject_key(issuer, subject))?;
     Ok(row.map(|row| expect_intact(decode_subject(&row), Table::Subject)))
@@ -26,7 +27,7 @@ pub(super) fn answer(view: &MetaView, person: PersonId, repeated: bool) -> MetaO
     MetaOutcome::Enrolled { person, epoch: epoch.epoch, not_before_s: epoch.not_before_s, repeated }
 }
 
-/// Gives an id to somebody who has none.
+/// Assigns an id to a subject that has none.
 pub(super) fn enroll(
     stage: &mut Stage<'_>,
     person: PersonId,
@@ -44,7 +45,7 @@ pub(super) fn enroll(
     Ok(Ok(()))
 }
 
-/// Remembers a token until it expires; forgets some that have.
+/// Records a token as revoked until it expires, and purges some expired revocations.
 pub(super) fn revoke_token(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -80,7 +81,7 @@ pub(super) fn revoke_token(
     Ok(Ok(()))
 }
 
-/// Ends all tokens of a person.
+/// Revokes all of a user's tokens.
 pub(super) fn revoke(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -104,7 +105,7 @@ pub(super) fn revoke(
     Ok(Ok(()))
 }
 
-/// The person's roles have changed: sessions begin anew, by the same tokens.
+/// Raises a user's epoch after a role change. Their sessions restart, but their tokens stay valid.
 pub(super) fn renew(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId) {
     let mut epoch = view.epoch_of(person);
     epoch.epoch += 1;
@@ -112,7 +113,7 @@ pub(super) fn renew(stage: &mut Stage<'_>, view: &mut MetaView, person: PersonId
     view.people.insert(person, epoch);
 }
 
-/// This subject is this person, whoever it was.
+/// Links a subject to this user, replacing any previous link.
 pub(super) fn link(stage: &mut Stage<'_>, person: PersonId, issuer: &str, subject: &str) {
     stage.put(Table::Subject, &subject_key(issuer, subject), Some(encode_subject(person)));
 }

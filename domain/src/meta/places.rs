@@ -10,7 +10,7 @@ use crate::stage::Stage;
 use crate::store::keys;
 use crate::store::rows::Table;
 
-/// The cluster begins, with these nodes and shards; the slots are shared out in equal runs.
+/// Bootstraps the cluster with these nodes and shards. Each shard gets an equal, contiguous range of slots.
 pub(super) fn found(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -47,7 +47,7 @@ pub(super) fn found(
     Ok(())
 }
 
-/// A shard has other voters, or other observers.
+/// Sets a shard's voters and observers.
 pub(super) fn set(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -78,13 +78,13 @@ pub(super) fn set(
     Ok(())
 }
 
-/// Puts a shard that is there somewhere else, whoever had it.
+/// Overwrites the placement of an existing shard, without any checks.
 pub(super) fn replace(stage: &mut Stage<'_>, view: &mut MetaView, place: ShardPlace) {
     let at = view.shards.iter().position(|known| known.shard == place.shard);
     put(stage, view, at.map_or(META_ORDINAL, |at| at as u16), place);
 }
 
-/// A room has another shard.
+/// Assigns a room to another shard.
 pub(super) fn move_room(
     stage: &mut Stage<'_>,
     view: &mut MetaView,

@@ -1,4 +1,4 @@
-//! Looks up people by id or by subject.
+//! Looks up users by id or by subject.
 
 use super::accounts::audit::accepted;
 use super::accounts::{Account, Attribute};
@@ -9,24 +9,22 @@ use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// A person.
+/// A user's identity, revocation state and account.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PersonView {
-    /// The id.
     pub person: PersonId,
-    /// The issuer of the person's tokens.
+    /// The issuer of the user's tokens.
     pub issuer: String,
-    /// Their subject.
+    /// The subject of the user's tokens.
     pub subject: String,
-    /// Which of them are good.
+    /// Determines which of the user's tokens are valid.
     pub epoch: PersonEpoch,
-    /// What is known of the person; without revision if there is no account. A bot is in its owner's zone.
+    /// The account, which has revision 0 if the user has none. A bot's zone is that of its owner.
     pub account: Account,
-    /// The newest notice that the person has accepted; a bot's owner, for it. 0 if none.
+    /// The version of the newest notice that the user, or a bot's owner, has accepted. 0 if there is none.
     pub notice: u64,
 }
 
-/// The person with this id.
 pub fn person<R: Rows>(rows: &R, person: PersonId) -> Result<Option<PersonView>, R::Error> {
     let Some(row) = rows.get(Table::Person, person.as_bytes())? else {
         return Ok(None);
@@ -50,7 +48,7 @@ fn account<R: Rows>(rows: &R, person: PersonId) -> Result<Account, R::Error> {
     Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
-/// The person who is this issuer's subject.
+/// Returns the user to whom this issuer's subject is linked.
 pub fn find_person<R: Rows>(rows: &R, issuer: &str, subject: &str) -> Result<Option<PersonView>, R::Error> {
     match rows.get(Table::Subject, &subject_key(issuer, subject))? {
         Some(row) => person(rows, expect_intact(decode_subject(&row), Table::Subject)),
@@ -58,7 +56,7 @@ pub fn find_person<R: Rows>(rows: &R, issuer: &str, subject: &str) -> Result<Opt
     }
 }
 
-/// People above `after`, at most `limit`.
+/// Returns up to `limit` users with ids greater than `after`.
 pub fn list_people<R: Rows>(rows: &R, after: Option<PersonId>, limit: usize) -> Result<Listing<PersonView>, R::Error> {
     let after = after.as_ref().map(PersonId::as_bytes);
     let ids = ids_after(rows, Table::Person, &[], after, limit.clamp(1, MAX_PAGE))?;

@@ -1,4 +1,4 @@
-//! Rebuilds `meta` as it was at an earlier time, by replaying its record up to then.
+//! Rebuilds `meta` as it was at an earlier time, by replaying its audit log up to then.
 
 use super::accounts::AccountAction;
 use super::book::BookAction;
@@ -7,7 +7,7 @@ use super::state::Meta;
 use crate::lookup::record::RecordEntry;
 use crate::store::rows::MemRows;
 
-/// `meta` rebuilt in memory from its record. It lacks what the record does not keep, such as passwords.
+/// `meta` rebuilt in memory from its audit log. It lacks the data that the log omits, such as passwords.
 pub struct Replay {
     meta: Meta,
     rows: MemRows,
@@ -22,16 +22,16 @@ impl Default for Replay {
 }
 
 impl Replay {
-    /// Does what an entry tells. They come in the record's order.
+    /// Replays an entry. Entries must be passed in the order of the audit log.
     pub fn take(&mut self, entry: &RecordEntry) {
         let Some(mut command) = MetaCommand::of_entry(entry) else { return };
         match &mut command.action {
-            // No question about the past depends on these.
+            // No historical query depends on these actions.
             MetaAction::Account(
                 AccountAction::UseCredential(_) | AccountAction::KeepNotes { .. } | AccountAction::Social(_),
             )
             | MetaAction::Book(BookAction::AskContact { .. } | BookAction::RefuseContact(_)) => return,
-            // Erased entries are missing, so revisions and the numbers of requests differ from the original ones.
+            // Erased entries are missing, so revisions and contact request numbers differ from the original ones.
             MetaAction::Account(AccountAction::ChangeAccount { revision, .. }) => *revision = 0,
             MetaAction::Book(BookAction::AllowContact { ask, .. }) => *ask = 0,
             _ => {}
@@ -40,7 +40,7 @@ impl Replay {
         self.rows.commit(&applied.changes);
     }
 
-    /// The rows as they are by now.
+    /// Returns the rows as of the last replayed entry.
     pub fn rows(&self) -> &MemRows {
         &self.rows
     }

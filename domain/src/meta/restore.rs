@@ -21,7 +21,7 @@ pub(super) fn apply(
     }
     for node in view.living().cloned().collect::<Vec<_>>() {
         match node.state {
-            // It held nothing that anybody could ask for.
+            // A standby node held no data, so nothing can refer to it.
             NodeState::Standby => nodes::forget(stage, view, node.info.id),
             _ => nodes::put(stage, view, Node { state: NodeState::Decommissioned, ..node }),
         }
@@ -57,12 +57,12 @@ mod tests {
         let Ok(applied) = meta.apply(rows, &[&batch]);
         rows.commit(&applied.changes);
         let Ok(again) = Meta::load(rows);
-        assert_eq!(again.view(), meta.view(), "rows say all");
+        assert_eq!(again.view(), meta.view(), "the view reloads from the rows");
         (applied.outcomes[0], again.view().clone())
     }
 
     #[test]
-    fn a_restored_cluster_is_another_one_that_finds_its_rooms() {
+    fn restore_assigns_new_cluster_id_and_remembers_previous_ids() {
         let (mut rows, old, new) = (MemRows::default(), [1, 2].map(node), ClusterId::from_bytes([9; 16]));
         let (first, shard) = (ClusterId::from_bytes([8; 16]), ShardId::from_bytes([5; 16]));
         let found = MetaAction::Found {
@@ -87,6 +87,6 @@ mod tests {
         assert!(gone(1) && gone(2) && !gone(7));
         let again = ClusterId::from_bytes([10; 16]);
         let (_, view) = run(&mut rows, 5, PersonId::SYSTEM, restore(again, 8));
-        assert_eq!((view.cluster, &view.before[..]), (Some(again), &[first, new][..]), "however often");
+        assert_eq!((view.cluster, &view.before[..]), (Some(again), &[first, new][..]), "after a second restore");
     }
 }

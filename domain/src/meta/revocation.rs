@@ -11,11 +11,12 @@ use crate::proposal::outcome::Outcome;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// What [`MetaAction::RevokePerson`] should say as `not_before_s`, given who asks, the request, and the time of day.
+/// Returns the `not_before_s` for a [`MetaAction::RevokePerson`] request.
 ///
-/// Nothing: then tokens are revoked up to the second of the entry's own time. But that time only serves for order.
-/// Where a clock was ahead once, the record's is ahead still, and would revoke tokens that are yet to be issued: there
-/// it is the time of day. A request that is repeated must say the same again, to get its first answer.
+/// It is normally 0, which revokes tokens up to the second of the entry's timestamp. But timestamps only serve for
+/// ordering: if a clock was once ahead, the audit log's time is still ahead, and would revoke tokens that are yet to be
+/// issued. In that case the wall clock time is used. A retry gets the value of its first attempt, so that it is
+/// recognised as the same request.
 pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us: i64) -> Result<i64, R::Error> {
     let Some(head) = rows.get(Table::Head, keys::SINGLE)? else { return Ok(0) };
     let head = expect_intact(Head::decode(&head), Table::Head);
@@ -26,7 +27,7 @@ pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us
     })
 }
 
-/// What the request said when it was done, if it was, and revoked a person's tokens.
+/// Returns the `not_before_s` of this request if it was already committed as a `RevokePerson`.
 fn first_said<R: Rows>(rows: &R, size: u64, actor: PersonId, request: RequestId) -> Result<Option<i64>, R::Error> {
     let key = keys::dedup(&keys::pair(actor.as_bytes(), actor.as_bytes()), request);
     let Some(row) = rows.get(Table::Dedup, &key)? else { return Ok(None) };
@@ -42,7 +43,7 @@ fn first_said<R: Rows>(rows: &R, size: u64, actor: PersonId, request: RequestId)
     })
 }
 
-/// The token whose scheduled messages an action stops. Signing out of a browser stops none.
+/// Returns the token whose scheduled messages an action stops. Signing out of a browser stops none.
 pub fn revoked_token(request: RequestId, action: &MetaAction) -> Option<TokenHash> {
     match action {
         MetaAction::RevokeToken { token, .. } => Some(TokenHash::of(token)),
@@ -53,7 +54,7 @@ pub fn revoked_token(request: RequestId, action: &MetaAction) -> Option<TokenHas
     }
 }
 
-/// Whether a token was revoked at feature level 4 or later. This outlasts the token, as its scheduled messages do.
+/// Whether a token was revoked at feature level 4 or later. The mark outlasts the token, as its scheduled messages do.
 pub fn was_revoked<R: Rows>(rows: &R, token: TokenHash) -> Result<bool, R::Error> {
     Ok(rows.get(Table::EverRevoked, token.as_bytes())?.is_some())
 }

@@ -17,10 +17,9 @@ use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
 
-/// The ordinal of the meta group, which is no room shard.
+/// The reserved ordinal of the `meta` group, which is not a room shard.
 pub(super) const META_ORDINAL: u16 = u16::MAX;
 
-/// The key of a pair of issuer and subject.
 pub(super) fn subject_key(issuer: &str, subject: &str) -> [u8; 32] {
     let mut hash = Sha256::new();
     hash.update((issuer.len() as u64).to_be_bytes());
@@ -29,7 +28,6 @@ pub(super) fn subject_key(issuer: &str, subject: &str) -> [u8; 32] {
     hash.finalize().into()
 }
 
-/// The key of a revoked token.
 pub(super) fn token_key(token: &str) -> [u8; 32] {
     Sha256::digest(token).into()
 }
@@ -55,7 +53,7 @@ pub(super) fn encode_person(issuer: &str, subject: &str) -> Vec<u8> {
     out
 }
 
-/// Issuer and subject.
+/// Returns the issuer and the subject.
 pub(super) fn decode_person(bytes: &[u8]) -> Result<(String, String), CodecError> {
     let content = read(bytes, "person row", Sealed::decode)?.open();
     let mut r = Reader::new(&content, "person row");
@@ -75,7 +73,7 @@ pub(super) fn decode_subject(bytes: &[u8]) -> Result<PersonId, CodecError> {
     read(bytes, "subject row", |r| r.array().map(PersonId::from_bytes))
 }
 
-/// Of the rows of nodes that have a key.
+/// The row version for a node that has a signing key.
 const KEY_VERSION: u8 = 2;
 
 pub(super) fn encode_node_row(node: &Node) -> Vec<u8> {
@@ -102,9 +100,9 @@ pub(super) fn decode_node_row(bytes: &[u8]) -> Result<Node, CodecError> {
     Ok(Node { info, state, key })
 }
 
-/// Of the rows of shards of which operators have ordered something.
+/// The row version for a shard that has placement orders.
 const ORDERED_VERSION: u8 = 2;
-/// Of the rows of shards that have a home or observers.
+/// The row version for a shard that has a home office or observers.
 const HOMED_VERSION: u8 = 3;
 
 fn shard_version(place: &ShardPlace) -> u8 {
@@ -186,7 +184,7 @@ pub(super) fn decode_token(bytes: &[u8]) -> Result<(String, i64), CodecError> {
     read(bytes, "revoked row", |r| {
         let expires_s = r.i64()?;
         let sealed = Sealed::decode_bounded(r, MAX_TOKEN_ID_BYTES)?;
-        // Without its key it is no empty id, which would revoke nothing.
+        // An encrypted row must fail to decode. Reading it as an empty id would revoke nothing.
         let clear = Some(sealed).filter(|sealed| sealed.scheme == 0).ok_or(r.malformed())?;
         let token = String::from_utf8(clear.bytes.into()).map_err(|_| r.malformed())?;
         Ok((token, expires_s))
@@ -204,7 +202,7 @@ pub(super) fn decode_epoch(bytes: &[u8]) -> Result<PersonEpoch, CodecError> {
     read(bytes, "epoch row", |r| Ok(PersonEpoch { epoch: r.varint()?, not_before_s: r.i64()? }))
 }
 
-/// The row of the cluster itself.
+/// The single row with the cluster-wide fields of the view.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ClusterRow {
     pub(super) cluster: ClusterId,
@@ -216,11 +214,11 @@ pub(super) struct ClusterRow {
     pub(super) for_load_tests: bool,
 }
 
-/// Of rows that say since when a feature level is in force.
+/// The cluster row version that adds the time at which the feature level was raised.
 const RAISED_VERSION: u8 = 2;
-/// Of rows that also say, up to their end, what the cluster's ids were before it was restored.
+/// The cluster row version that also ends with the cluster's ids from before its restores.
 const RESTORED_VERSION: u8 = 3;
-/// Of the rows of a cluster that was founded for load tests: the same, but there may be no id of before.
+/// The cluster row version for load test clusters. It is like `RESTORED_VERSION`, but the list of ids may be empty.
 const LOAD_TESTS_VERSION: u8 = 4;
 
 pub(super) fn encode_cluster(row: &ClusterRow) -> Vec<u8> {
@@ -269,7 +267,7 @@ pub(super) fn decode_cluster(bytes: &[u8]) -> Result<ClusterRow, CodecError> {
     }
 }
 
-/// Reads a row of meta's tables and writes it again; see [`crate::fuzzing`].
+/// Decodes and re-encodes a row of a `meta` table for [`crate::fuzzing`].
 pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     Ok(match table {
         Table::Person => {

@@ -22,59 +22,59 @@ use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::keys;
 use crate::store::rows::{Change, Key, Rows, Table, expect_intact};
 
-/// The meta group's state: its view in memory, its people in rows.
+/// The `meta` group's state. The view is kept in memory, while users are only in rows.
 pub struct Meta {
     view: MetaView,
     warm: WarmState,
-    /// A batch failed half-way: the memory may be ahead of the rows.
+    /// Set if a batch failed half-way, so that the in-memory state may be ahead of the rows.
     torn: bool,
 }
 
-/// What a batch did.
+/// The result of applying batches.
 #[derive(Debug, Default)]
 pub struct MetaApplied {
-    /// One for each command, in their order.
+    /// One outcome per command, in order.
     pub outcomes: Vec<MetaOutcome>,
-    /// To be committed, all at once, before the next batch is applied.
+    /// The row changes. They must be committed atomically before the next batch is applied.
     pub changes: Vec<Change>,
-    /// The rows whose former values must leave the disk.
+    /// The rows whose former values must be scrubbed from disk.
     pub erased: Vec<(Table, Key)>,
 }
 
 impl Meta {
-    /// The state as the rows say.
+    /// Loads the state from the rows.
     pub fn load<R: Rows>(rows: &R) -> Result<Self, R::Error> {
         let (head, tail) = load_head(ShardId::META, rows)?;
         Ok(Self { view: load_view(rows)?, warm: WarmState::new(head, tail, 0, 0), torn: false })
     }
 
-    /// The cluster, as of the last batch.
+    /// Returns the cluster's state as of the last applied batch.
     pub fn view(&self) -> &MetaView {
         &self.view
     }
 
-    /// The tree over its record.
+    /// Returns the frontier of the Merkle tree over the audit log of `meta`.
     pub fn record(&self) -> &Frontier {
         &self.warm.head.frontier
     }
 
-    /// How many entries its record has.
+    /// Returns the number of entries in the audit log of `meta`.
     pub fn record_size(&self) -> u64 {
         self.warm.head.frontier.size()
     }
 
-    /// The RFC 6962 root of its record.
+    /// Returns the RFC 6962 root of the audit log of `meta`.
     pub fn record_root(&self) -> [u8; 32] {
         self.warm.head.frontier.root()
     }
 
-    /// The time of its newest entry, microseconds UTC.
+    /// Returns the timestamp of the newest entry, in microseconds UTC.
     pub fn last_us(&self) -> i64 {
         self.warm.head.last_us
     }
 
-    /// Applies batches, in order, to `rows`, which must hold the changes of all batches before. Deterministic, as
-    /// [`crate::Shard::apply`] is; after an error only a new [`Meta::load`] helps.
+    /// Applies batches in order. `rows` must include the changes of all earlier batches. Like [`crate::Shard::apply`],
+    /// this is deterministic. After an error, the state must be reloaded with [`Meta::load`].
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&MetaBatch]) -> Result<MetaApplied, R::Error> {
         assert!(!self.torn, "a batch failed half-way: load the meta group again");
         self.torn = true;

@@ -75,7 +75,7 @@ impl World {
 }
 
 #[test]
-fn nothing_before_the_founding_and_only_one_founding() {
+fn bootstrap_must_come_first_and_only_once() {
     let mut world = World::empty();
     assert_eq!(world.refusal(MetaAction::RegisterNode(node(1))), Some(Refusal::NotFounded));
     assert_eq!(world.refusal(found()), None);
@@ -87,7 +87,7 @@ fn nothing_before_the_founding_and_only_one_founding() {
 }
 
 #[test]
-fn a_person_has_one_id_for_good() {
+fn enrolling_a_subject_again_returns_its_existing_id() {
     let mut world = World::founded();
     let first = world.run(enroll(ANN, "ann"));
     assert_eq!(first, MetaOutcome::Enrolled { person: ANN, epoch: 0, not_before_s: 0, repeated: false });
@@ -97,7 +97,7 @@ fn a_person_has_one_id_for_good() {
     assert_eq!(world.run(enroll(other, "ann")), again);
     assert_eq!(world.run_as(2, enroll(other, "ann")), again);
     assert_eq!(world.meta.record_size(), size);
-    assert_eq!(world.refusal(enroll(ANN, "bob")), Some(Refusal::InvalidAction), "an id has one person");
+    assert_eq!(world.refusal(enroll(ANN, "bob")), Some(Refusal::InvalidAction), "the id is already taken");
     let Ok(Some(found)) = find_person(&world.rows, "https://id", "ann") else { panic!("enrolled") };
     assert_eq!((found.person, found.subject.as_str()), (ANN, "ann"));
     assert_eq!(find_person(&world.rows, "https://other", "ann"), Ok(None));
@@ -119,9 +119,9 @@ fn revoking_a_person_raises_the_epoch() {
     assert_eq!(view.epoch, PersonEpoch { epoch: 2, not_before_s: 50 });
 }
 
-// Promise tokens-are-checked: A clock that was ahead once locks nobody out.
+// Promise tokens-are-checked: A clock that was once ahead does not lock users out.
 #[test]
-fn a_record_that_is_ahead_revokes_no_tokens_that_are_yet_to_be_issued_and_a_repeated_request_says_the_same() {
+fn revocation_uses_wall_clock_when_audit_log_is_ahead() {
     let mut world = World::founded();
     world.run(enroll(ANN, "ann"));
     let request = |n| RequestId::from_bytes([n; 16]);
@@ -130,12 +130,12 @@ fn a_record_that_is_ahead_revokes_no_tokens_that_are_yet_to_be_issued_and_a_repe
         said
     };
     let revoke = |not_before_s| MetaAction::RevokePerson { person: ANN, not_before_s };
-    assert_eq!(ask(&world, 50, 1_700_000_001), 0, "the entry's own time will do");
-    // By two hours, in which others were revoked besides.
+    assert_eq!(ask(&world, 50, 1_700_000_001), 0, "the entry's timestamp is used");
+    // The audit log is two hours ahead of the wall clock, and other revocations follow the first.
     let now_s = 1_700_000_000 - 7_200;
     let said = ask(&world, 50, now_s);
     assert_eq!(said, now_s + 1);
-    let MetaOutcome::Committed { repeated: false, .. } = world.run_as(50, revoke(said)) else { panic!("it is done") };
+    let MetaOutcome::Committed { repeated: false, .. } = world.run_as(50, revoke(said)) else { panic!("refused") };
     assert_eq!(world.meta.view().epoch_of(ANN).not_before_s, now_s + 1);
     for n in 51..60 {
         world.run_as(n, revoke(ask(&world, n, now_s + i64::from(n))));
@@ -143,12 +143,12 @@ fn a_record_that_is_ahead_revokes_no_tokens_that_are_yet_to_be_issued_and_a_repe
     let again = ask(&world, 50, now_s + 60);
     assert_eq!(again, said);
     assert!(matches!(world.run_as(50, revoke(again)), MetaOutcome::Committed { repeated: true, .. }));
-    assert_eq!(ask(&world, 50, 1_800_000_000), said, "also when the record is ahead no more");
+    assert_eq!(ask(&world, 50, 1_800_000_000), said, "the same after the clock has caught up");
     assert_eq!(ask(&world, 1, now_s), now_s + 1, "bootstrap revoked no tokens");
 }
 
 #[test]
-fn revoked_tokens_are_forgotten_after_their_expiry() {
+fn revocations_are_purged_after_the_token_expires() {
     let mut world = World::founded();
     let revoke = |token: &str, expires_s| MetaAction::RevokeToken { token: token.into(), expires_s };
     assert_eq!(world.refusal(revoke("old", 1_600_000_000)), None);
@@ -159,7 +159,7 @@ fn revoked_tokens_are_forgotten_after_their_expiry() {
 }
 
 #[test]
-fn the_same_request_is_done_once_and_means_one_thing() {
+fn retry_is_deduplicated_and_reused_request_id_is_refused() {
     let mut world = World::founded();
     assert_eq!(world.refusal(MetaAction::RegisterNode(node(4))), None);
     let size = world.meta.record_size();
@@ -174,7 +174,7 @@ fn the_same_request_is_done_once_and_means_one_thing() {
 }
 
 #[test]
-fn a_node_lives_and_goes() {
+fn node_state_transitions_are_validated_from_standby_to_retired() {
     let mut world = World::founded();
     assert_eq!(world.refusal(MetaAction::RegisterNode(node(4))), None);
     assert_eq!(world.meta.view().nodes[&4].state, NodeState::Standby);
@@ -200,7 +200,7 @@ fn a_node_lives_and_goes() {
 }
 
 #[test]
-fn nodes_that_are_gone_take_no_room_of_others() {
+fn unused_nodes_are_evicted_to_admit_new_ones() {
     let mut world = World::empty();
     let mut drawn = 0_u64;
     let mut run = |level, action| {
@@ -215,7 +215,7 @@ fn nodes_that_are_gone_take_no_room_of_others() {
         (matches!(applied.outcomes[0], MetaOutcome::Committed { .. }), world.meta.view().nodes.len(), gone)
     };
     run(3, found());
-    // Each start with an empty disk is a new node.
+    // Each start with an empty disk registers a new node.
     for known in 4..CROWDED_NODES + 9 {
         let again = NodeInfo { address: node(1).address, ..node(10_000 + known as u64) };
         assert_eq!(run(3, MetaAction::RegisterNode(again)), (true, known.min(CROWDED_NODES), 0));
@@ -224,11 +224,11 @@ fn nodes_that_are_gone_take_no_room_of_others() {
         assert!(run(3, MetaAction::RegisterNode(node(id))).0);
     }
     let next = || MetaAction::RegisterNode(node(5_000));
-    assert_eq!(run(3, next()), (false, MAX_NODES, 0), "all of them may come back");
-    assert_eq!(run(3, MetaAction::DecommissionNode(9)), (true, MAX_NODES, 1), "it had nothing to hand over");
-    assert!(!run(3, MetaAction::RegisterNode(node(9))).0, "an operator has switched it off");
+    assert_eq!(run(3, next()), (false, MAX_NODES, 0), "standby nodes are not evicted");
+    assert_eq!(run(3, MetaAction::DecommissionNode(9)), (true, MAX_NODES, 1), "a standby is decommissioned at once");
+    assert!(!run(3, MetaAction::RegisterNode(node(9))).0, "a decommissioned node cannot register");
     assert_eq!(run(3, next()), (true, MAX_NODES, 0));
-    assert!(world.meta.view().nodes.contains_key(&1), "who holds shards is not forgotten for another at its address");
+    assert!(world.meta.view().nodes.contains_key(&1), "an active node is not evicted by address");
 }
 
 #[test]
@@ -244,7 +244,7 @@ fn rooms_are_found_by_slot_unless_they_moved() {
 }
 
 #[test]
-fn a_revoked_token_whose_id_is_sealed_is_not_read_as_another() {
+fn encrypted_revocation_row_fails_to_decode() {
     use crate::crypto::sealed::Sealed;
     let mut row = vec![1];
     row.extend_from_slice(&1_800_000_000_i64.to_be_bytes());
@@ -258,7 +258,7 @@ fn a_revoked_token_whose_id_is_sealed_is_not_read_as_another() {
 
 // Promise resources-are-bounded.
 #[test]
-fn who_brings_too_many_people_in_a_day_is_refused_and_who_comes_alone_is_not() {
+fn daily_enrolment_quota_applies_to_users_but_not_system() {
     let mut world = World::founded();
     let mut enrolled = |request: u64, actor| {
         let mut id = [0; 16];
@@ -269,7 +269,7 @@ fn who_brings_too_many_people_in_a_day_is_refused_and_who_comes_alone_is_not() {
         world.rows.commit(&applied.changes);
         applied.outcomes[0]
     };
-    // The first one brings the level.
+    // The first command only raises the group's feature level, and is not counted.
     for request in 0..=MAX_PEOPLE_A_DAY {
         assert!(matches!(enrolled(request, ANN), MetaOutcome::Enrolled { repeated: false, .. }));
     }
@@ -279,7 +279,7 @@ fn who_brings_too_many_people_in_a_day_is_refused_and_who_comes_alone_is_not() {
 }
 
 #[test]
-fn a_node_says_what_it_signs_with_and_the_next_key_is_signed_with_the_one_before() {
+fn replacing_a_node_key_requires_a_signature() {
     let set = |key: u8, signature: Option<u8>| MetaAction::SetNodeKey {
         node: 1,
         key: [key; 32],
@@ -292,7 +292,7 @@ fn a_node_says_what_it_signs_with_and_the_next_key_is_signed_with_the_one_before
     assert_eq!(world.refusal(set(2, None)), Some(Refusal::KeyNotSigned));
     assert_eq!(world.refusal(set(2, Some(7))), None);
     assert_eq!(world.refusal(MetaAction::RegisterNode(NodeInfo { address: "elsewhere:1".into(), ..node(1) })), None);
-    assert_eq!(world.meta.view().nodes[&1].key, Some([2; 32]), "it moves with its key");
+    assert_eq!(world.meta.view().nodes[&1].key, Some([2; 32]), "a new address keeps the key");
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, world.meta.record_size() - 2) else { panic!("recorded") };
     let crate::crypto::sealed::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
     assert_eq!(MetaAction::of_entry(entry.header.kind, &content.open()), Ok(set(2, Some(7))));

@@ -11,94 +11,90 @@ use super::rescue::{Rescue, RescueCount, RescuedShard};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
 
-/// What a node says of itself.
+/// The identity and address with which a node registers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct NodeInfo {
-    /// Random, never used again.
+    /// A random id that is never reused.
     pub id: NodeId,
-    /// Its name, unique among the nodes that are not gone.
+    /// The name, which is unique among nodes that are not decommissioned.
     pub name: String,
-    /// Its site.
     pub site: String,
-    /// Where nodes and routers reach it, host:port.
+    /// The `host:port` at which nodes and routers reach the node.
     pub address: String,
 }
 
-/// What a node is doing; the numbers are those of `hansard.v1.NodeState`.
+/// A node's life cycle state. The numbers match `hansard.v1.NodeState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum NodeState {
-    /// Known, holds no shards yet.
+    /// The node is registered, but holds no shards yet.
     Standby = 1,
-    /// Holds its share.
+    /// The node holds its share of the shards.
     Active = 2,
-    /// Its replicas are moving away.
+    /// The node's replicas are being moved to other nodes.
     Decommissioning = 3,
-    /// Gone for good.
+    /// The node is permanently removed.
     Decommissioned = 4,
 }
 
-/// The public half of what a node signs with: Ed25519.
+/// The Ed25519 public key of a node's signing key.
 pub type NodeKey = [u8; 32];
 
-/// A node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Node {
-    /// Who and where.
     pub info: NodeInfo,
-    /// What it is doing.
     pub state: NodeState,
-    /// What it signs how records stand with, once it has said so.
+    /// The key with which the node signs checkpoints, once it has registered one.
     pub key: Option<NodeKey>,
 }
 
 impl Node {
-    /// Whether it is gone, and never was more than a standby. Up to level 2 this is not known, nor does anybody ask.
+    /// Whether the node was decommissioned without ever having been active. This is only tracked, and only needed,
+    /// since feature level 3.
     pub fn held_nothing(&self) -> bool {
         self.state == NodeState::Decommissioned && self.key.is_none()
     }
 }
 
-/// Where a shard is.
+/// A shard's placement: the nodes that hold its replicas.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ShardPlace {
-    /// The shard.
     pub shard: ShardId,
-    /// Its voters; the first one is preferred as leader.
+    /// The first voter is the preferred leader.
     pub voters: Vec<NodeId>,
-    /// Grows with every change of this placement.
+    /// Incremented by every change of this placement.
     pub epoch: u64,
-    /// What operators have ordered of it.
+    /// Operators' placement orders for the shard.
     pub orders: Orders,
-    /// Its office; without one its voters are spread over the sites.
+    /// The home office. Without one, the voters are spread over the sites.
     pub home: Option<Home>,
-    /// Nodes that have a replica without a vote.
+    /// The nodes that have a non-voting replica.
     pub observers: Vec<NodeId>,
 }
 
 impl ShardPlace {
-    /// A shard's first place.
+    /// Returns a shard's initial placement.
     pub fn new(shard: ShardId, voters: &[NodeId]) -> Self {
         Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default(), home: None, observers: Vec::new() }
     }
 
-    /// The nodes that have it: its voters, then its observers.
+    /// Returns the nodes with a replica: first the voters, then the observers.
     pub fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
         self.voters.iter().chain(&self.observers).copied()
     }
 
-    /// Whether a node has it, with a vote or without.
+    /// Whether the node is a voter or an observer of the shard.
     pub fn has_replica(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.observers.contains(&node)
     }
 
-    /// Whether it is at home at this site.
+    /// Whether this site is the shard's home office.
     pub fn is_home(&self, site: &str) -> bool {
         self.home.as_ref().is_some_and(|home| home.site == site)
     }
 }
 
-/// Where a room is that is not in the shard of its slot.
+/// The location of a room that was moved out of its slot's shard.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MovedRoom {
     /// The shard's ordinal.
@@ -107,27 +103,27 @@ pub struct MovedRoom {
     pub epoch: u64,
 }
 
-/// Which tokens of a person are good.
+/// Determines which of a user's tokens and sessions are valid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct PersonEpoch {
-    /// How often the person's tokens were revoked; sessions of an older epoch are cut.
+    /// Incremented when the user's tokens are revoked or their roles change. Sessions of an older epoch are closed.
     pub epoch: u64,
-    /// Tokens issued before this are revoked, seconds since 1970.
+    /// Tokens issued before this time are revoked, in Unix seconds.
     pub not_before_s: i64,
 }
 
-/// The notice that talks are recorded, but for its text: whoever is let in has accepted it.
+/// The notice that conversations are recorded, without its text. Users must accept it to be admitted.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct NoticeHead {
-    /// From 1 on.
+    /// Counted from 1.
     pub version: u64,
-    /// Where people accept it.
+    /// The URL at which users accept the notice.
     pub address: String,
-    /// Who published it, and has accepted it thereby.
+    /// The publisher, who has thereby accepted the notice.
     pub published_by: PersonId,
-    /// When it was published, microseconds UTC.
+    /// When the notice was published, in microseconds UTC.
     pub published_us: i64,
-    /// Until then tokens of before are good without it, microseconds UTC.
+    /// Until this time, in microseconds UTC, older tokens work without accepting the notice.
     pub programs_until_us: i64,
 }
 
@@ -138,66 +134,65 @@ impl NoticeHead {
     }
 }
 
-/// The cluster, without its people.
+/// The in-memory state of `meta`: everything except users and their accounts.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct MetaView {
-    /// The cluster; none before its founding.
+    /// The cluster id, or `None` before the bootstrap.
     pub cluster: Option<ClusterId>,
-    /// What its id was before each time that it was restored, oldest first: rooms of those days have ids that were made
-    /// with it.
+    /// The cluster's ids before each restore, oldest first. The ids of rooms from those periods were derived from them.
     pub before: Vec<ClusterId>,
-    /// It was founded for load tests. Nothing changes that, a restore included.
+    /// Whether the cluster was bootstrapped for load tests. This never changes, not even on a restore.
     pub for_load_tests: bool,
-    /// All nodes, those that are gone included.
+    /// All nodes, including decommissioned ones.
     pub nodes: BTreeMap<NodeId, Node>,
     /// The room shards, by ordinal.
     pub shards: Vec<ShardPlace>,
-    /// The meta group itself.
+    /// The placement of the `meta` group.
     pub meta: Option<ShardPlace>,
-    /// The shard of each slot, by ordinal: 4,096, or none before the founding.
+    /// The shard ordinal for each of the 4,096 slots. Empty before the bootstrap.
     pub slots: Vec<u16>,
     /// Rooms that are not in the shard of their slot.
     pub moved: BTreeMap<RoomId, MovedRoom>,
-    /// Revoked tokens by id (`jti`), and when they expire, seconds since 1970.
+    /// The expiry time of each revoked token, in Unix seconds, by token id (`jti`).
     pub tokens: BTreeMap<String, i64>,
-    /// People whose epoch is not 0.
+    /// The users whose epoch is not 0.
     pub people: BTreeMap<PersonId, PersonEpoch>,
-    /// The feature level that the cluster has risen to; 0 if it never rose, see [`MetaView::level`].
+    /// The feature level to which the cluster was raised, or 0 if it never was: see [`MetaView::level`].
     pub raised_to: u64,
-    /// When it came into force, microseconds UTC; 0 if it never rose.
+    /// When the feature level was last raised, in microseconds UTC, or 0 if it never was.
     pub raised_us: i64,
-    /// The version of the rule book in force; 0 if there never was one.
+    /// The version of the active policy, or 0 if there is none.
     pub book_version: u64,
-    /// The rule book in force.
+    /// The active policy.
     pub book: Arc<Book>,
-    /// The notice that is in force, if one was published.
+    /// The current recording notice, if one was published.
     pub notice: Option<NoticeHead>,
-    /// Whose messages the brake has stopped, and until when, microseconds UTC.
+    /// The senders that the spam throttle has blocked, and when each block expires, in microseconds UTC.
     pub stopped: Arc<BTreeMap<PersonId, i64>>,
-    /// What the company has set for its sites, by their names.
+    /// The office settings, by site name.
     pub offices: BTreeMap<String, Office>,
-    /// The newest rescue of each site that had one.
+    /// The latest forced failover of each site that had one.
     pub rescues: BTreeMap<String, Rescue>,
-    /// The newest rescue of each shard that had one.
+    /// The latest forced failover of each shard that had one.
     pub rescued: BTreeMap<ShardId, RescuedShard>,
-    /// How often each shard was rescued that ever was, also before restores.
+    /// The failover count of each shard that was ever failed over, including before restores.
     pub rescue_counts: BTreeMap<ShardId, RescueCount>,
-    /// Grows with every change of this view.
+    /// Incremented by every change of this view.
     pub revision: u64,
 }
 
 impl MetaView {
-    /// The feature level in force.
+    /// Returns the cluster's current feature level.
     pub fn level(&self) -> u64 {
         self.raised_to.max(FIRST)
     }
 
-    /// The nodes that are not gone.
+    /// Returns the nodes that are not decommissioned.
     pub fn living(&self) -> impl Iterator<Item = &Node> {
         self.nodes.values().filter(|node| node.state != NodeState::Decommissioned)
     }
 
-    /// The shard of a room.
+    /// Returns the placement of the shard that holds a room.
     pub fn shard_of(&self, room: RoomId) -> Option<&ShardPlace> {
         let ordinal = match self.moved.get(&room) {
             Some(moved) => moved.shard,
@@ -206,48 +201,46 @@ impl MetaView {
         self.shards.get(usize::from(ordinal))
     }
 
-    /// The home shard of a person: for claims and refusals.
+    /// Returns a user's home shard, which stores their request id claims and the refusals that belong to no room.
     pub fn home_of(&self, person: PersonId) -> Option<&ShardPlace> {
         let ordinal = *self.slots.get(usize::from(person.slot()))?;
         self.shards.get(usize::from(ordinal))
     }
 
-    /// The room shards that are at home at a site, by ordinal. The first one speaks for the office while it is cut off.
+    /// Returns a site's home shards, by ordinal. The first one represents the office while it is isolated.
     pub fn shards_at<'a>(&'a self, site: &'a str) -> impl Iterator<Item = &'a ShardPlace> {
         self.shards.iter().filter(move |place| place.is_home(site))
     }
 
-    /// The site of a node.
     pub fn site_of(&self, node: NodeId) -> Option<&str> {
         self.nodes.get(&node).map(|node| node.info.site.as_str())
     }
 
-    /// Where a shard is, the meta group included.
+    /// Returns the placement of a room shard or of `meta`.
     pub fn place(&self, shard: ShardId) -> Option<&ShardPlace> {
         self.places().find(|place| place.shard == shard)
     }
 
-    /// All shards, the meta group first.
+    /// Returns all placements, starting with that of `meta`.
     pub fn places(&self) -> impl Iterator<Item = &ShardPlace> {
         self.meta.iter().chain(&self.shards)
     }
 
-    /// A person's epoch; 0 for those who never were revoked.
+    /// Returns a user's epoch, which is 0 if it was never raised.
     pub fn epoch_of(&self, person: PersonId) -> PersonEpoch {
         self.people.get(&person).copied().unwrap_or_default()
     }
 
-    /// Whether the brake has stopped something of a person's, so that they speak in few talks.
+    /// Whether the spam throttle has blocked this user, who can then write in only a few conversations.
     pub fn is_stopped(&self, person: PersonId, now_us: i64) -> bool {
         !self.stopped.is_empty() && self.stopped.get(&person).is_some_and(|ends_us| now_us < *ends_us)
     }
 
-    /// Whether a token is revoked, by its id.
     pub fn is_revoked(&self, token: &str) -> bool {
         self.tokens.contains_key(token)
     }
 
-    /// How many replicas vote on this node.
+    /// Returns the number of shards, including `meta`, in which this node is a voter.
     pub fn voters_on(&self, node: NodeId) -> usize {
         self.places().filter(|place| place.voters.contains(&node)).count()
     }

@@ -47,7 +47,7 @@ pub use read::{
 pub use roster::{Roster, RosterQuery, roster};
 pub use rows::Account;
 
-pub(super) use acts::{enter as enter_act, voice};
+pub(super) use acts::{enter as submit_request, voice};
 pub(super) use people::{account, is_known};
 pub(super) use rows::row;
 pub(super) use two_person::{check_ends, end_tokens};

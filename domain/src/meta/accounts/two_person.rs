@@ -1,6 +1,5 @@
-//! Safeguards of the two-person rule, since the third feature level: people cannot decide acts that are about
-//! themselves, a request lapses when its author loses the role, and one operator alone cannot sign in as another
-//! person.
+//! Safeguards of the two-person rule, since feature level 3: users cannot decide requests that concern themselves, a
+//! request lapses when its requester loses their role, and a single operator cannot sign in as another user.
 
 use super::acts::{self, Act, ActState, voice};
 use super::attributes::{Attribute, Attributes};
@@ -16,14 +15,14 @@ use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
 
-/// Whether the actor may say yes or no to an act. Who asked for it may always take it back.
+/// Checks that the actor may approve or reject a request. The requester may always withdraw it.
 pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {
     let by_people = cx.level >= SECOND_PEOPLE && cx.actor != PersonId::SYSTEM;
     if !by_people || voice(cx.stage, cx.actor)? == voice(cx.stage, act.asked_by)? {
         return Ok(Ok(()));
     }
     let own = match act.deed {
-        // Whoever is to lose a role may agree.
+        // A user may approve the loss of their own role, but may not reject it.
         Deed::SetOperator { person, operator: false } | Deed::SetOfficer { person, officer: false } if !yes => {
             is_same(cx, person)?
         }
@@ -35,18 +34,18 @@ pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {
     Ok(if own { Err(Refusal::AboutYou) } else { Ok(()) })
 }
 
-/// Whether somebody is the actor, or a bot of theirs.
+/// Whether `person` and the actor act for the same user, taking bots and merged accounts into account.
 pub(super) fn is_same(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(voice(cx.stage, person)? == voice(cx.stage, cx.actor)?)
 }
 
-/// Whether who asked for an act could ask for it now.
+/// Whether the requester is still entitled to make this request.
 pub(super) fn still_counts(cx: &Cx<'_, '_>, act: &Act) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || act.asked_by == PersonId::SYSTEM {
         return Ok(true);
     }
     if act.deed.is_of_directory() {
-        // A directory's bot works on when its owner has left.
+        // A directory's bot keeps working after its owner has left.
         return Ok(!account(cx.stage, act.asked_by)?.attributes.has(Attribute::Inactive));
     }
     let known = account(cx.stage, voice(cx.stage, act.asked_by)?)?.attributes;
@@ -54,13 +53,13 @@ pub(super) fn still_counts(cx: &Cx<'_, '_>, act: &Act) -> Result<bool, ReadFaile
     Ok(!known.has(Attribute::Inactive) && (officer || is_operator(&known, cx.time_us)))
 }
 
-/// Whether somebody is an operator, by an act or by the company's word.
+/// Whether a user is an operator, through an approval request or a claim from the identity provider.
 pub(super) fn is_operator(known: &Attributes, time_us: i64) -> bool {
     known.has(Attribute::Operator) || people::is_claimed(known, time_us)
 }
 
-/// Whether the actor alone may make a link by which somebody chooses another password: whoever opens it comes in as
-/// that person. A second person's yes is good for one link.
+/// Checks that the actor has approval to create a password reset link, since the link signs its holder in as `guest`.
+/// Consumes the approval, which is valid for one link.
 pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
     if cx.level < SECOND_PEOPLE || cx.actor == PersonId::SYSTEM {
         return Ok(Ok(()));
@@ -80,7 +79,7 @@ pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
     Ok(Err(Refusal::SecondPerson))
 }
 
-/// Whether one operator alone can't keep somebody out: who says yes and no to what others ask for.
+/// Whether the user is an approver whom the actor cannot lock out without a second approval.
 pub(super) fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || cx.actor == PersonId::SYSTEM || is_same(cx, person)? {
         return Ok(false);
@@ -89,17 +88,17 @@ pub(super) fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Re
     Ok(people::is_second(&known) || people::is_claimed(&known, cx.time_us))
 }
 
-/// Whether all tokens of a person were ended within the last day.
+/// Whether all of a user's tokens were revoked within the last day.
 pub(super) fn were_ended_lately(cx: &Cx<'_, '_>, person: PersonId) -> bool {
     cx.view.epoch_of(person).not_before_s > cx.time_us.div_euclid(1_000_000) - END_TOKENS_AGAIN_S
 }
 
-/// Ends all tokens of a person. Of another operator one does it once a day: again it waits for a second person, or one
-/// could keep them out.
+/// Revokes all of a user's tokens. For another approver, this works once a day, and a repeat creates an approval
+/// request. Otherwise a single operator could keep the approver locked out.
 pub(in crate::meta) fn end_tokens(cx: &mut Cx<'_, '_>, person: PersonId, not_before_s: i64) -> Checked {
     if were_ended_lately(cx, person) && is_protected(cx, person)? {
         return match acts::enter(cx, Deed::EndTokens(person))? {
-            // It waits already.
+            // The same request is already pending.
             Err(Refusal::SecondPerson) => Ok(Ok(())),
             entered => Ok(entered),
         };
@@ -107,7 +106,8 @@ pub(in crate::meta) fn end_tokens(cx: &mut Cx<'_, '_>, person: PersonId, not_bef
     revocations::revoke(cx.stage, cx.view, person, not_before_s, cx.time_us)
 }
 
-/// Whether one operator may end a token or a session by its id: of another operator they end all at once.
+/// Checks that the actor may revoke a single token or session by its id. Another approver's tokens can only be revoked
+/// all at once.
 pub(in crate::meta) fn check_ends(cx: &Cx<'_, '_>, token: &str) -> Checked {
     let holder = match token.parse() {
         Ok(id) => credentials::credential(cx.stage, id)?.map(|found| found.person),
@@ -117,8 +117,8 @@ pub(in crate::meta) fn check_ends(cx: &Cx<'_, '_>, token: &str) -> Checked {
     Ok(if protected { Err(Refusal::IsOperator) } else { Ok(()) })
 }
 
-/// Whether a bot gets another owner: from an operator, once its own has left. Whoever owns a bot reads what it reads,
-/// so the operator gives it to somebody else.
+/// Checks a change of a bot's owner. Only an operator may transfer a bot, and only after its owner is deactivated. An
+/// owner can read everything that the bot reads, so the operator cannot be the new owner.
 pub(super) fn check_owner(cx: &Cx<'_, '_>, bot: &Attributes, changes: &Attributes) -> Checked {
     if !changes.speaks_of(Attribute::Owner) {
         return Ok(Ok(()));

@@ -1,4 +1,5 @@
-//! What one person could do alone before the third feature level, and what they could end that was about themselves.
+//! Tests the safeguards of feature level 3: password resets need approval, and users cannot end measures that concern
+//! themselves.
 
 use super::audit::{self, AuditAction, Extent, Grant};
 use super::tests::{ANN, BEN, CID, OLGA, World, invitation};
@@ -12,7 +13,7 @@ const OPERATE: RuleId = RuleId::OperatorsOperate;
 const GROUP: GroupId = GroupId::from_bytes([6; 16]);
 const HOLD: HoldId = HoldId::from_bytes([4; 16]);
 
-/// Olga and Ben are operators, at the third level; the acts that made them so are over.
+/// Returns a world at feature level 3 in which Olga and Ben are operators, with no open approval requests.
 pub(super) fn two_operators() -> World {
     let mut world = World::with_operator();
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: true }));
@@ -23,16 +24,16 @@ pub(super) fn two_operators() -> World {
 
 fn reset(secret: [u8; 32], by: PersonId, guest: PersonId) -> AccountAction {
     let AccountAction::MakeCredential { id, kind, person, attributes, data } = invitation(secret, by, false) else {
-        unreachable!("it is one")
+        unreachable!("a credential")
     };
     let attributes = attributes.with(Attribute::Guest, guest.as_bytes());
     AccountAction::MakeCredential { id, kind, person, attributes, data }
 }
 
-// Promise two-person-rule: No operator alone comes in as somebody else: a link for a new password takes a second
-// person, or goes to the person's own address.
+// Promise two-person-rule: A single operator cannot sign in as another user: a password reset link needs a second
+// approval, or is sent to the user's own address.
 #[test]
-fn a_link_for_another_password_takes_two_people_and_is_good_once() {
+fn each_password_reset_link_needs_its_own_approval() {
     let mut world = two_operators();
     assert_eq!(world.refused(OLGA, OPERATE, reset([1; 32], OLGA, ANN)), Refusal::SecondPerson);
     assert_eq!(world.refused(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(BEN))), Refusal::IsOperator);
@@ -40,25 +41,25 @@ fn a_link_for_another_password_takes_two_people_and_is_good_once() {
     assert_eq!(
         world.refused(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN))),
         Refusal::SecondPerson,
-        "it waits"
+        "already pending"
     );
     assert_eq!(world.refused(OLGA, OPERATE, reset([2; 32], OLGA, ANN)), Refusal::SecondPerson);
     world.ok(BEN, OPERATE, AccountAction::ConfirmAct(2));
-    assert_eq!(world.refused(BEN, OPERATE, reset([3; 32], BEN, ANN)), Refusal::SecondPerson, "he did not ask");
+    assert_eq!(world.refused(BEN, OPERATE, reset([3; 32], BEN, ANN)), Refusal::SecondPerson, "not the requester");
     world.ok(OLGA, OPERATE, reset([4; 32], OLGA, ANN));
     assert_eq!(world.refused(OLGA, OPERATE, reset([5; 32], OLGA, ANN)), Refusal::SecondPerson, "one link");
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
     world.ok(BEN, OPERATE, AccountAction::ConfirmAct(3));
     world.now_us += RESET_LIFE_US;
-    assert_eq!(world.refused(OLGA, OPERATE, reset([6; 32], OLGA, ANN)), Refusal::SecondPerson, "within a day");
+    assert_eq!(world.refused(OLGA, OPERATE, reset([6; 32], OLGA, ANN)), Refusal::SecondPerson, "approval expired");
     let by_machine = reset([7; 32], PersonId::SYSTEM, ANN);
     world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, by_machine);
 }
 
-// Promise two-person-rule: Nobody ends a measure that is about themselves, and what somebody asked for counts only as
-// long as they have their role.
+// Promise two-person-rule: Users cannot end a measure that concerns themselves, and a request is valid only while its
+// requester has their role.
 #[test]
-fn nobody_ends_what_is_about_themselves() {
+fn users_cannot_end_scopes_or_holds_about_themselves() {
     let mut world = two_operators();
     world.ok(OLGA, OPERATE, AccountAction::MakeGroup { group: GROUP, attributes: named("Desk") });
     world.ok(OLGA, OPERATE, AccountAction::ChangeMembers { group: GROUP, add: vec![BEN], remove: vec![] });
@@ -101,7 +102,7 @@ fn named(name: &str) -> Attributes {
 
 // Promise two-person-rule.
 #[test]
-fn what_somebody_asked_for_counts_as_long_as_their_role() {
+fn request_lapses_when_requester_loses_role() {
     let mut world = two_operators();
     world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::SetOfficer { person: ANN, officer: true }));
     world.ok(BEN, OPERATE, invitation([8; 32], BEN, false));
@@ -118,7 +119,7 @@ fn what_somebody_asked_for_counts_as_long_as_their_role() {
         data: "x".into(),
     };
     assert_eq!(world.refused(guest, RuleId::InvitedEnter, accept), Refusal::CredentialUnknown);
-    // Olga is the only one now: what she asks for takes effect after a day, unless she has lost the role by then.
+    // Olga is now the only operator, so her request takes effect after a day, unless she has lost the role by then.
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
     world.now_us += ALONE_US;
     world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, AccountAction::ConfirmAct(4));
@@ -127,7 +128,7 @@ fn what_somebody_asked_for_counts_as_long_as_their_role() {
 
 // Promise two-person-rule.
 #[test]
-fn one_operator_ends_the_tokens_of_another_once_a_day() {
+fn operator_revokes_another_operators_tokens_once_a_day() {
     let mut world = two_operators();
     let epoch = |world: &World| world.meta.view().epoch_of(BEN).epoch;
     let end = |world: &mut World, by| {
@@ -137,8 +138,8 @@ fn one_operator_ends_the_tokens_of_another_once_a_day() {
         epoch(world)
     };
     let first = end(&mut world, OLGA);
-    assert_eq!((end(&mut world, OLGA), end(&mut world, OLGA)), (first, first), "again it takes two");
-    assert_eq!(end(&mut world, BEN), first + 1, "one's own at any time");
+    assert_eq!((end(&mut world, OLGA), end(&mut world, OLGA)), (first, first), "a repeat needs approval");
+    assert_eq!(end(&mut world, BEN), first + 1, "own tokens can always be revoked");
     world.ok(CID, OPERATE, AccountAction::ConfirmAct(2));
     assert_eq!(epoch(&world), first + 2);
     world.now_us += (END_TOKENS_AGAIN_S + 2) * 1_000_000;
@@ -147,7 +148,7 @@ fn one_operator_ends_the_tokens_of_another_once_a_day() {
 
 // Promise audits-are-scoped: No auditor widens their own scope.
 #[test]
-fn whom_an_auditor_brings_into_a_group_is_not_in_its_scope() {
+fn scope_excludes_group_members_added_by_its_auditor() {
     let mut world = two_operators();
     world.ok(BEN, OPERATE, AccountAction::MakeGroup { group: GROUP, attributes: named("Desk") });
     let add = |person| AccountAction::ChangeMembers { group: GROUP, add: vec![person], remove: vec![] };
@@ -168,7 +169,7 @@ fn whom_an_auditor_brings_into_a_group_is_not_in_its_scope() {
 
 // Promise two-person-rule.
 #[test]
-fn such_a_link_goes_by_itself_to_an_address_that_is_settled() {
+fn reset_link_is_mailed_to_old_address_without_approval() {
     let mut world = two_operators();
     let email = |address: &str| {
         let changes = Attributes::default().with(Attribute::Email, address);
@@ -178,7 +179,7 @@ fn such_a_link_goes_by_itself_to_an_address_that_is_settled() {
     let mail = |act, hash: u8| AccountAction::MailReset { act, hash: [hash; 32] };
     world.ok(BEN, OPERATE, email("ann@example.com"));
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
-    assert_eq!(world.refused(PersonId::SYSTEM, system, mail(2, 1)), Refusal::SecondPerson, "it was put there today");
+    assert_eq!(world.refused(PersonId::SYSTEM, system, mail(2, 1)), Refusal::SecondPerson, "the address is new");
     world.now_us += EMAIL_SETTLED_S * 1_000_000;
     assert_eq!(world.refused(OLGA, OPERATE, mail(2, 1)), Refusal::NotAllowed);
     world.ok(PersonId::SYSTEM, system, mail(2, 1));

@@ -1,4 +1,4 @@
-//! The actions on the rule book and on contacts.
+//! The actions on the policy and on contacts.
 
 use bytes::Bytes;
 
@@ -8,48 +8,44 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 
-/// An action on the rule book or on contacts.
+/// An action on the policy or on contacts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BookAction {
-    /// A book is proposed. It comes into force by an act of two people.
+    /// Proposes a policy. It becomes active when its approval request is approved.
     Propose(Box<Book>),
-    /// Somebody asks for a contact.
+    /// Requests a contact with another user.
     AskContact {
-        /// With whom; the system if nobody has this name.
+        /// The other user, or `PersonId::SYSTEM` if no user has this name.
         person: PersonId,
-        /// The name, as it was written.
+        /// The other user's name, as the requester typed it.
         name: String,
-        /// Why.
         reason: String,
     },
-    /// A contact is approved.
+    /// Approves a contact.
     AllowContact {
-        /// Between whom.
         pair: [PersonId; 2],
-        /// Until when, microseconds UTC; 0: until it is ended.
+        /// When the contact expires, in microseconds UTC, or 0 for never.
         until_us: i64,
-        /// The question that this answers; 0 if nobody asked.
+        /// The number of the contact request that is approved, or 0 if there is none.
         ask: u64,
     },
-    /// Since the third feature level: somebody may be in a room, whoever is there with whom they need an approval.
+    /// Allows a user in a room without a contact with each of its members. Requires feature level 3.
     AllowInRoom {
-        /// Who.
         person: PersonId,
-        /// Where.
         room: RoomId,
-        /// Until when, microseconds UTC; 0: until it is ended.
+        /// When the permission expires, in microseconds UTC, or 0 for never.
         until_us: i64,
     },
-    /// Somebody says no to a question.
+    /// Rejects the contact request with this number.
     RefuseContact(u64),
-    /// A contact ends.
+    /// Ends a contact.
     EndContact([PersonId; 2]),
-    /// Some more contacts of before are found by their people from now on.
+    /// Adds the next batch of older contacts to the contact index.
     IndexContacts,
 }
 
 impl BookAction {
-    /// The kind of entry that it makes.
+    /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
             Self::Propose(_) => Kind::BookProposed,
@@ -62,7 +58,7 @@ impl BookAction {
         }
     }
 
-    /// Whether actions of this kind are among these.
+    /// Whether entries of this kind are written by a policy action.
     pub const fn has(kind: Kind) -> bool {
         matches!(
             kind,
@@ -76,7 +72,7 @@ impl BookAction {
         )
     }
 
-    /// Whom it is about.
+    /// Returns the user whom the action affects.
     pub const fn person(&self) -> Option<PersonId> {
         match self {
             Self::AllowContact { pair, .. } | Self::EndContact(pair) => Some(pair[0]),
@@ -85,7 +81,7 @@ impl BookAction {
         }
     }
 
-    /// All fields, canonical.
+    /// Returns the canonical encoding of all fields.
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
@@ -112,10 +108,10 @@ impl BookAction {
         out.into()
     }
 
-    /// Reads what `content` wrote.
+    /// Decodes the output of `content`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(content, "policy command");
         let person = |r: &mut Reader<'_>| r.array().map(PersonId::from_bytes);

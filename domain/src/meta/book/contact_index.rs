@@ -1,5 +1,5 @@
-//! Indexes of current contacts: by each of the two people, and by end date. Contacts that are older than the index are
-//! added to it once, a few at a time.
+//! Indexes of current contacts: by each of the two users, and by expiry time. Contacts that predate the index are
+//! backfilled once, in batches.
 
 use super::contacts::Contact;
 use super::read::pair_of;
@@ -14,7 +14,7 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// By when a contact is to end, and between whom it is.
+/// Returns a contact's key in the expiry index: the expiry time, then the two users.
 pub(super) fn end_key(until_us: i64, pair: [PersonId; 2]) -> [u8; 40] {
     let mut key = [0; 40];
     key[..8].copy_from_slice(&until_us.to_be_bytes());
@@ -22,7 +22,7 @@ pub(super) fn end_key(until_us: i64, pair: [PersonId; 2]) -> [u8; 40] {
     key
 }
 
-/// Puts a contact in the place of the one before.
+/// Replaces a contact's row and updates the indexes.
 pub(super) fn put(stage: &mut Stage<'_>, pair: [PersonId; 2], before: Option<&Contact>, contact: &Contact) {
     if let Some(before) = before.filter(|before| before.ended_us == 0 && before.until_us != 0) {
         stage.put(Table::ContactEnd, &end_key(before.until_us, pair), None);
@@ -31,7 +31,7 @@ pub(super) fn put(stage: &mut Stage<'_>, pair: [PersonId; 2], before: Option<&Co
     enter(stage, pair, contact);
 }
 
-/// Has a contact found as long as it lasts.
+/// Adds a contact to the indexes, or removes it if it has ended.
 fn enter(stage: &mut Stage<'_>, pair: [PersonId; 2], contact: &Contact) {
     let [one, other] = pair;
     let lasts = contact.ended_us == 0;
@@ -43,7 +43,7 @@ fn enter(stage: &mut Stage<'_>, pair: [PersonId; 2], contact: &Contact) {
     }
 }
 
-/// Before the first contact there is nothing to bring into the index.
+/// Marks the index as complete if no contact exists yet, since there is nothing to backfill.
 pub(super) fn begin(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
     let mut head = head(cx.stage)?;
     if head.contacts == Indexed::UpTo(None) {
@@ -60,7 +60,7 @@ pub(super) fn begin(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
     Ok(())
 }
 
-/// Brings some more old contacts into the index.
+/// Backfills the next batch of older contacts into the index.
 pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
     let mut head = head(cx.stage)?;
     let Indexed::UpTo(last) = head.contacts else { return Ok(Err(Refusal::InvalidAction)) };
@@ -75,7 +75,7 @@ pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
     next.dedup();
     next.truncate(CONTACTS_AT_ONCE);
     for key in &next {
-        // As it is by now: this batch may have changed it.
+        // Read the staged row, because the current batch may have changed it.
         if let Some(row) = cx.stage.get(Table::Contact, key)? {
             enter(cx.stage, pair_of(key), &expect_intact(Contact::decode(&row), Table::Contact));
         }
@@ -114,7 +114,8 @@ mod tests {
         }
     }
 
-    /// Ann and Ben are contacts until later, Cid and Ann for good, and Ben and Cid were for a while.
+    /// Returns a world with three contacts: Ann and Ben until `LATER_US`, Cid and Ann without expiry, and Ben and Cid,
+    /// which has ended.
     fn world() -> World {
         let mut world = World::new();
         for (pair, until_us) in
@@ -130,31 +131,31 @@ mod tests {
         assert_eq!(found(world, Some(ANN), START_US), [[ANN, BEN], [ANN, CID]]);
         assert_eq!(found(world, Some(BEN), START_US), [[BEN, ANN]]);
         assert_eq!(found(world, None, START_US), [[ANN, BEN], [ANN, CID]]);
-        assert_eq!(found(world, Some(ANN), LATER_US), [[ANN, CID]], "its time is over");
+        assert_eq!(found(world, Some(ANN), LATER_US), [[ANN, CID]], "Ben's contact has expired");
         assert_eq!(
             (overdue(&world.rows, 9, LATER_US - 1), overdue(&world.rows, 9, LATER_US)),
             (Ok(vec![]), Ok(vec![[ANN, BEN]]))
         );
     }
 
-    // Promise resources-are-bounded: Finding a person's contacts costs only as much as that person has of them, and old
-    // ones are found as well.
+    // Promise resources-are-bounded: Listing a user's contacts costs time proportional to their number, and includes
+    // contacts that predate the index.
     #[test]
-    fn contacts_are_found_by_their_people_and_by_when_they_end() {
+    fn contacts_are_indexed_by_user_and_by_expiry() {
         let world = world();
-        assert_eq!(are_indexed(&world.rows), Ok(true), "from the first one on");
+        assert_eq!(are_indexed(&world.rows), Ok(true), "the index is complete from the first contact");
         check(&world);
     }
 
     #[test]
-    fn the_index_is_the_same_however_batches_are_committed_together() {
+    fn backfill_result_is_independent_of_commit_grouping() {
         let mut world = world();
         let old = Contact { since_us: START_US, until_us: 0, by: OLGA, ended_us: 0, room: None };
         let pairs =
             (0..CONTACTS_AT_ONCE as u128).map(|number| [ANN, PersonId::from_bytes((2 << 120 | number).to_be_bytes())]);
         let put = |table, key: &[u8], value: Vec<u8>| Change { table, key: Key::new(key), value: Some(value.into()) };
         let mut rows: Vec<Change> = pairs.map(|pair| put(Table::Contact, &contact_key(pair), old.encode())).collect();
-        let Ok(Some(head)) = world.rows.get(Table::Book, &HEAD) else { panic!("it is there") };
+        let Ok(Some(head)) = world.rows.get(Table::Book, &HEAD) else { panic!("no head row") };
         let head = BookHead { contacts: Indexed::default(), ..BookHead::decode(&head).expect("a row") };
         rows.push(put(Table::Book, &HEAD, head.encode()));
         world.rows.commit(&rows);
@@ -167,7 +168,7 @@ mod tests {
             salt: Salt([9; 32]),
             action: MetaAction::Book(action),
         };
-        // One that stands before most others.
+        // This contact sorts before most others.
         let allow = BookAction::AllowContact { pair: [OLGA, ANN], until_us: 0, ask: 0 };
         let batches = [command(0xf0, allow), command(0xf1, BookAction::IndexContacts)];
         let batches = batches.map(|command| MetaBatch { commands: vec![command] });
@@ -178,16 +179,16 @@ mod tests {
                 let Ok(applied) = meta.apply(&rows, &together.iter().collect::<Vec<_>>());
                 rows.commit(&applied.changes);
             }
-            let Ok(Some(head)) = rows.get(Table::Book, &HEAD) else { panic!("it is there") };
+            let Ok(Some(head)) = rows.get(Table::Book, &HEAD) else { panic!("no head row") };
             BookHead::decode(&head).expect("a row")
         };
-        assert!(matches!(run(1).contacts, Indexed::UpTo(Some(_))), "there are more than one step takes");
+        assert!(matches!(run(1).contacts, Indexed::UpTo(Some(_))), "the backfill needs a second step");
         assert_eq!(run(1), run(2));
     }
 
     // Promise resources-are-bounded.
     #[test]
-    fn contacts_of_before_the_index_are_found_and_brought_into_it_once() {
+    fn older_contacts_are_listed_and_backfilled_once() {
         let mut world = world();
         let mut old: Vec<Change> = Vec::new();
         for (table, key, value) in world.rows.iter() {
@@ -208,7 +209,7 @@ mod tests {
         let index = |world: &mut World, by| world.book(by, RuleId::ClusterKeepsItself, BookAction::IndexContacts);
         assert_eq!(index(&mut world, OLGA), Err(Refusal::NotAllowed));
         assert_eq!(index(&mut world, PersonId::SYSTEM), Ok(()));
-        assert_eq!(index(&mut world, PersonId::SYSTEM), Err(Refusal::InvalidAction), "it is done");
+        assert_eq!(index(&mut world, PersonId::SYSTEM), Err(Refusal::InvalidAction), "already indexed");
         check(&world);
         let ours = |rows: &crate::store::rows::MemRows| {
             let ours = rows

@@ -1,4 +1,5 @@
-//! Approved contacts: pairs of people who may talk although a rule requires approval, and the requests for one.
+//! Contacts and contact requests. A contact is a pair of users who are approved to communicate where the policy
+//! requires approval.
 
 use super::contact_index;
 use super::rows::{contact_key, head, put_head};
@@ -17,64 +18,59 @@ use crate::store::rows::{Table, expect_intact};
 /// An approved contact, past or present.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Contact {
-    /// Since when, microseconds UTC.
+    /// When the contact was approved, in microseconds UTC.
     pub since_us: i64,
-    /// Until when, microseconds UTC; 0: until somebody ends it.
+    /// When the contact expires, in microseconds UTC, or 0 for never.
     pub until_us: i64,
-    /// Who approved it.
+    /// The approver.
     pub by: PersonId,
-    /// When it ended, microseconds UTC; 0 while it lasts.
+    /// When the contact was ended, in microseconds UTC, or 0 if it has not been.
     pub ended_us: i64,
-    /// The other one is whoever is in this room, whose id stands in that one's place.
+    /// Set if the approval is for all members of this room. The room's id then replaces the second user's id in the
+    /// key.
     pub room: Option<RoomId>,
 }
 
-/// A room in the place of the other one of a contact. Ids are drawn, so it is nobody's.
+/// Converts a room id to the user id that stands for the room in a contact. Ids are random, so it matches no user.
 pub fn as_contact(room: RoomId) -> PersonId {
     PersonId::from_bytes(*room.as_bytes())
 }
 
 impl Contact {
-    /// Whether it lasts.
+    /// Whether the contact has neither ended nor expired.
     pub fn holds(&self, now_us: i64) -> bool {
         self.ended_us == 0 && (self.until_us == 0 || now_us < self.until_us)
     }
 }
 
-/// How a question for a contact stands; the numbers are those of `hansard.v1.AskState`.
+/// The state of a contact request. The numbers match `hansard.v1.AskState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum AskState {
-    /// It waits.
     Open = 1,
-    /// Somebody has approved it.
     Allowed = 2,
-    /// Somebody said no.
     Refused = 3,
 }
 
-/// Somebody asks for a contact.
+/// A user's request for a contact.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Ask {
-    /// How it stands.
     pub state: AskState,
-    /// Who asks.
     pub asker: PersonId,
-    /// With whom; the system if nobody has this name, which the asker is not told.
+    /// The other user, or `PersonId::SYSTEM` if no user has this name. The requester does not learn which is the case.
     pub person: PersonId,
-    /// The other's name, as the asker wrote it.
+    /// The other user's name, as the requester typed it.
     pub name: String,
-    /// Why.
     pub reason: String,
-    /// When, microseconds UTC.
+    /// When the request was made, in microseconds UTC.
     pub asked_us: i64,
-    /// Who said yes or no.
+    /// The user who approved or rejected the request.
     pub ended_by: PersonId,
-    /// When, microseconds UTC; 0 while it waits.
+    /// When the request was decided, in microseconds UTC, or 0 while it is open.
     pub ended_us: i64,
 }
 
-/// Somebody asks. What comes of it does not depend on whether there is such a person.
+/// Creates a contact request. The outcome does not reveal whether the other user exists.
 pub(super) fn ask(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &str) -> Checked {
     if cx.view.book_version == 0 {
         return Ok(Err(Refusal::NoBook));
@@ -105,7 +101,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &st
     Ok(Ok(()))
 }
 
-/// Somebody approves a contact. `number`: the question that this answers; 0 if nobody asked.
+/// Approves a contact. `number` identifies the contact request, and is 0 if there is none.
 pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, number: u64) -> Checked {
     if let Err(refusal) = check_approves(cx, &pair)? {
         return Ok(Err(refusal));
@@ -130,7 +126,7 @@ pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, num
     Ok(Ok(()))
 }
 
-/// Somebody is approved for a room as a whole.
+/// Approves a user for all members of a room.
 pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId, until_us: i64) -> Checked {
     if cx.level < SECOND_PEOPLE {
         return Ok(Err(Refusal::LevelTooLow));
@@ -152,7 +148,8 @@ pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId,
     Ok(Ok(()))
 }
 
-/// Whether the actor approves contacts, and none of these people is the actor: somebody else approves theirs.
+/// Checks that the actor may approve contacts and is not one of `people`, since users cannot approve their own
+/// contacts.
 fn check_approves(cx: &Cx<'_, '_>, people: &[PersonId]) -> Checked {
     if !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));
@@ -168,7 +165,7 @@ fn check_approves(cx: &Cx<'_, '_>, people: &[PersonId]) -> Checked {
     Ok(Ok(()))
 }
 
-/// Somebody says no to a question.
+/// Rejects a contact request.
 pub(super) fn refuse(cx: &mut Cx<'_, '_>, number: u64) -> Checked {
     if !may_decide(cx)? {
         return Ok(Err(Refusal::NotApprover));
@@ -176,7 +173,7 @@ pub(super) fn refuse(cx: &mut Cx<'_, '_>, number: u64) -> Checked {
     answer(cx, number, None)
 }
 
-/// A contact ends: by one of the two, by whoever may approve one, or by the system when its time is over.
+/// Ends a contact. The actor must be one of its two users, an approver, or the system once the contact has expired.
 pub(super) fn end(cx: &mut Cx<'_, '_>, pair: [PersonId; 2]) -> Checked {
     let contact = known(cx, pair)?.filter(|contact| contact.ended_us == 0);
     let own = pair.contains(&cx.actor);
@@ -198,12 +195,13 @@ fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, ReadFa
         .map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
-/// Ends a question, or changes nothing. `allowed`: who become contacts, if somebody says yes.
+/// Closes a contact request, or changes nothing if that is refused. `allowed` is the approved pair, or `None` for a
+/// rejection.
 fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> Checked {
     let row = cx.stage.get(Table::ContactAsk, &number.to_be_bytes())?;
     let ask =
         row.map(|row| expect_intact(Ask::decode(&row), Table::ContactAsk)).filter(|ask| ask.state == AskState::Open);
-    // Of whom nobody knew the name, whoever approves says who was meant.
+    // If the requested name matched no user, the approver chooses the other user.
     let meant = |ask: &Ask| {
         allowed.is_none_or(|pair| {
             pair.contains(&ask.asker) && (ask.person == PersonId::SYSTEM || pair.contains(&ask.person))
@@ -219,8 +217,8 @@ fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> C
     Ok(Ok(()))
 }
 
-/// Whether the actor approves contacts: as an operator, or since the book names them, by a segment or by their zone. A
-/// bot is wherever its owner is.
+/// Whether the actor may decide on contacts: as an operator, or because the policy lists their segment or zone among
+/// the approvers. A bot inherits its owner's segments and zone.
 fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.rule != RuleId::ApproversDecide.number() {
         return Ok(true);

@@ -1,32 +1,32 @@
-//! The rule book's content rules: what to look for and between whom, what happens to a match, and how much reviewers
-//! see.
+//! The policy's content rules: the patterns, the users to whom they apply, the action on a match, and the sampling for
+//! review.
 //!
-//! Here they are only data. The leader searches texts before it proposes, so replicas never have to agree on a match.
+//! This module only defines the data. The leader scans texts before it proposes, so replicas never have to agree on a
+//! match.
 
 use super::segments::Segments;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SOUGHT, MAX_SOUGHT_BYTES};
 
-/// What happens with a text in which something was found. Of several rules the strongest answer counts.
+/// The action for a message that matches a content rule. If several rules match, the strictest action applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 #[repr(u8)]
 pub enum ContentAction {
-    /// It passes, and reviewers can see it.
+    /// Delivers the message and flags it for reviewers.
     #[default]
     Log = 1,
-    /// The writer is asked whether it is meant so.
+    /// Warns the sender and asks for confirmation.
     Ask = 2,
-    /// A reviewer looks at it before others do.
+    /// Holds the message until a reviewer has seen it.
     Hold = 3,
-    /// It does not pass.
+    /// Refuses the message.
     Refuse = 4,
 }
 
 impl ContentAction {
-    /// All of them.
     pub const ALL: [Self; 4] = [Self::Log, Self::Ask, Self::Hold, Self::Refuse];
 
-    /// As books name it.
+    /// Returns the action's name in policy files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Log => "log",
@@ -37,26 +37,25 @@ impl ContentAction {
     }
 }
 
-/// A rule about texts.
+/// A rule that matches the text of messages.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ContentRule {
-    /// Its name, for reviewers and the record.
+    /// The name shown to reviewers and in the audit log.
     pub name: String,
-    /// Kinds of numbers, by their names.
+    /// The names of the number detectors to apply, such as `card`.
     pub numbers: Vec<String>,
     /// Words and phrases.
     pub words: Vec<String>,
     /// Regular expressions.
     pub patterns: Vec<String>,
-    /// It counts only where one of these words stands in the text as well; if there are any.
+    /// If not empty, the rule matches only texts that also contain one of these words.
     pub near: Vec<String>,
-    /// How many finds it takes.
+    /// The number of matches needed to trigger the rule.
     pub times: u32,
-    /// What people on one side write where somebody of the other side reads it.
+    /// The rule applies when a user on one side writes and a user on the other side can read.
     pub between: [Segments; 2],
-    /// What happens then.
     pub answer: ContentAction,
-    /// What the writer is told; may be empty.
+    /// The message shown to the sender. It may be empty.
     pub note: String,
 }
 
@@ -77,7 +76,7 @@ impl Default for ContentRule {
 }
 
 impl ContentRule {
-    /// Whether it speaks of what `writer` writes and `readers` read.
+    /// Whether the rule applies to messages from `writer` that `readers` can read.
     pub fn is_between(&self, writer: Segments, readers: Segments) -> bool {
         Segments::are_between(self.between, writer, readers)
     }
@@ -121,12 +120,12 @@ impl ContentRule {
     }
 }
 
-/// How much of what some people write reviewers are to look at, whatever it says.
+/// The share of some users' messages that is sampled for review, regardless of content.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Share {
-    /// Who writes it.
+    /// The users whose messages are sampled.
     pub of: Segments,
-    /// Of a hundred messages so many, about.
+    /// The approximate percentage of messages that are sampled.
     pub percent: u8,
 }
 

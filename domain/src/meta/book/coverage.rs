@@ -1,4 +1,4 @@
-//! Which rules apply to which people, so that a change of zone, group or book does not free a person of a rule
+//! Finds which rules apply to which users, so that a change of zone, group or policy cannot exempt a user from a rule
 //! unnoticed.
 
 use std::collections::BTreeSet;
@@ -12,22 +12,22 @@ use crate::meta::accounts::Attribute;
 use crate::meta::{list_people, person};
 use crate::store::rows::{MemRows, Rows};
 
-/// People whom the answer names for each rule.
+/// The maximum number of example users reported per rule.
 const NAMED: usize = 10;
 
-/// A rule that speaks of some people no more, or holds messages that nobody could release.
+/// A rule that no longer applies to some users, or that holds messages that no reviewer could release.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct EndingRule {
-    /// Its name.
+    /// The rule's name.
     pub rule: String,
-    /// Of how many.
+    /// The number of affected users.
     pub people: u64,
-    /// Some of them.
+    /// Up to ten of the affected users.
     pub some: Vec<PersonId>,
 }
 
 impl Book {
-    /// The names of the rules that speak of somebody of these segments.
+    /// Returns the names of the rules that apply to a user in these segments.
     pub fn speaks_of(&self, person: Segments) -> BTreeSet<&str> {
         let chapters = self.chapters();
         let between = |sides: &[Segments; 2]| sides.iter().any(|side| side.meets(person));
@@ -39,7 +39,7 @@ impl Book {
 }
 
 impl EndingRule {
-    /// Counts a person for a rule.
+    /// Adds a user to the rule's entry in `all`, creating the entry if needed.
     pub(super) fn note(all: &mut Vec<Self>, rule: &str, person: PersonId) {
         match all.iter_mut().find(|ending| ending.rule == rule) {
             Some(ending) => {
@@ -53,22 +53,23 @@ impl EndingRule {
     }
 }
 
-/// The rules of one book that by the next one speak of people no more of whom they speak now.
+/// Returns the rules that would stop applying to some users if policy `next` replaced policy `now`.
 pub fn ending<R: Rows>(rows: &R, now: &Book, next: &Book) -> Result<Vec<EndingRule>, R::Error> {
     lost_rules(rows, next, |person| Ok(now.speaks_of(standing(rows, now, person)?)))
 }
 
-/// The rules of a book that spoke of people by `earlier` rows and do so no more, as their groups or zones have changed.
+/// Returns the rules that applied to some users in the `earlier` rows, but no longer do because their groups or zones
+/// changed.
 pub fn ended<R: Rows>(rows: &R, earlier: &MemRows, book: &Book) -> Result<Vec<EndingRule>, R::Error> {
     lost_rules(rows, book, |id| {
-        // Somebody who came later had no rules, and not those of the default zone.
+        // A user who did not exist yet had no rules, not even those of the default zone.
         let Ok(was_there) = person(earlier, id);
         let Ok(segments) = standing(earlier, book, id);
         Ok(was_there.map_or_else(BTreeSet::new, |_| book.speaks_of(segments)))
     })
 }
 
-/// Of the rules that each person `had`, those that don't speak of them by `book`. People who have left are passed over.
+/// Returns the rules that each user `had` but that no longer apply under `policy`. Deactivated users are skipped.
 fn lost_rules<'a, R: Rows>(
     rows: &R,
     book: &'a Book,
@@ -97,7 +98,7 @@ mod tests {
     use crate::meta::book::{Chapters, ContentRule, Zone};
 
     #[test]
-    fn who_moves_to_another_zone_loses_the_rules_that_name_the_one_before() {
+    fn zone_rules_apply_only_to_users_in_that_zone() {
         let [inside, dmz, outside] = Zone::ALL.map(Segments::zone);
         let rule = |name: &str, between| ContentRule {
             name: name.into(),

@@ -1,37 +1,37 @@
-//! The rule book's file rules, which keep files out of rooms by sender, members, type and size.
+//! The policy's file rules, which block files by sender, room members, type and size.
 
 use super::segments::Segments;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_BOOK_RULES, MAX_MEDIA_TYPE_BYTES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES};
 use crate::model::file::{File, is_media_type};
 
-/// Media types that a rule names.
+/// The maximum number of media types in one rule.
 const MAX_TYPES: usize = 100;
 
-/// A rule about files.
+/// A rule that blocks files.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct FileRule {
-    /// Its name, for whoever asks why.
+    /// The name shown to explain a refusal.
     pub name: String,
-    /// Who sends them.
+    /// The senders to whom the rule applies.
     pub from: Segments,
-    /// Who else is in the room: anybody of these.
+    /// The rule applies if any other member of the room is in these segments.
     pub to: Segments,
-    /// What they are: `image/png`, or `video/*` for all that begins so. None: whatever they are.
+    /// The blocked media types, such as `image/png` or `video/*`. Empty means all types.
     pub types: Vec<String>,
-    /// Only files of more bytes.
+    /// The rule applies only to files larger than this. 0 means all sizes.
     pub over_bytes: u64,
-    /// What people are told whose files it keeps out; may be empty.
+    /// The message shown to a user whose file is blocked. It may be empty.
     pub note: String,
 }
 
 impl FileRule {
-    /// Whether it speaks of this file.
+    /// Whether the rule applies to this file's type and size.
     pub fn is_about(&self, file: &File) -> bool {
         self.covers(&file.media_type, file.bytes)
     }
 
-    /// Whether it applies to a file of this type and size.
+    /// Whether the rule applies to a file of this type and size.
     pub fn covers(&self, media_type: &str, bytes: u64) -> bool {
         let fits = |wanted: &String| match wanted.strip_suffix('*') {
             Some(start) => media_type.starts_with(start),
@@ -40,7 +40,7 @@ impl FileRule {
         (bytes > self.over_bytes || self.over_bytes == 0) && (self.types.is_empty() || self.types.iter().any(fits))
     }
 
-    /// Whether it makes sense, where there are so many segments.
+    /// Whether the rule is valid in a policy with this number of segments.
     pub(super) fn is_sound(&self, segments: usize) -> bool {
         let side = |side: Segments| !side.is_none() && side.named().all(|segment| segment < segments);
         let types = self.types.len() <= MAX_TYPES && self.types.iter().all(|wanted| is_type(wanted));
@@ -69,7 +69,7 @@ impl FileRule {
     }
 }
 
-/// Whether a rule can name this type.
+/// Whether `pattern` is a valid media type or `type/*` pattern.
 pub fn is_type(wanted: &str) -> bool {
     is_media_type(&wanted.strip_suffix("/*").map_or_else(|| wanted.to_owned(), |kind| format!("{kind}/x")))
 }
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rules_go_by_type_and_size() {
+    fn file_rule_matches_by_type_and_size() {
         let file = |media_type: &str, bytes| File {
             id: crate::base::ids::FileId::default(),
             key: crate::model::file::FileKey::default(),

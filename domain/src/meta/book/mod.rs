@@ -1,10 +1,10 @@
-//! The rule book: who may talk to whom, as data.
+//! The policy: the data that defines which users may communicate.
 //!
-//! One operator proposes a book and a second one's approval puts it into force; each version is an entry of the record.
-//! A book names *segments*, which are groups and people under one name, and *zones*. Two people may talk unless a wall
-//! separates them or a rule requires an approved *contact*; all code that brings people together asks [`may_meet`].
-//! *Content rules* say what to look for in their texts. Without a book everything is allowed and nothing needs
-//! approval.
+//! One operator proposes a policy, and a second operator's approval activates it. Each version is an entry of the audit
+//! log. A policy refers to *segments*, which are named sets of groups and users, and to *zones*. Two users may
+//! communicate unless an information barrier separates them or a rule requires an approved *contact*. All code that
+//! brings users together calls [`may_meet`]. *Content rules* define what to detect in messages. Without a policy,
+//! everything is allowed and nothing needs approval.
 
 mod action;
 mod contact_index;
@@ -39,7 +39,7 @@ pub(crate) use rows::row;
 
 use std::sync::Arc;
 
-use super::accounts::{Checked, Cx, Deed, enter_act};
+use super::accounts::{Checked, Cx, Deed, submit_request};
 use super::command::MetaCommand;
 use super::view::MetaView;
 use crate::base::ids::PersonId;
@@ -51,7 +51,7 @@ use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
 
-/// Changes the state, or not at all.
+/// Applies a policy action. A refused action changes nothing.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
@@ -77,11 +77,11 @@ pub(super) fn apply(
     }
 }
 
-/// Keeps a book, and asks for the act by which it comes into force.
+/// Stores a proposed policy, and creates the approval request that activates it.
 fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
     let mut head = rows::head(cx.stage)?;
     let version = head.last + 1;
-    if let Err(refusal) = enter_act(cx, Deed::PutUpBook { version })? {
+    if let Err(refusal) = submit_request(cx, Deed::PutUpBook { version })? {
         return Ok(Err(refusal));
     }
     head.last = version;
@@ -95,14 +95,14 @@ fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
     Ok(Ok(()))
 }
 
-/// Whether a book can come into force: it is there, and newer than the one that is. Versions only grow, as shards
+/// Whether a policy version exists and is newer than the active one. Versions must only increase, because shards
 /// compare them.
 pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, ReadFailed> {
     let newer = version > rows::head(stage)?.in_force;
     Ok(newer && stage.get(Table::Book, &version.to_be_bytes())?.is_some())
 }
 
-/// A book comes into force.
+/// Makes this version the active policy.
 pub(super) fn put_up(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
     if !can_be_put_up(cx.stage, version)? {
         return Ok(Err(Refusal::InvalidAction));

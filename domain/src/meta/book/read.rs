@@ -1,4 +1,4 @@
-//! Evaluates the rule book for given people, from the rows of `meta`.
+//! Evaluates the policy for given users, from the rows of `meta`.
 
 use super::contact_index::end_key;
 use super::contacts::{Ask, AskState, Contact, as_contact};
@@ -17,14 +17,14 @@ use crate::rules::meeting::Meeting;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// The book in force, with its version; none if there never was one.
+/// Returns the active policy and its version, or `None` if no policy was ever activated.
 pub fn in_force<R: Rows>(rows: &R) -> Result<Option<(u64, BookRow)>, R::Error> {
     let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     let Some(version) = head.map(|head| head.in_force).filter(|version| *version > 0) else { return Ok(None) };
     Ok(book(rows, version)?.map(|row| (version, row)))
 }
 
-/// A book that was proposed, by its version.
+/// Returns the proposed policy with this version.
 pub fn book<R: Rows>(rows: &R, version: u64) -> Result<Option<BookRow>, R::Error> {
     if version == 0 {
         return Ok(None);
@@ -32,18 +32,18 @@ pub fn book<R: Rows>(rows: &R, version: u64) -> Result<Option<BookRow>, R::Error
     Ok(rows.get(Table::Book, &version.to_be_bytes())?.map(|row| expect_intact(BookRow::decode(&row), Table::Book)))
 }
 
-/// The version of the book by which a shard of rooms goes; 0 if there never was one.
+/// Returns the policy version that a room shard enforces, or 0 if there is none.
 pub fn version_of_shard<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     Ok(head.map_or(0, |head| head.in_force))
 }
 
-/// Where a person belongs, by the book: the segments of their groups, and their zone. A bot is wherever its owner is.
+/// Returns a user's segments and zone under this policy. A bot inherits its owner's segments and zone.
 pub fn standing<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Segments, R::Error> {
     Ok(standing_of(rows, book, person)?.0)
 }
 
-/// The same, and whose bot it is.
+/// Like [`segments_of`], but also returns the owner if the user is a bot.
 pub fn standing_of<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<(Segments, Option<PersonId>), R::Error> {
     let (mut all, mut zone, owner) = own(rows, book, person)?;
     if let Some(owner) = owner {
@@ -53,7 +53,7 @@ pub fn standing_of<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<(
     Ok((all.and(Segments::zone(zone.unwrap_or_default())), owner))
 }
 
-/// What a person's own groups and account say: segments, the zone unless it is inside, and whose bot it is.
+/// An account's own segments, its zone if one is set, and its owner if it is a bot.
 type Own = (Segments, Option<Zone>, Option<PersonId>);
 
 fn own<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Own, R::Error> {
@@ -71,13 +71,12 @@ fn own<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Own, R::Error
     }
 }
 
-/// The contact of two people, past or present.
+/// Returns the contact between two users, even if it has ended.
 pub fn contact<R: Rows>(rows: &R, pair: [PersonId; 2]) -> Result<Option<Contact>, R::Error> {
     Ok(rows.get(Table::Contact, &contact_key(pair))?.map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
-/// Whether two people may talk, by this book and as the rows know them. The one question that all who bring people
-/// together ask.
+/// Decides whether two users may communicate under this policy. All code that brings users together must call this.
 pub fn may_meet<'a, R: Rows>(
     rows: &R,
     book: &'a Book,
@@ -91,7 +90,7 @@ pub fn may_meet<'a, R: Rows>(
     Ok(book.may_meet(standing(rows, book, one)?, standing(rows, book, other)?, contact))
 }
 
-/// Whether two people may be in a room together: one of them may be approved for it as a whole.
+/// Whether two users may be in a room together. An approval of either user for the whole room replaces a contact.
 pub fn may_share<R: Rows>(
     rows: &R,
     book: &Book,
@@ -106,7 +105,7 @@ pub fn may_share<R: Rows>(
     is_approved_for(rows, room, pair, now_us)
 }
 
-/// Whether one of two people is approved for a room as a whole.
+/// Whether either user is approved for the whole room.
 pub fn is_approved_for<R: Rows>(rows: &R, room: RoomId, pair: [PersonId; 2], now_us: i64) -> Result<bool, R::Error> {
     for person in pair {
         if contact(rows, [person, as_contact(room)])?.is_some_and(|contact| contact.holds(now_us)) {
@@ -116,22 +115,22 @@ pub fn is_approved_for<R: Rows>(rows: &R, room: RoomId, pair: [PersonId; 2], now
     Ok(false)
 }
 
-/// Two people and their contact.
+/// Two users and their contact.
 pub type Pair = ([PersonId; 2], Contact);
 
-/// The two people whom the end of a key names.
+/// Parses the two user ids at the end of a key.
 pub(super) fn pair_of(key: &[u8]) -> [PersonId; 2] {
     let (one, other) = key[key.len() - 32..].split_at(16);
     [one, other].map(|id| PersonId::from_slice(id).expect("keys of these tables end with two people"))
 }
 
-/// Whether all contacts are found by their people; until then each look is one at all.
+/// Whether the contact index is complete. Until it is, every lookup scans all contacts.
 pub fn are_indexed<R: Rows>(rows: &R) -> Result<bool, R::Error> {
     let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     Ok(head.is_some_and(|head| head.contacts == Indexed::All))
 }
 
-/// Contacts that last, above `after`, at most `limit`: a person's, or all.
+/// Returns up to `limit` active contacts that follow `after`, either of the user `of` or of all users.
 pub fn contacts<R: Rows>(
     rows: &R,
     of: Option<PersonId>,
@@ -160,7 +159,7 @@ pub fn contacts<R: Rows>(
         for pair in pairs.items {
             items.extend(contact(rows, pair)?.filter(|contact| contact.holds(now_us)).map(|contact| (pair, contact)));
         }
-        // The time of some may be over, which does not end the list.
+        // If every contact on this page has expired, read on, since an empty page would end the listing.
         if !items.is_empty() || !pairs.more {
             return Ok(Listing { items, more: pairs.more });
         }
@@ -168,7 +167,7 @@ pub fn contacts<R: Rows>(
     }
 }
 
-/// Each two people whose contact lasts, once.
+/// Returns a page of the pairs whose contact has not ended, listing each pair once.
 fn all_pairs<R: Rows>(
     rows: &R,
     after: Option<[PersonId; 2]>,
@@ -187,7 +186,7 @@ fn all_pairs<R: Rows>(
     Ok(listing)
 }
 
-/// Contacts whose time is over, and that have not ended yet: at most `limit`.
+/// Returns up to `limit` contacts that have expired but have not been ended yet.
 pub fn overdue<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<[PersonId; 2]>, R::Error> {
     if !are_indexed(rows)? {
         let over = scan(rows, None, limit, |(_, contact)| contact.ended_us == 0 && !contact.holds(now_us))?;
@@ -201,7 +200,7 @@ pub fn overdue<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<[Pers
     Ok(over)
 }
 
-/// Contacts above `after`, at most `limit`, that `wanted` takes: a look at each.
+/// Scans the contact table for up to `limit` contacts that follow `after` and match `filter`.
 fn scan<R: Rows>(
     rows: &R,
     after: Option<[PersonId; 2]>,
@@ -221,8 +220,8 @@ fn scan<R: Rows>(
     Ok(listing)
 }
 
-/// Questions for contacts below a number, the newest first, at most `limit`, that `wanted` takes; from the newest if it
-/// is 0.
+/// Returns up to `limit` contact requests that match `filter` and have numbers below `before`, the newest first. 0
+/// starts at the newest.
 pub fn asks<R: Rows>(
     rows: &R,
     before: u64,
@@ -244,13 +243,12 @@ pub fn asks<R: Rows>(
     Ok(listing)
 }
 
-/// Whether a question waits.
 pub fn is_open(ask: &Ask) -> bool {
     ask.state == AskState::Open
 }
 
-/// Of whom the book may say something else since an entry of `meta`'s record, whose rows these are: their rooms are to
-/// be looked at.
+/// Returns the users whose standing under the policy a `meta` entry may have changed. Their rooms must be checked
+/// again.
 pub fn concerned<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>, R::Error> {
     if entry.header.refused.is_some() {
         return Ok(Vec::new());
@@ -262,7 +260,8 @@ pub fn concerned<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>
         Some(MetaAction::Account(AccountAction::ChangeAccount { person, changes, .. })) if moves(&changes) => {
             vec![person]
         }
-        // Whoever came before they had an account keeps their id, whatever the command says.
+        // A user who was enrolled before having an account keeps their id, so look it up instead of using the command's
+        // id.
         Some(MetaAction::Account(AccountAction::MakeAccount { issuer, subject, attributes, .. }))
             if moves(&attributes) =>
         {

@@ -1,5 +1,5 @@
-//! Finds the people whose held messages no reviewer could release. A reviewer is anyone with a scope that shows what
-//! the writer writes.
+//! Finds the users whose held messages no reviewer could release. A reviewer is any user with a scope that covers the
+//! sender's messages.
 
 use std::collections::BTreeSet;
 
@@ -14,10 +14,10 @@ use crate::meta::accounts::voice_of;
 use crate::meta::list_people;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Whoever reviews, and whose messages: none are everybody's.
+/// A reviewer, and the users whose messages they can review. `None` means all users.
 type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);
 
-/// Rules that hold messages, and the people for whom nobody could release them from now on.
+/// Returns the rules that hold messages, each with the users whose new messages no reviewer could release.
 pub fn unreviewed<R: Rows>(rows: &R, book: &Book, now_us: i64) -> Result<Vec<EndingRule>, R::Error> {
     let holding = book.chapters().content.iter().filter(|rule| rule.answer == ContentAction::Hold);
     let (holding, mut found, mut after) = (holding.collect::<Vec<_>>(), Vec::new(), None);
@@ -29,7 +29,7 @@ pub fn unreviewed<R: Rows>(rows: &R, book: &Book, now_us: i64) -> Result<Vec<End
         let page = list_people(rows, after, MAX_PAGE)?;
         after = page.items.last().map(|last| last.person);
         for person in page.items.into_iter().map(|view| view.person) {
-            // Nobody reviews what they wrote themselves, or a bot of theirs.
+            // Users cannot review their own messages or those of their bots.
             let voice = voice_of(rows, person)?;
             let sees =
                 |(who, whose): &Reviewer| *who != voice && whose.as_ref().is_none_or(|all| all.contains(&person));
@@ -53,7 +53,7 @@ fn reviewers<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reviewer>, R::Error> 
         let (page, next) = list(rows, Listed::Scopes, &RecordFilter::default(), &after, MAX_PAGE)?;
         let scopes = page.into_iter().map(|(_, row)| expect_intact(Scope::decode(&row), Table::Scope));
         for scope in scopes.filter(|scope| scope.is_in_force(now_us)) {
-            // One of more people than can be looked for shows nothing.
+            // A scope with too many users to resolve grants no access.
             let Some(reach) = reach(rows, &scope)?.filter(|reach| reach.has_time(now_us)) else { continue };
             found.push((voice_of(rows, scope.auditor)?, reach.people.map(BTreeSet::from_iter)));
         }

@@ -1,4 +1,4 @@
-//! The rows of rule books and contacts.
+//! The rows of policies and contacts.
 
 use super::contacts::{Ask, AskState, Contact};
 use super::rules::Book;
@@ -26,7 +26,7 @@ fn read<T>(
     Ok(value)
 }
 
-/// Of the row of a contact whose other one is a room.
+/// The row version of a contact between a user and a room.
 const ROOM_VERSION: u8 = 2;
 
 pub(super) fn head(stage: &Stage<'_>) -> Result<BookHead, ReadFailed> {
@@ -38,12 +38,11 @@ pub(super) fn put_head(stage: &mut Stage<'_>, head: &BookHead) {
     stage.put(Table::Book, &HEAD, Some(head.encode()));
 }
 
-/// A book that was proposed.
+/// A proposed policy.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BookRow {
-    /// Since when it is in force, microseconds UTC; 0 if it never was.
+    /// When the policy was activated, in microseconds UTC, or 0 if it never was.
     pub since_us: i64,
-    /// What it says.
     pub book: Book,
 }
 
@@ -62,13 +61,12 @@ impl BookRow {
     }
 }
 
-/// The same whoever is named first.
+/// Returns a contact's key, which does not depend on the order of the two users.
 pub(super) fn contact_key([one, other]: [PersonId; 2]) -> [u8; 32] {
     keys::pair(one.min(other).as_bytes(), one.max(other).as_bytes())
 }
 
 impl Contact {
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![if self.room.is_some() { ROOM_VERSION } else { VERSION }];
         [self.since_us, self.until_us, self.ended_us].into_iter().for_each(|time_us| out.put_i64(time_us));
@@ -77,10 +75,10 @@ impl Contact {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "contact row");
         let is_room = bytes.first() == Some(&ROOM_VERSION);
@@ -95,7 +93,6 @@ impl Contact {
 }
 
 impl Ask {
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, self.state as u8];
         [self.asker, self.person, self.ended_by].iter().for_each(|person| out.put_array(person.as_bytes()));
@@ -108,10 +105,10 @@ impl Ask {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         read(bytes, "contact request row", |r| {
             let state = match r.u8()? {
@@ -132,7 +129,7 @@ impl Ask {
     }
 }
 
-/// Reads a row of these tables and writes it again; see [`crate::fuzzing`].
+/// Decodes and re-encodes a policy or contact row for [`crate::fuzzing`].
 pub(crate) fn row(table: Table, key: &[u8], bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     match table {
         Table::Book if key == HEAD => BookHead::decode(bytes).map(|row| row.encode()),

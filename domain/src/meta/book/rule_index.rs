@@ -1,23 +1,23 @@
-//! An inverted index of a book's rules: which of them name each segment or zone. With these bit sets two people are
+//! An inverted index from each segment and zone to the policy rules that name it. With these bit sets, two users are
 //! checked against 64 rules in one step.
 
 use super::rules::{Effect, Rule};
 use super::segments::{Segments, Zone};
 use crate::limits::{MAX_BOOK_RULES, MAX_SEGMENTS};
 
-/// Words of a set of rules.
+/// The number of 64-bit words in a rule set.
 const WORDS: usize = MAX_BOOK_RULES.div_ceil(64);
 
-/// Rules, by their places in the book.
+/// A bit set of rules, by their position in the policy.
 type Set = [u64; WORDS];
 
-/// The rules of a book as bit sets, by segment, zone and effect.
+/// A policy's rules as bit sets, by segment, zone and effect.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct RuleIndex {
-    /// Of each segment, and behind them of each zone: the rules that have it on their first side, and on their second
-    /// one.
+    /// For each segment, and then each zone: the rules that name it on their first side, and those that name it on
+    /// their second.
     of: Vec<[Set; 2]>,
-    /// By [`Effect`].
+    /// The rules of each [`Effect`].
     effects: [Set; 3],
 }
 
@@ -37,7 +37,7 @@ impl RuleIndex {
         sides
     }
 
-    /// The rules that have somebody of these segments on their first side, and on their second one.
+    /// Returns the rules that name any of these segments on their first side, and those that do on their second.
     fn with(&self, segments: Segments) -> [Set; 2] {
         let mut found = [[0; WORDS]; 2];
         for sides in places(segments).filter_map(|place| self.of.get(place)) {
@@ -48,7 +48,7 @@ impl RuleIndex {
         found
     }
 
-    /// The first rule of each effect that is between the two, by its place in the book.
+    /// For each effect, returns the position of the first rule that applies between the two sets of segments.
     pub(super) fn between(&self, one: Segments, other: Segments) -> [Option<usize>; 3] {
         let ([a, b], [c, d]) = (self.with(one), self.with(other));
         let both: Set = std::array::from_fn(|word| (a[word] & d[word]) | (b[word] & c[word]));
@@ -59,7 +59,7 @@ impl RuleIndex {
     }
 }
 
-/// The place of an effect among the three.
+/// Returns an effect's index in per-effect arrays.
 pub(super) const fn place(effect: Effect) -> usize {
     effect as usize - 1
 }

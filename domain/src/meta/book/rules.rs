@@ -1,4 +1,4 @@
-//! The rule book and its rules of who may talk to whom. It is fully typed, so that evaluating it cannot fail.
+//! The policy and its rules on which users may communicate. It is fully typed, so that evaluating it cannot fail.
 
 use super::content::{ContentAction, ContentRule, Share};
 use super::files::{self, FileRule};
@@ -14,120 +14,117 @@ use crate::rules::meeting::Meeting;
 
 const VERSION: u8 = 1;
 
-/// People whom the book speaks of by one name.
+/// A named set of groups and users.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Segment {
-    /// Its name in the book.
     pub name: String,
-    /// The groups whose members are in it.
+    /// The groups whose members are in the segment.
     pub groups: Vec<GroupId>,
-    /// People who are in it besides.
+    /// Additional individual users.
     pub people: Vec<PersonId>,
 }
 
-/// What a rule does.
+/// The effect of a rule on the users of its two sides.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Effect {
-    /// The two sides never meet, whatever other rules say.
+    /// An information barrier: the two sides can never communicate. It overrides all other rules.
     Wall = 1,
-    /// They talk as approved contacts alone.
+    /// The two sides can communicate only as approved contacts.
     Contacts = 2,
-    /// They talk freely, though a rule of the second kind says otherwise.
+    /// The two sides can communicate freely. It overrides `Contacts` rules.
     Open = 3,
 }
 
-/// One rule.
+/// A rule on communication between two sets of segments.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Rule {
-    /// Its name, for whoever asks why.
+    /// The name shown to explain a decision.
     pub name: String,
-    /// What it does.
     pub effect: Effect,
-    /// Between whom.
+    /// The two sides, in any order.
     pub between: [Segments; 2],
-    /// What people are told whom it keeps apart; may be empty.
+    /// The message shown to users whom the rule separates. It may be empty.
     pub note: String,
 }
 
-/// What is written in a book.
+/// The unvalidated contents of a policy.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Chapters {
     /// At most 128.
     pub segments: Vec<Segment>,
     /// At most 1,000.
     pub rules: Vec<Rule>,
-    /// Who approves contacts, besides operators.
+    /// The users who may approve contacts, in addition to operators.
     pub approvers: Segments,
-    /// Days for which a contact is approved unless whoever approves says otherwise; 0: until it is ended.
+    /// The default lifetime of a contact, in days. 0 means that it lasts until it is ended.
     pub contact_days: u32,
-    /// Rooms where everybody may be, whatever walls stand.
+    /// Rooms that are exempt from information barriers.
     pub common_rooms: Vec<RoomId>,
-    /// Files that are kept out of rooms; at most 1,000 rules.
+    /// At most 1,000.
     pub files: Vec<FileRule>,
-    /// What is looked for in texts; at most 200.
+    /// At most 200.
     pub content: Vec<ContentRule>,
-    /// How much reviewers see of whom; at most 100.
+    /// The sampling rates for review. At most 100.
     pub shares: Vec<Share>,
-    /// Who needs an approval to talk needs it in rooms, too: so it is in all books that come into force since the third
-    /// feature level.
+    /// Whether users who need a contact to communicate also need one to share a room. It is set on every policy
+    /// activated since feature level 3.
     pub contacts_in_rooms: bool,
 }
 
-/// A rule book.
+/// A validated policy, with indexes for evaluating it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Book {
     chapters: Chapters,
-    /// Ascending.
+    /// The segments of each group, sorted by id.
     of_group: Vec<(GroupId, Segments)>,
-    /// Ascending.
+    /// The segments of each individually listed user, sorted by id.
     of_person: Vec<(PersonId, Segments)>,
     sides: RuleIndex,
 }
 
-/// What the book says of two people, and by which rule.
+/// The policy's decision on two users, and the rule that caused it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Verdict<'a> {
-    /// What it says.
     pub meeting: Meeting,
-    /// Which rule says so; none where none speaks of them.
+    /// The deciding rule, or `None` if no rule applies.
     pub rule: Option<&'a Rule>,
 }
 
-/// A book that is not taken.
+/// The reason why a policy is invalid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum BookError {
-    /// Too many of something.
+    /// A list exceeds its limit. The fields are the list's name and the limit.
     #[error("the policy has more than {1} {0}")]
     TooMany(&'static str, usize),
-    /// It is longer than a command can be.
+    /// The encoded policy is too large for a command.
     #[error("the policy is larger than {MAX_BOOK_BYTES} bytes: list fewer groups and users, or shorten the notes")]
     TooLong,
-    /// A name or a note is too long, or empty.
+    /// A name is empty or too long, or a note is too long.
     #[error(
         "each segment and rule needs a name of 1 to {MAX_RULE_NAME_BYTES} bytes, and a note can have at most \
          {MAX_RULE_NOTE_BYTES} bytes"
     )]
     Name,
-    /// A rule about files makes no sense.
+    /// A file rule is invalid.
     #[error("a file rule has a missing or overlong name, lists too many types, or refers to an undefined segment")]
     Files,
-    /// A content rule looks for nothing, or for too much.
+    /// A content rule or review share is invalid.
     #[error(
         "a content rule has nothing to match or has an empty or overlong pattern, or a review share is outside 1 to \
          100 percent"
     )]
     Content,
-    /// A rule speaks of a segment that is not there.
+    /// A rule has an empty side, or refers to an undefined segment.
     #[error("a rule has an empty side or refers to an undefined segment")]
     Side,
 }
 
 impl Book {
-    /// The book with these chapters.
+    /// Validates and indexes a policy.
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// Fails if the policy is invalid or exceeds a limit.
     pub fn new(chapters: Chapters) -> Result<Self, BookError> {
         let Chapters { segments, rules, approvers, common_rooms, content, shares, .. } = &chapters;
         let groups: usize = segments.iter().map(|segment| segment.groups.len()).sum();
@@ -170,22 +167,21 @@ impl Book {
         if book.encode().len() > MAX_BOOK_BYTES { Err(BookError::TooLong) } else { Ok(book) }
     }
 
-    /// What is written in it.
     pub fn chapters(&self) -> &Chapters {
         &self.chapters
     }
 
-    /// The segments of a group's members.
+    /// Returns the segments that contain this group.
     pub fn of_group(&self, group: GroupId) -> Segments {
         find(&self.of_group, group)
     }
 
-    /// The segments in which the person is by name.
+    /// Returns the segments that list this user individually.
     pub fn of_person(&self, person: PersonId) -> Segments {
         find(&self.of_person, person)
     }
 
-    /// What it says of two people. `contact`: they are an approved one.
+    /// Decides whether users in these segments may communicate. `contact` is true if they have an approved contact.
     pub fn may_meet(&self, one: Segments, other: Segments, contact: bool) -> Verdict<'_> {
         let found = self.sides.between(one, other);
         let rule = |effect| found[place(effect)].and_then(|at| self.chapters.rules.get(at));
@@ -196,7 +192,7 @@ impl Book {
             return Verdict { meeting: Meeting::Free, rule: Some(open) };
         }
         let contacts = rule(Effect::Contacts);
-        // People from outside see whoever was opened to them, also where no rule says so.
+        // External users always need an approved contact, even if no rule requires one.
         let asks = contacts.is_some() || one.has(Zone::Outside) || other.has(Zone::Outside);
         let meeting = match (asks, contact) {
             (false, _) => Meeting::Free,
@@ -206,7 +202,7 @@ impl Book {
         Verdict { meeting, rule: contacts }
     }
 
-    /// All whom somebody of these segments must not meet.
+    /// Returns the segments that an information barrier separates from any of `segments`.
     pub fn walled_from(&self, segments: Segments) -> Segments {
         let walls = self.chapters.rules.iter().filter(|rule| rule.effect == Effect::Wall);
         walls.fold(Segments::NONE, |all, Rule { between: [a, b], .. }| {
@@ -215,7 +211,7 @@ impl Book {
         })
     }
 
-    /// All with whom somebody of these segments needs an approval, unless a rule opens them.
+    /// Returns the segments with which a user in `segments` needs an approved contact, ignoring `Open` rules.
     pub fn asks_for(&self, segments: Segments) -> Segments {
         let outside = Segments::zone(Zone::Outside);
         let first = if segments.meets(outside) { Segments::EVERYBODY } else { outside };
@@ -226,21 +222,21 @@ impl Book {
         })
     }
 
-    /// Whether a content rule looks at what `writer` writes only where `reader` reads it: what was said before a reader
-    /// came was not looked at for them.
+    /// Whether a content rule applies to `writer`'s messages only when `reader` can read them. Messages written before
+    /// such a reader joined were not checked by that rule.
     pub fn screens_for(&self, writer: Segments, reader: Segments) -> bool {
         let only_then = |rule: &ContentRule| rule.is_between(writer, reader) && !rule.is_between(writer, writer);
         self.chapters.content.iter().any(|rule| rule.answer != ContentAction::Log && only_then(rule))
     }
 
-    /// The same book, as it comes into force: see [`Chapters::contacts_in_rooms`].
+    /// Returns the policy in its activated form: see [`PolicySpec::contacts_in_rooms`].
     #[must_use]
     pub fn with_contacts_in_rooms(mut self) -> Self {
         self.chapters.contacts_in_rooms = true;
         self
     }
 
-    /// The same book, as it was proposed.
+    /// Returns the policy in the form in which it was proposed.
     #[must_use]
     pub fn as_written(&self) -> Self {
         let mut book = self.clone();
@@ -248,12 +244,12 @@ impl Book {
         book
     }
 
-    /// Whether everybody may be in this room.
+    /// Whether this room is exempt from information barriers.
     pub fn is_common(&self, room: RoomId) -> bool {
         self.chapters.common_rooms.contains(&room)
     }
 
-    /// The versioned bytes.
+    /// Returns the versioned encoding.
     pub fn encode(&self) -> Vec<u8> {
         let Chapters {
             segments,
@@ -287,24 +283,24 @@ impl Book {
         out.put_varint(common_rooms.len() as u64);
         common_rooms.iter().for_each(|room| out.put_array(room.as_bytes()));
         files::encode_to(files, &mut out);
-        // Books that say nothing of texts end here.
+        // The encoding ends here if all the following fields are empty or unset.
         if !content.is_empty() || !shares.is_empty() || *contacts_in_rooms {
             out.put_varint(content.len() as u64);
             content.iter().for_each(|rule| rule.encode_to(&mut out));
             out.put_varint(shares.len() as u64);
             shares.iter().for_each(|share| share.encode_to(&mut out));
         }
-        // And those of the second feature level here.
+        // The encoding of feature level 2 ends here.
         if *contacts_in_rooms {
             out.put_u8(1);
         }
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the bytes are malformed or the policy is invalid.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "policy");
         r.version(VERSION)?;
@@ -351,7 +347,7 @@ impl Book {
     }
 }
 
-/// Who is in which segments, ascending.
+/// Builds a sorted map from each group or user id to the segments that contain it.
 fn index<T: Ord + Copy>(segments: &[Segment], of: impl Fn(&Segment) -> &Vec<T>) -> Vec<(T, Segments)> {
     let each =
         segments.iter().enumerate().flat_map(|(at, segment)| of(segment).iter().map(move |id| (*id, Segments::of(at))));
@@ -378,7 +374,8 @@ mod tests {
     const INSIDE: Segments = Segments::zone(Zone::Inside);
     const OUTSIDE: Segments = Segments::zone(Zone::Outside);
 
-    /// Research and sales are walled off; support talks freely with people from outside; traders have contacts alone.
+    /// Returns a policy with a barrier between research and sales. Support may message external users freely, and
+    /// traders need approved contacts.
     fn book() -> Book {
         let segment = |name: &str, group| Segment {
             name: name.into(),
@@ -412,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn walls_stand_before_all_else_and_contacts_open_what_asks_for_them() {
+    fn barrier_overrides_contacts_and_contacts_satisfy_approval_rules() {
         let book = book();
         let of = |segment| Segments::of(segment).and(INSIDE);
         let says = |one, other, contact| {
@@ -432,7 +429,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_and_people_are_found_in_all_their_segments() {
+    fn groups_and_users_map_to_all_their_segments() {
         let book = book();
         let all = (0..4).fold(Segments::NONE, |all, segment| all.and(Segments::of(segment)));
         assert_eq!(book.of_group(GroupId::from_bytes([9; 16])), all);
@@ -442,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn books_come_back_and_what_makes_no_sense_is_refused() {
+    fn policies_round_trip_and_invalid_ones_are_rejected() {
         let book = book();
         let bytes = book.encode();
         assert_eq!(Book::decode(&bytes), Ok(book.clone()));
@@ -450,7 +447,7 @@ mod tests {
         for cut in 0..bytes.len() {
             assert!(Book::decode(&bytes[..cut]).is_err());
         }
-        assert!(Book::decode(&[&bytes[..], &[0, 0]].concat()).is_err(), "there is one way to say nothing of texts");
+        assert!(Book::decode(&[&bytes[..], &[0, 0]].concat()).is_err(), "empty content rules have a single encoding");
         let rule = ContentRule { name: "cards".into(), numbers: vec!["card".into()], ..ContentRule::default() };
         let with = |content, percent| {
             let shares = vec![Share { of: Segments::of(1), percent }];

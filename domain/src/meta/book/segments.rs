@@ -1,30 +1,28 @@
-//! Segments and zones: all that the rule book knows of a person.
+//! Segments and zones: the only properties of a user that policy rules refer to.
 
 use crate::base::wire::{CodecError, Reader, Write};
 
-/// Where somebody belongs; the numbers are those of `hansard.v1.Zone`.
+/// A user's classification. The numbers match `hansard.v1.Zone`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 #[repr(u8)]
 pub enum Zone {
-    /// The company's own people.
+    /// The company's staff.
     #[default]
     Inside = 1,
-    /// Those of them who deal with people from outside, such as sales and support.
+    /// Staff who deal with external users, such as sales and support.
     Dmz = 2,
-    /// Partners and customers.
+    /// External users, such as partners and customers.
     Outside = 3,
 }
 
 impl Zone {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::Inside, Self::Dmz, Self::Outside];
 
-    /// The zone with this number.
     pub fn from_number(number: i64) -> Option<Self> {
         Self::ALL.into_iter().find(|zone| *zone as i64 == number)
     }
 
-    /// As books, settings and people name it.
+    /// Returns the zone's name, as used in policy files and settings.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Inside => "inside",
@@ -33,62 +31,60 @@ impl Zone {
         }
     }
 
-    /// The zone of this name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|zone| zone.name() == name)
     }
 }
 
-/// A set of segments and zones: of a person those that they are in, of a room those of everybody in it.
+/// A set of segments and zones. For a user, it holds those that the user is in. For a room, it holds those of all its
+/// members.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Segments {
     named: u128,
-    /// A bit for each zone, by its number.
+    /// One bit per zone, at the position of the zone's number.
     zones: u8,
 }
 
 impl Segments {
-    /// Nothing.
+    /// The empty set.
     pub const NONE: Self = Self { named: 0, zones: 0 };
 
-    /// Everybody, as rules say it: all zones.
+    /// All zones. A rule with this side applies to every user.
     pub const EVERYBODY: Self = Self::zone(Zone::Inside).and(Self::zone(Zone::Dmz)).and(Self::zone(Zone::Outside));
 
-    /// Whoever there may be, in whichever segments.
+    /// All zones and all possible segments.
     pub const ANYBODY: Self = Self { named: u128::MAX, zones: Self::EVERYBODY.zones };
 
-    /// One segment, by its place in the book: below 128.
+    /// Returns the set with only the segment at this position in the policy, which must be below 128.
     pub const fn of(segment: usize) -> Self {
         Self { named: 1 << segment, zones: 0 }
     }
 
-    /// A zone.
+    /// Returns the set with only this zone.
     pub const fn zone(zone: Zone) -> Self {
         Self { named: 0, zones: 1 << zone as u8 }
     }
 
-    /// All that is in either.
     #[must_use]
     pub const fn and(self, other: Self) -> Self {
         Self { named: self.named | other.named, zones: self.zones | other.zones }
     }
 
-    /// Whether they have anything in common.
+    /// Whether the two sets share a segment or zone.
     pub const fn meets(self, other: Self) -> bool {
         self.named & other.named != 0 || self.zones & other.zones != 0
     }
 
-    /// Whether there is nothing in it.
     pub const fn is_none(self) -> bool {
         self.named == 0 && self.zones == 0
     }
 
-    /// Whether somebody of this zone is in it.
+    /// Whether the set contains this zone.
     pub const fn has(self, zone: Zone) -> bool {
         self.meets(Self::zone(zone))
     }
 
-    /// The segments, by their places in the book.
+    /// Returns the positions of the set's segments in the policy.
     pub fn named(self) -> impl Iterator<Item = usize> {
         let mut left = self.named;
         std::iter::from_fn(move || {
@@ -98,12 +94,11 @@ impl Segments {
         })
     }
 
-    /// The zones.
     pub fn zones(self) -> impl Iterator<Item = Zone> {
         Zone::ALL.into_iter().filter(move |zone| self.has(*zone))
     }
 
-    /// Whether `one` is on one of these sides and `other` on the other.
+    /// Whether `one` is on one of the two sides and `other` is on the opposite side.
     pub(super) const fn are_between([a, b]: [Self; 2], one: Self, other: Self) -> bool {
         (a.meets(one) && b.meets(other)) || (a.meets(other) && b.meets(one))
     }

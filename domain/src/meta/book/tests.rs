@@ -1,4 +1,4 @@
-//! Two people put a book into force, and it decides who may talk to whom.
+//! Tests the activation of a policy, and its decisions on which users may communicate.
 
 use super::*;
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
@@ -27,7 +27,7 @@ pub(super) struct World {
 }
 
 impl World {
-    /// Ann is in research, Ben in sales; Olga and Otto are operators.
+    /// Returns a world in which Ann is in research, Ben is in sales, and Olga and Otto are operators.
     pub(super) fn new() -> Self {
         let rows = MemRows::default();
         let Ok(meta) = Meta::load(&rows);
@@ -96,7 +96,7 @@ impl World {
         self.run(actor, rule, MetaAction::Book(action))
     }
 
-    /// A wall between research and sales comes into force by Olga and Otto.
+    /// Returns a world in which Olga and Otto have activated a barrier between research and sales.
     fn with_wall() -> Self {
         let mut world = Self::new();
         assert_eq!(world.book(OLGA, OPERATE, BookAction::Propose(Box::new(wall()))), Ok(()));
@@ -123,9 +123,9 @@ fn wall() -> Book {
     Book::new(Chapters { segments, rules, approvers: Segments::of(0), ..Chapters::default() }).expect("a policy")
 }
 
-// Promise walls-hold: Rules change by two people, and nothing is judged by an older rule book than the shard's.
+// Promise walls-hold: A policy change needs a second approval, and no decision uses an older policy than the shard's.
 #[test]
-fn a_book_comes_into_force_by_two_people_and_parts_groups_as_they_are_now() {
+fn approved_barrier_follows_current_group_membership() {
     let mut world = World::with_wall();
     assert_eq!((world.says([ANN, BEN]), world.says([ANN, CID])), (Meeting::Never, Meeting::Free));
     let size = world.meta.record_size();
@@ -136,13 +136,13 @@ fn a_book_comes_into_force_by_two_people_and_parts_groups_as_they_are_now() {
     assert_eq!(concerned(&world.rows, &entries[0]), Ok(vec![CID, BEN]));
     world.ok(OLGA, OPERATE, AccountAction::ChangeMembers { group: SALES, add: vec![], remove: vec![CID] });
     let end = MetaAction::Account(AccountAction::EndGroup(SALES));
-    assert_eq!(world.run(OLGA, OPERATE, end), Err(Refusal::GroupInBook), "the wall would fall with it");
+    assert_eq!(world.run(OLGA, OPERATE, end), Err(Refusal::GroupInBook), "the barrier refers to the group");
     let again = MetaAction::Account(AccountAction::AskAct(Deed::PutUpBook { version: 1 }));
     assert_eq!(world.run(OLGA, OPERATE, again), Err(Refusal::InvalidAction), "versions only grow");
 }
 
 #[test]
-fn rules_that_ended_by_a_change_of_groups_are_named_with_their_people() {
+fn rules_lost_through_group_change_list_affected_users() {
     let (earlier, mut world) = (World::with_wall(), World::with_wall());
     assert_eq!(ended(&world.rows, &earlier.rows, &wall()), Ok(vec![]));
     world.ok(OLGA, OPERATE, AccountAction::ChangeMembers { group: SALES, add: vec![CID], remove: vec![BEN] });
@@ -151,7 +151,7 @@ fn rules_that_ended_by_a_change_of_groups_are_named_with_their_people() {
 }
 
 #[test]
-fn whoever_came_before_they_had_an_account_is_looked_at_again_when_it_puts_them_outside() {
+fn external_account_for_enrolled_user_rechecks_their_existing_id() {
     let mut world = World::with_wall();
     let dan = PersonId::from_bytes([0xd1; 16]);
     let (issuer, subject) = ("https://id".to_owned(), "dan".to_owned());
@@ -162,11 +162,11 @@ fn whoever_came_before_they_had_an_account_is_looked_at_again_when_it_puts_them_
     attributes.set_number(Attribute::Zone, Some(Zone::Outside as i64));
     world.ok(OLGA, OPERATE, AccountAction::MakeAccount { person: other, issuer, subject, attributes });
     let Ok(entries) = record(&world.rows, ShardId::META, size, 10, 1 << 20);
-    assert_eq!(concerned(&world.rows, &entries[0]), Ok(vec![dan]), "by the id that they have");
+    assert_eq!(concerned(&world.rows, &entries[0]), Ok(vec![dan]), "the enrolled id is reported");
 }
 
 #[test]
-fn a_bot_is_where_its_owner_is() {
+fn bot_inherits_owners_segments_and_zone() {
     let mut world = World::with_wall();
     let bot = PersonId::from_bytes([0xbb; 16]);
     let mut attributes = Attributes::default().with(Attribute::Name, "Builds").with(Attribute::Owner, ANN.as_bytes());
@@ -182,7 +182,7 @@ fn a_bot_is_where_its_owner_is() {
     assert_eq!(world.run(bot, RuleId::PeopleKeepAccounts, make), Err(Refusal::NotAllowed), "no bot hides its owner");
     outside.set_number(Attribute::Zone, Some(Zone::Outside as i64));
     world.ok(OLGA, OPERATE, AccountAction::ChangeAccount { person: ANN, revision: 0, changes: outside });
-    let Ok(Some(seen)) = crate::meta::person(&world.rows, bot) else { panic!("it is there") };
+    let Ok(Some(seen)) = crate::meta::person(&world.rows, bot) else { panic!("the bot is missing") };
     assert_eq!(seen.account.attributes.number(Attribute::Zone), Some(Zone::Outside as i64));
     let Ok(standing) = standing(&world.rows, &wall(), bot);
     assert_eq!(standing.zones().collect::<Vec<_>>(), [Zone::Outside]);
@@ -190,7 +190,7 @@ fn a_bot_is_where_its_owner_is() {
 
 // Promise walls-hold.
 #[test]
-fn people_from_outside_are_met_as_contacts_which_somebody_named_approves_and_which_end() {
+fn external_users_need_an_approved_unexpired_contact() {
     let mut world = World::new();
     let outside = |person| {
         let mut changes = Attributes::default();
@@ -200,11 +200,11 @@ fn people_from_outside_are_met_as_contacts_which_somebody_named_approves_and_whi
     assert_eq!(world.run(OLGA, OPERATE, outside(CID)), Err(Refusal::NoBook));
     let mut world = World::with_wall();
     assert_eq!(world.run(OLGA, OPERATE, outside(CID)), Ok(()));
-    assert_eq!(world.meta.view().epoch_of(CID).epoch, 1, "sessions learn of it");
+    assert_eq!(world.meta.view().epoch_of(CID).epoch, 1, "sessions are notified");
     assert_eq!(world.says([BEN, CID]), Meeting::Ask);
     let ask = |person, name: &str| BookAction::AskContact { person, name: name.into(), reason: "a deal".into() };
     assert_eq!(world.book(BEN, RuleId::PeopleKeepAccounts, ask(CID, "cid")), Ok(()));
-    assert_eq!(world.book(BEN, RuleId::PeopleKeepAccounts, ask(PersonId::SYSTEM, "nobody")), Ok(()), "the same answer");
+    assert_eq!(world.book(BEN, RuleId::PeopleKeepAccounts, ask(PersonId::SYSTEM, "nobody")), Ok(()), "same outcome");
     let until_us = START_US + 500;
     let allow = |ask, until_us| BookAction::AllowContact { pair: [CID, BEN], until_us, ask };
     assert_eq!(world.book(BEN, RuleId::ApproversDecide, allow(1, until_us)), Err(Refusal::NotApprover));
@@ -216,19 +216,19 @@ fn people_from_outside_are_met_as_contacts_which_somebody_named_approves_and_whi
     assert_eq!(waiting.items.iter().map(|(number, ask)| (*number, &ask.name[..])).collect::<Vec<_>>(), [(2, "nobody")]);
     let Ok(Some(found)) = contact(&world.rows, [BEN, CID]) else { panic!("the contact exists in either order") };
     assert!(found.holds(until_us - 1) && !found.holds(until_us) && found.by == ANN);
-    assert_eq!(world.says([BEN, CID]), Meeting::Ask, "its time is over");
+    assert_eq!(world.says([BEN, CID]), Meeting::Ask, "the contact has expired");
     assert_eq!(world.book(OLGA, OPERATE, allow(0, 0)), Ok(()));
     assert_eq!(world.says([BEN, CID]), Meeting::Contact);
     let end = BookAction::EndContact([BEN, CID]);
     assert_eq!(world.book(PersonId::SYSTEM, RuleId::ClusterKeepsItself, end.clone()), Err(Refusal::InvalidAction));
-    assert_eq!(world.book(CID, RuleId::ApproversDecide, end), Ok(()), "by one of the two");
+    assert_eq!(world.book(CID, RuleId::ApproversDecide, end), Ok(()), "either user may end a contact");
     assert_eq!(world.says([BEN, CID]), Meeting::Ask);
     let Ok(none) = contacts(&world.rows, None, None, 10, START_US);
     assert!(none.items.is_empty());
 }
 
 #[test]
-fn a_book_names_approvers_by_their_zone_and_a_bot_is_where_its_owner_is() {
+fn approver_zone_lets_users_and_their_bots_approve_contacts() {
     let mut world = World::new();
     let approvers = Segments::zone(Zone::Dmz);
     let book = Book::new(Chapters { approvers, ..Chapters::default() }).expect("a policy");

@@ -1,6 +1,6 @@
-//! Commands for `meta` that an office takes while it is cut off: revocations, and the sessions of browsers that sign
-//! in. They wait in the office's first shard, are in force there meanwhile, and are passed on at rejoin under their own
-//! request ids.
+//! Commands for `meta` that an office accepts while it is isolated: revocations and new browser sessions. They are
+//! stored in the office's first shard and apply in that office immediately. When the partition ends, they are forwarded
+//! to `meta` under their original request ids.
 
 mod rows;
 #[cfg(test)]
@@ -22,15 +22,15 @@ use super::view::PersonEpoch;
 use crate::base::ids::{CredentialId, PersonId, RequestId};
 use crate::store::rows::Rows;
 
-/// Commands that wait in one shard. Routers are told all revocations among them in one message.
+/// The maximum number of deferred commands in one shard. Routers receive all deferred revocations in a single message.
 pub const MAX_DEFERRED: u64 = 8_192;
 
-/// What the commands that wait have revoked.
+/// The tokens and users that deferred commands have revoked.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Revocations {
-    /// Tokens, by their ids.
+    /// The ids of the revoked tokens.
     pub tokens: Vec<String>,
-    /// People. The epoch of one who is cut off is [`LOCKED_OUT`].
+    /// The new epoch of each revoked user. A suspended user's epoch is [`LOCKED_OUT`].
     pub people: BTreeMap<PersonId, PersonEpoch>,
 }
 
@@ -38,7 +38,7 @@ pub struct Revocations {
 pub const LOCKED_OUT: u64 = u64::MAX;
 
 impl Revocations {
-    /// Gathers them from commands in the order in which they were taken.
+    /// Collects the revocations from commands that are in the order of their acceptance.
     pub fn of(waiting: &[Deferred]) -> Self {
         let mut revoked = Self::default();
         for deferred in waiting {
@@ -64,7 +64,7 @@ impl Revocations {
 }
 
 impl Deferred {
-    /// The browser's session that it begins, if it does.
+    /// Returns the browser session that the command creates, if any.
     pub fn session(&self) -> Option<(CredentialId, Credential)> {
         let MetaAction::Account(AccountAction::MakeCredential { id, kind, person, attributes, data }) = &self.action
         else {
@@ -74,14 +74,14 @@ impl Deferred {
         Some((*id, Credential { kind, person, created_us: self.time_us, attributes, data }))
     }
 
-    /// Whether a session was begun by what is still good, as `meta`'s rows have it. Meanwhile another office may have
-    /// ended the person's tokens, or the password or passkey by which the browser came in.
+    /// Whether the sign-in behind a deferred session is still valid according to `meta`'s rows. During the partition,
+    /// another office may have revoked the user's tokens, password or passkey.
     pub fn still_stands<R: Rows>(&self, meta: &R) -> Result<bool, R::Error> {
         Ok(self.standing == standing(meta, self.holder.unwrap_or(self.actor))?)
     }
 }
 
-/// A fingerprint of a person's last revocation, and of the passwords and passkeys by which they sign in.
+/// Returns a fingerprint of a user's last revocation, and of their passwords and passkeys.
 fn standing<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
     let mut hash = Sha256::new();
     if let Some(known) = person(meta, holder)? {
@@ -89,7 +89,7 @@ fn standing<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
         hash.update([u8::from(known.account.attributes.has(Attribute::Inactive))]);
     }
     let mut credentials = credentials_of(meta, holder)?;
-    // The use of a passkey moves it to the end of the list.
+    // Sort by id, because using a passkey moves it to the end of the list.
     credentials.sort_by_key(|(id, _)| *id);
     for (id, credential) in credentials {
         if matches!(credential.kind, CredentialKind::Password | CredentialKind::Passkey) {
@@ -100,7 +100,7 @@ fn standing<R: Rows>(meta: &R, holder: PersonId) -> Result<u64, R::Error> {
     Ok(u64::from_be_bytes(*hash.finalize().first_chunk().expect("a hash has 32 bytes")))
 }
 
-/// The request by which a shard notes, once for each cut, that somebody who was revoked has spoken in it.
+/// Derives the request id with which a shard records, once per partition, that a revoked user wrote during it.
 pub fn spoke_request(since_us: i64, person: PersonId) -> RequestId {
     let hash = Sha256::new().chain_update(b"hansard revoked person spoke").chain_update(since_us.to_be_bytes());
     let hash = hash.chain_update(person.as_bytes()).finalize();

@@ -1,4 +1,5 @@
-//! The rows of commands that wait for `meta`, and the form in which a shard's command carries one.
+//! The rows of commands that are deferred until `meta` is reachable, and their encoding as the content of a shard
+//! command.
 
 use std::fmt::Write as _;
 
@@ -14,35 +15,31 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-/// A command that waits for `meta`.
+/// A command that is deferred until `meta` is reachable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Deferred {
-    /// The index of its entry in the shard's record.
+    /// The index of the command's entry in the shard's audit log.
     pub index: u64,
-    /// That entry's time, microseconds UTC.
+    /// The entry's timestamp, in microseconds UTC.
     pub time_us: i64,
-    /// Who asked for it.
     pub actor: PersonId,
-    /// By which request.
     pub request: RequestId,
-    /// The rule that permitted it.
+    /// The number of the rule that permitted the command.
     pub rule: u16,
-    /// Whose tokens or session it is about; not known of a provider's token.
+    /// The user whose tokens or session the command affects. It is unknown for an identity provider's token.
     pub holder: Option<PersonId>,
     /// The holder's epoch in `meta`, as the office knew it.
     pub epoch: u64,
-    /// See [`Deferred::still_stands`].
+    /// A fingerprint of the holder's credentials: see [`Deferred::is_sign_in_valid`].
     pub standing: u64,
-    /// What `meta` is to do.
     pub action: MetaAction,
 }
 
-/// How many commands wait in a shard, and when that last changed.
+/// The number of deferred commands in a shard, and when it last changed.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct DeferredHead {
-    /// How many.
     pub count: u64,
-    /// The time of the entry that changed it, microseconds UTC; 0 if none ever waited.
+    /// The timestamp of the last change, in microseconds UTC, or 0 if no command was ever deferred.
     pub changed_us: i64,
 }
 
@@ -50,13 +47,13 @@ pub(crate) fn key(index: u64) -> [u8; 8] {
     index.to_be_bytes()
 }
 
-/// How many wait.
+/// Returns the shard's count of deferred commands.
 pub fn head<R: Rows>(rows: &R) -> Result<DeferredHead, R::Error> {
     let row = rows.get(Table::DeferredHead, keys::SINGLE)?;
     Ok(row.map(|row| expect_intact(DeferredHead::decode(&row), Table::DeferredHead)).unwrap_or_default())
 }
 
-/// All that wait, oldest first.
+/// Returns all deferred commands, the oldest first.
 pub fn all<R: Rows>(rows: &R) -> Result<Vec<Deferred>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Deferred, &[], &keys::end_of(&[]), false, &mut |_, row| {
@@ -66,7 +63,7 @@ pub fn all<R: Rows>(rows: &R) -> Result<Vec<Deferred>, R::Error> {
     Ok(found)
 }
 
-/// An action of `meta` as the content of a shard's command. Content is text, so its bytes are written in digits.
+/// Encodes a `meta` action as the content of a shard command. Content is text, so the bytes are written in hex.
 pub(super) fn content_of(action: &MetaAction) -> Content {
     let mut digits = String::new();
     for byte in action.content() {
@@ -75,7 +72,7 @@ pub(super) fn content_of(action: &MetaAction) -> Content {
     Content::text(digits)
 }
 
-/// Reads what [`content_of`] wrote of an action of this kind.
+/// Decodes the output of [`content_of`] for an action of this kind.
 pub(crate) fn read_content(kind: u16, content: &[u8]) -> Option<MetaAction> {
     let pairs = Content::text_in(content)?.as_bytes().chunks(2);
     let bytes: Option<Vec<u8>> = pairs.map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect();
@@ -83,7 +80,6 @@ pub(crate) fn read_content(kind: u16, content: &[u8]) -> Option<MetaAction> {
 }
 
 impl Deferred {
-    /// The row's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_varint(self.index);
@@ -99,7 +95,6 @@ impl Deferred {
         out
     }
 
-    /// Reads a row.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "deferred command");
         r.version(VERSION)?;

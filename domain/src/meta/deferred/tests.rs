@@ -17,7 +17,7 @@ const NOW_S: i64 = 1_700_000_000;
 const OPERATES: RuleId = RuleId::OperatorsOperate;
 const OWN: RuleId = RuleId::PeopleKeepAccounts;
 
-/// An office's replica of `meta`, and its first shard. Ann and Cid are operators.
+/// An office's replica of `meta`, and the office's first shard. Ann and Cid are operators.
 struct Site {
     meta: Meta,
     rows: MemRows,
@@ -89,7 +89,7 @@ impl Site {
         assert!(matches!(self.first.apply(commands)[0], Outcome::Committed { .. }));
     }
 
-    /// Has the office take a command; says why not, if it does not.
+    /// Submits a command to the isolated office. Returns `None` if the command is deferred, and otherwise the reason.
     fn take(&mut self, number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> Option<Trial> {
         let Ok(tried) = trial(&self.rows, self.meta.view(), &self.waiting(), &asks(number, actor, rule, action));
         let Trial::Defer(defer, content) = tried else { return Some(tried) };
@@ -99,7 +99,7 @@ impl Site {
 }
 
 #[test]
-fn an_office_takes_away_what_meta_would_and_gives_nothing() {
+fn isolated_office_defers_revocations_but_not_grants() {
     let mut site = Site::new();
     let readmit = change(BOB, Attributes::default().with(Attribute::Inactive, []).with(Attribute::Cut, []));
     let disguised = change(BOB, Attributes::default().with(Attribute::Cut, "x").with(Attribute::Email, "a@b.example"));
@@ -108,7 +108,7 @@ fn an_office_takes_away_what_meta_would_and_gives_nothing() {
     }
     assert_eq!(site.take(11, ANN, OPERATES, cut(CID)), Some(Trial::Refused(Refusal::IsOperator)));
     assert_eq!(site.take(12, ANN, OPERATES, revoke(CID)), None);
-    assert_eq!(site.take(13, ANN, OPERATES, revoke(CID)), Some(Trial::NeedsMeta), "twice a day takes two people");
+    assert_eq!(site.take(13, ANN, OPERATES, revoke(CID)), Some(Trial::NeedsMeta), "a repeat needs approval");
     assert_eq!(site.take(14, ANN, OPERATES, cut(BOB)), None);
     let session = secret(CredentialKind::Browser, 1);
     assert_eq!(site.take(15, BOB, OWN, session), Some(Trial::Refused(Refusal::PersonInactive)));
@@ -117,7 +117,7 @@ fn an_office_takes_away_what_meta_would_and_gives_nothing() {
 }
 
 #[test]
-fn a_request_is_taken_once_before_and_after_it_is_passed_on() {
+fn deferred_request_is_deduplicated_before_and_after_forwarding() {
     let mut site = Site::new();
     assert_eq!(site.take(10, ANN, OPERATES, revoke(BOB)), None);
     assert!(matches!(site.take(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
@@ -133,7 +133,7 @@ fn a_request_is_taken_once_before_and_after_it_is_passed_on() {
 }
 
 #[test]
-fn a_session_stands_until_what_it_came_in_by_is_ended_elsewhere() {
+fn deferred_session_is_invalid_after_revocation_in_another_office() {
     let (id, kind, attributes) = (password_id(BOB), CredentialKind::Password, Attributes::default());
     let password = AccountAction::MakeCredential { id, kind, person: BOB, attributes, data: "hash".into() };
     for elsewhere in [revoke(BOB), cut(BOB), MetaAction::Account(AccountAction::EndCredential(id))] {
@@ -150,7 +150,7 @@ fn a_session_stands_until_what_it_came_in_by_is_ended_elsewhere() {
 
 // Promise resources-are-bounded.
 #[test]
-fn who_has_signed_in_too_often_can_still_sign_out() {
+fn user_at_deferred_session_limit_can_still_sign_out() {
     let mut site = Site::new();
     let refused = (1..).find_map(|n| site.take(u64::from(n) + 10, BOB, OWN, secret(CredentialKind::Browser, n)));
     assert_eq!((refused, site.waiting().len()), (Some(Trial::Refused(Refusal::TooMany)), 16));
@@ -163,7 +163,7 @@ fn who_has_signed_in_too_often_can_still_sign_out() {
 
 // Promise rolling-upgrades.
 #[test]
-fn the_formats_stay() {
+fn deferred_formats_match_golden_file() {
     let mut site = Site::new();
     assert_eq!(site.take(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
     assert_eq!(site.take(11, ANN, OPERATES, cut(BOB)), None);

@@ -1,5 +1,5 @@
-//! Decides whether an office takes a command for `meta`, by trying it on the office's replica without committing it. So
-//! an office never allows what `meta` would have refused when it was last heard.
+//! Decides whether an isolated office defers a `meta` command, by a dry run on the office's replica. An office
+//! therefore never allows a command that `meta` would have refused at their last contact.
 
 use super::rows::{Deferred, content_of};
 use super::{MAX_DEFERRED, standing};
@@ -19,26 +19,26 @@ use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Sessions that one person begins in a cut, and that and what they end themselves.
+/// Per-user limits during a partition: on new sessions, and on all deferred commands about the user's own credentials.
 const OWN_SESSIONS: usize = 16;
 const OWN_COMMANDS: usize = 48;
-/// Places that people's own commands leave free, so that nobody can crowd an operator's revocation out.
+/// Queue slots reserved for operators, so that users' own commands cannot crowd out an operator's revocation.
 const FOR_OPERATORS: u64 = 2_048;
 
-/// What an office makes of a command for `meta`.
+/// An isolated office's decision on a `meta` command.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Trial {
-    /// It takes it, by this command for its first shard.
+    /// The office defers the command, by proposing this action and content to its first shard.
     Defer(Action, Box<Content>),
-    /// `meta` or the office has taken this request before, at this time.
+    /// `meta` or the office already accepted this request, at this time.
     Repeated(i64),
-    /// `meta` would have refused it.
+    /// `meta` would have refused the command.
     Refused(Refusal),
-    /// Only `meta` can do it.
+    /// The command cannot be deferred.
     NeedsMeta,
 }
 
-/// Whether an action only takes away, or begins the session of a browser.
+/// Whether an action can be deferred: it only revokes access, or creates a browser session.
 pub fn is_deferrable(action: &MetaAction) -> bool {
     match action {
         MetaAction::RevokeToken { .. } | MetaAction::RevokePerson { .. } => true,
@@ -51,7 +51,7 @@ pub fn is_deferrable(action: &MetaAction) -> bool {
     }
 }
 
-/// Tries a command on `meta`'s rows and view, after those that are `waiting`.
+/// Decides on a command by a dry run on `meta`'s rows and view, after the deferred commands in `waiting`.
 pub fn trial<R: Rows>(
     meta: &R,
     view: &MetaView,
@@ -92,7 +92,7 @@ pub fn dry_run<R: Rows>(meta: &R, view: &MetaView, command: &MetaCommand) -> Res
     Ok(Some(refusal))
 }
 
-/// The answer to a request that has come before, to the office or to `meta`.
+/// Returns the original outcome if the office or `meta` has seen this request id before.
 fn first_answer<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
     let reused = Trial::Refused(Refusal::RequestReused);
     if let Some(first) = waiting.iter().find(|other| (other.actor, other.request) == (command.actor, command.request)) {
@@ -110,7 +110,7 @@ fn first_answer<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) 
     }))
 }
 
-/// Whose tokens or session an action is about.
+/// Returns the user whose tokens or session an action affects.
 fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Result<Option<PersonId>, R::Error> {
     let id: Option<CredentialId> = match action {
         MetaAction::RevokeToken { token, .. } => token.parse().ok(),
@@ -126,7 +126,7 @@ fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Re
     Ok(credential(meta, id)?.or_else(|| begun_here().map(|(_, session)| session)).map(|found| found.person))
 }
 
-/// Whether there is no place for one more command of a person about themselves.
+/// Whether the limits forbid deferring another command of a user about their own credentials.
 fn is_crowded(waiting: usize, of_person: &[&Deferred], command: &MetaCommand) -> bool {
     let begins = |action: &MetaAction| matches!(action, MetaAction::Account(AccountAction::MakeCredential { .. }));
     let sessions = of_person.iter().filter(|other| begins(&other.action)).count();
@@ -135,7 +135,7 @@ fn is_crowded(waiting: usize, of_person: &[&Deferred], command: &MetaCommand) ->
         || (begins(&command.action) && sessions >= OWN_SESSIONS)
 }
 
-/// Why the command is not taken, if it is not.
+/// Runs the `earlier` commands and then `command` on a scratch stage. Returns `None` if the command can be deferred.
 fn try_after(
     rows: DynRows<'_>,
     head: Head,
@@ -143,13 +143,13 @@ fn try_after(
     earlier: &[&Deferred],
     command: &MetaCommand,
 ) -> Result<Option<Trial>, ReadFailed> {
-    // Effects add nothing to the record, so its leaves are not needed.
+    // Effects do not append to the audit log, so its leaves are not needed.
     let mut warm = WarmState::new(head, Vec::new(), 0, 0);
     let mut stage = Stage::new(ShardId::META, rows, &mut warm, earlier.len() + 1);
     for Deferred { actor, request, rule, time_us, action, .. } in earlier {
         let (actor, request, rule, action) = (*actor, *request, *rule, action.clone());
         let before = MetaCommand { actor, request, rule, action, stamp_us: *time_us, ..*command };
-        // Each has passed its own trial.
+        // Ignore the result: each earlier command has already passed its own dry run.
         let _ = effect(&mut stage, &mut view, &before, *time_us)?;
     }
     let revoked = |view: &MetaView| match command.action {
@@ -159,7 +159,7 @@ fn try_after(
     let before = revoked(&view);
     Ok(match effect(&mut stage, &mut view, command, command.stamp_us)? {
         Err(refusal) => Some(Trial::Refused(refusal)),
-        // It would wait for a second person, and acts are meta's.
+        // An unchanged epoch means that the command created an approval request, which only `meta` can hold.
         Ok(()) if before.is_some() && revoked(&view) == before => Some(Trial::NeedsMeta),
         Ok(()) => None,
     })

@@ -1,4 +1,4 @@
-//! The steps of a rescue that the cluster takes by itself, and their encoding.
+//! The steps of a forced failover that the cluster takes automatically, and their encoding.
 
 use super::Heir;
 use crate::base::ids::ShardId;
@@ -7,29 +7,26 @@ use crate::base::wire::{CodecError, Reader};
 use crate::meta::office::SiteName;
 use crate::model::field::Field;
 
-/// A step of a rescue.
+/// A step of a forced failover.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum RescueAction {
-    /// The office can commit no more: its lease is over, or two people have said that it is gone.
+    /// Starts the failover once the office can no longer commit: its lease has expired, or two operators have confirmed
+    /// that it is destroyed.
     Begin {
-        /// The office.
         site: SiteName,
-        /// Which of its rescues: see [`super::Rescue::fenced_us`].
+        /// Identifies the failover: see [`super::OfficeFailover::fenced_us`].
         fenced_us: i64,
     },
-    /// A shard goes on from the most complete of its copies outside.
+    /// Resumes a shard from its most complete off-site replica.
     HandOver {
-        /// The office.
         site: SiteName,
-        /// The shard.
         shard: ShardId,
-        /// That copy.
         heir: Heir,
     },
 }
 
 impl RescueAction {
-    /// The kind of entry that it makes.
+    /// Returns the kind of audit log entry that the action writes.
     pub const fn kind(&self) -> Kind {
         match self {
             Self::Begin { .. } => Kind::RescueBegun,

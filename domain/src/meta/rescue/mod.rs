@@ -1,8 +1,8 @@
-//! The rescue of an office that is lost: its shards go on from the copies outside.
+//! The forced failover of a lost office: its shards resume from their off-site replicas.
 //!
-//! Two people's act fences the office. Once its lease is over the cluster says [`RescueAction::Begin`], from which on
-//! no replica of these shards runs, and then [`RescueAction::HandOver`] for each of them. A shard takes commands
-//! again once it has its voters.
+//! An approved request fences the office. Once its lease has expired, the cluster proposes [`FailoverAction::Begin`],
+//! which stops all replicas of the affected shards, and then [`FailoverAction::HandOver`] for each shard. A shard
+//! accepts commands again once it has enough voters.
 
 mod action;
 mod rows;
@@ -23,106 +23,105 @@ use crate::limits::REPLICAS;
 use crate::stage::Stage;
 use crate::store::rows::Table;
 
-/// The rule of a command for which the node that proposes it has found that the office still answers. Replicas cannot
-/// find that out themselves.
+/// The rule number by which the proposing node reports that the office is still reachable. Replicas cannot determine
+/// that themselves.
 pub const OFFICE_ANSWERS: u16 = 0;
 
-/// The newest rescue of a site.
+/// The latest forced failover of a site.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Rescue {
-    /// Who asked for it, and who said yes.
+    /// The requester and the approver.
     pub by: [PersonId; 2],
-    /// They have said that the office is gone, so nothing waits for its lease.
+    /// Whether both operators confirmed that the office is destroyed, so that the failover does not wait for its lease.
     pub gone: bool,
-    /// The time of the entry that fenced the office, microseconds UTC. It tells two rescues apart; no wait goes by it.
+    /// The timestamp of the entry that fenced the office, in microseconds UTC. It only identifies the failover, and is
+    /// not used to time the wait.
     pub fenced_us: i64,
-    /// For how long after that entry the office may still commit, with a margin, in milliseconds.
+    /// How long after that entry the office may still commit, including a safety margin, in milliseconds.
     pub wait_ms: u64,
-    /// The wait is over.
+    /// Whether the wait is over and [`FailoverAction::Begin`] has been applied.
     pub begun: bool,
-    /// The nodes that are fenced.
+    /// The fenced nodes.
     pub nodes: Vec<NodeId>,
-    /// The shards that have no heir yet.
+    /// The shards that have no successor yet.
     pub shards: Vec<ShardId>,
 }
 
-/// Which replica a shard goes on from.
+/// The surviving replica from which a shard resumes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Heir {
-    /// Its node.
     pub node: NodeId,
-    /// The term and index of the last entry of its log.
+    /// The term and index of the last entry in the replica's Raft log.
     pub last: (u64, u64),
-    /// The term in which the shard goes on, above any that the office can have reached.
+    /// The term in which the shard resumes. It is higher than any term that the lost office can have reached.
     pub term: u64,
-    /// The voters that were lost. What they have signed beyond the heir's record is given up.
+    /// The lost voters. Anything that they signed past the end of the successor's audit log is abandoned.
     pub lost: Vec<NodeId>,
 }
 
-/// The newest rescue of a shard: all that its replicas need to go on.
+/// The latest forced failover of a shard, with everything that its replicas need to resume.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RescuedShard {
-    /// The office.
+    /// The lost office.
     pub site: SiteName,
-    /// See [`Rescue::by`].
+    /// See [`OfficeFailover::by`].
     pub by: [PersonId; 2],
-    /// See [`Rescue::gone`].
+    /// See [`OfficeFailover::destroyed`].
     pub gone: bool,
-    /// Where it goes on from.
     pub heir: Heir,
 }
 
-/// What all its rescues have left of a shard.
+/// A shard's cumulative state across all its forced failovers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct RescueCount {
-    /// How many there were. A restore keeps it, since rooms are found by ids that were made with it.
+    /// The number of failovers. A restore keeps it, since the ids of existing rooms were derived from it.
     pub rescues: u64,
-    /// Since the newest one it has had fewer voters than the cluster can give it, up to three.
+    /// Whether, since its latest failover, the shard has not yet reached three voters, or one on every active node.
     pub lacks_voters: bool,
 }
 
 impl MetaView {
-    /// Whether a rescue has turned a node away for good.
+    /// Whether a forced failover has permanently excluded this node.
     pub fn is_fenced(&self, node: NodeId) -> bool {
         self.rescues.values().any(|rescue| rescue.nodes.contains(&node))
     }
 
-    /// Whether the routers of a site are turned away: it was rescued, and no new node has joined there since.
+    /// Whether a site's routers are refused: the site was failed over, and no new node has joined there since.
     pub fn is_site_fenced(&self, site: &str) -> bool {
         self.rescues.contains_key(site)
             && !self.nodes.values().any(|node| node.state == NodeState::Active && node.info.site == site)
     }
 
-    /// Whether a shard is to be rescued and has no heir yet.
+    /// Whether a shard is part of a failover and has no successor yet.
     pub fn awaits_rescue(&self, shard: ShardId) -> bool {
         self.rescues.values().any(|rescue| rescue.shards.contains(&shard))
     }
 
-    /// Whether no replica of a shard may run, since its heir is being chosen.
+    /// Whether all replicas of a shard must stay stopped, because its successor is being chosen.
     pub fn awaits_heir(&self, shard: ShardId) -> bool {
         self.rescues.values().any(|rescue| rescue.begun && rescue.shards.contains(&shard))
     }
 
-    /// Whether a shard has its heir, and takes nothing yet: the loss of one more node would lose it. The placement
-    /// names a voter only after the shard has committed that.
+    /// Whether a shard has a successor but accepts no commands yet, because losing one more node would lose the shard.
+    /// The placement lists a voter only after the shard has committed that membership.
     pub fn awaits_voters(&self, shard: ShardId) -> bool {
         self.rescue_counts.get(&shard).is_some_and(|count| count.lacks_voters)
     }
 
-    /// The number by which the ids of a shard's new rooms go: see [`crate::RoomId::after_rescues`]. It is 0 again
-    /// after a restore, which gives all new rooms other ids.
+    /// Returns the failover count from which the ids of a shard's new rooms are derived: see
+    /// [`crate::RoomId::after_rescues`]. It is 0 again after a restore, which changes the ids of all new rooms anyway.
     pub fn rescues_in_ids(&self, shard: ShardId) -> u64 {
         let counts = self.rescued.contains_key(&shard) && !bug::is(Bug::RescueKeepsIds);
         self.rescue_counts.get(&shard).filter(|_| counts).map_or(0, |count| count.rescues)
     }
 
-    /// The voters of a shard that are fenced.
+    /// Returns the shard's voters that are fenced.
     pub fn fenced_voters(&self, place: &ShardPlace) -> Vec<NodeId> {
         place.voters.iter().copied().filter(|id| self.is_fenced(*id)).collect()
     }
 }
 
-/// Whether an office can be rescued now, or the wait of its rescue be cut short.
+/// Checks that an office can be failed over now, or that the wait of its pending failover can be skipped.
 pub(super) fn check(cx: &Cx<'_, '_>, site: SiteName, gone: bool) -> Result<(), Refusal> {
     let (view, site) = (&*cx.view, site.as_str());
     if cx.level < OFFICES {
@@ -144,7 +143,7 @@ pub(super) fn check(cx: &Cx<'_, '_>, site: SiteName, gone: bool) -> Result<(), R
     if !view.meta.iter().all(|meta| decides_outside(view, site, meta)) || !view.shards.iter().all(has_copy) {
         return Err(Refusal::TooLittleOutside);
     }
-    // Only a shard that is at home in an office stops by itself.
+    // Only an office's home shards have a lease, so only they are certain to stop committing.
     let has_lease = |place: &ShardPlace| place.is_home(site) && view.offices.contains_key(site);
     if gone || stranded(view, site).all(has_lease) { Ok(()) } else { Err(Refusal::NoLease) }
 }
@@ -157,14 +156,14 @@ fn decides_outside(view: &MetaView, site: &str, place: &ShardPlace) -> bool {
     place.voters.iter().filter(|id| is_outside(view, site, **id)).count() > place.voters.len() / 2
 }
 
-/// The shards that must be rescued. One that is at home there counts even if its place shows a majority outside: its
-/// voters may have moved in since that was noted.
+/// Returns the shards that must be failed over. A home shard of the site counts even if its placement shows an off-site
+/// majority, because its voters may have moved into the office since the placement was recorded.
 fn stranded<'a>(view: &'a MetaView, site: &'a str) -> impl Iterator<Item = &'a ShardPlace> {
     let shards = view.shards.iter().filter(|place| !view.awaits_rescue(place.shard));
     shards.filter(move |place| place.is_home(site) || !decides_outside(view, site, place))
 }
 
-/// The second person has said yes.
+/// Applies an approved failover request: fences the office, or ends the wait of its pending failover.
 pub(super) fn fence(cx: &mut Cx<'_, '_>, site: SiteName, gone: bool, asked_by: PersonId) -> Checked {
     if let Err(refusal) = check(cx, site, gone) {
         return Ok(Err(refusal));
@@ -181,7 +180,7 @@ pub(super) fn fence(cx: &mut Cx<'_, '_>, site: SiteName, gone: bool, asked_by: P
         by,
         gone,
         fenced_us: cx.time_us,
-        // The tenth is for clocks that run at different rates, and for entries that were under way.
+        // The 10% margin covers clock drift and entries that were in flight.
         wait_ms: lease_s * 1_100,
         begun: false,
         nodes: cx.view.living().filter(|node| node.info.site == site).map(|node| node.info.id).collect(),
@@ -194,7 +193,7 @@ pub(super) fn fence(cx: &mut Cx<'_, '_>, site: SiteName, gone: bool, asked_by: P
     Ok(Ok(()))
 }
 
-/// A step that the cluster takes by itself.
+/// Applies a failover step that the cluster takes automatically.
 pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, action: &RescueAction) -> Result<(), Refusal> {
     let site = action.site();
     let mut rescue = view.rescues.get(site.as_str()).cloned().ok_or(Refusal::NothingToRescue)?;
@@ -234,8 +233,8 @@ fn hand_over(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, rescued
     Ok(())
 }
 
-/// Ends the wait of rescued shards that have three voters, or one for each active node. It does not begin again when
-/// more nodes join, so that a copy to one of them stops nobody.
+/// Lets failed-over shards accept commands once they have three voters, or one on every active node. The wait does not
+/// restart when more nodes join, so that copying a replica to a new node blocks no writes.
 pub(super) fn end_waits_for_voters(stage: &mut Stage<'_>, view: &mut MetaView) {
     let active = || view.nodes.values().filter(|node| node.state == NodeState::Active).count();
     let has_voters = |shard| view.place(shard).is_none_or(|place| place.voters.len() >= REPLICAS.min(active()));
@@ -250,7 +249,7 @@ fn put_count(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, count: 
     view.rescue_counts.insert(shard, count);
 }
 
-/// A restored cluster has none of the nodes and logs that rescues speak of.
+/// Removes the failover state on a restore, since the nodes and logs that it refers to no longer exist.
 pub(super) fn forget_all(stage: &mut Stage<'_>, view: &mut MetaView) {
     for site in std::mem::take(&mut view.rescues).into_keys() {
         stage.put(Table::Rescue, site.as_bytes(), None);

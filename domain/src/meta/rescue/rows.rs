@@ -1,4 +1,4 @@
-//! The rows of rescues.
+//! The rows of forced failovers.
 
 use super::{Heir, Rescue, RescueCount, RescuedShard};
 use crate::base::ids::ShardId;
@@ -91,7 +91,7 @@ impl RescueCount {
     }
 }
 
-/// Puts what the rows say of rescues into the view.
+/// Loads the failover rows into the view.
 pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<(), R::Error> {
     rows.scan(Table::Rescue, &[], &keys::end_of(&[]), false, &mut |site, row| {
         let rescue = expect_intact(Rescue::decode(row), Table::Rescue);
@@ -110,7 +110,7 @@ pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<()
     })
 }
 
-/// Reads a row of one of these tables and writes it again; see [`crate::fuzzing`].
+/// Decodes and re-encodes a failover row for [`crate::fuzzing`].
 pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     match table {
         Table::Rescue => Rescue::decode(bytes).map(|row| row.encode()),

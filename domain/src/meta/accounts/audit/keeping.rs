@@ -135,7 +135,7 @@ pub(super) fn hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &str, ex
     if count >= MAX_HOLDS as u64 {
         return Ok(Err(Refusal::TooMany));
     }
-    let hold = Hold {
+    let row = Hold {
         case: case.to_owned(),
         reason: reason.to_owned(),
         extent: extent.clone(),
@@ -143,7 +143,7 @@ pub(super) fn hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &str, ex
         placed_us: cx.time_us,
         lifted_us: 0,
     };
-    cx.stage.put(Table::Hold, id.as_bytes(), Some(encode(&hold)));
+    cx.stage.put(Table::Hold, id.as_bytes(), Some(encode(&row)));
     put_holds_row(cx.stage, revision + 1, count + 1);
     Ok(Ok(()))
 }

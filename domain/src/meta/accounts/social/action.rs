@@ -113,7 +113,7 @@ impl SocialAction {
 }
 
 /// Whether `name` is valid for a custom group or emoji. Allowing only ASCII excludes look-alikes from other scripts.
-/// Requiring a letter stops `10:30:00` from being read as containing an emoji.
+/// Requiring at least one of `a-z` stops `10:30:00` from being read as containing an emoji.
 pub fn is_handle(name: &str) -> bool {
     (2..=MAX_HANDLE_BYTES).contains(&name.len())
         && name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
