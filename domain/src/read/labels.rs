@@ -9,17 +9,17 @@ use crate::model::content::Content;
 use crate::model::room::Room;
 use crate::store::rows::Rows;
 
-/// The name that is shown in place of one that is erased or hidden.
+/// Returns the name that is shown in place of an erased or hidden name.
 pub fn placeholder(room: RoomId) -> String {
     format!("room-{}", &room.to_string()[..8])
 }
 
-/// The user whose profile history a room is.
+/// Returns the user whose profile history this room holds, if it holds one.
 pub fn profile_owner<R: Rows>(rows: &R, room: RoomId) -> Result<Option<PersonId>, R::Error> {
     Ok(event(rows, room, 1)?.map(|row| row.actor).filter(|creator| room == RoomId::of_profile(*creator)))
 }
 
-/// The user who wrote an entry's content. A label that the cluster has repeated keeps its author.
+/// Returns the user who wrote an entry's content. A label that the cluster has copied keeps its original author.
 pub(super) fn author(row: &EventRow) -> PersonId {
     row.person.filter(|_| row.kind.is_label() && row.actor == PersonId::SYSTEM).unwrap_or(row.actor)
 }
@@ -32,7 +32,7 @@ pub(super) fn content(row: &EventRow) -> Content {
     }
 }
 
-/// The authors of the name and the topic that a room has at `head`, where `reader` was not a member to see them set.
+/// Returns the authors of a room's name and topic at `head`. Each is `None` if `reader` saw it being set as a member.
 pub fn unseen_authors<R: Rows>(
     rows: &R,
     id: RoomId,
@@ -57,7 +57,7 @@ pub fn is_name_erased<R: Rows>(rows: &R, id: RoomId, head: u64) -> Result<bool, 
     Ok(event(rows, id, seq)?.is_some_and(|row| matches!(row.body, Body::Erased(_))))
 }
 
-/// The part of a label's entry that the room still shows.
+/// Returns the name or topic in an entry that the room still shows.
 pub(super) fn in_use(room: &Room, seq: u64, row: &EventRow) -> Content {
     let Content { name, topic, .. } = content(row);
     Content {
@@ -67,7 +67,7 @@ pub(super) fn in_use(room: &Room, seq: u64, row: &EventRow) -> Content {
     }
 }
 
-/// A label's entry and the one that it replaced, as far as they hold text that the room no longer shows.
+/// Returns a label's entry and the entry that it replaced, each only if it has text that the room no longer shows.
 pub(super) fn replaced<R: Rows>(
     rows: &R,
     (id, room): (RoomId, &Room),
@@ -91,7 +91,8 @@ pub(super) fn is_copy(row: &EventRow) -> bool {
     matches!(row.kind, Kind::Renamed | Kind::Topic) && row.actor == PersonId::SYSTEM && row.target == Some(1)
 }
 
-/// Finds that copy, unless it is erased. A room has at most one. `get` reads an entry by its seq.
+/// Finds the copy of a room's first name or topic, unless it is erased. A room has at most one. `get` reads an entry by
+/// its seq.
 pub(crate) fn find_copy<E>(
     room: Option<&Room>,
     get: impl Fn(u64) -> Result<Option<EventRow>, E>,

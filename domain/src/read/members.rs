@@ -11,30 +11,29 @@ use crate::rules::authorize::outside;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Rows that one call visits, those of former members included, who are passed over: a room may have had many.
+/// The maximum number of rows that one call visits, including those of former members, of whom there may be many.
 const MAX_VISITED: usize = 2 * MAX_PAGE;
 
-/// A member.
+/// A current member of a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MemberView {
-    /// Who.
     pub person: PersonId,
-    /// The role.
     pub role: Role,
-    /// The entry that made the person a member.
+    /// The seq of the entry that made the user a member.
     pub since: u64,
 }
 
-/// A part of a room's members, ascending by id.
+/// A page of a room's members, by ascending id.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Members {
-    /// The members: fewer than were asked for, or none, where many have left, though more may follow.
+    /// The members. If many have left, a page may be short or empty although more follow.
     pub items: Vec<MemberView>,
-    /// More may follow above this person, who need not be a member. None after the last.
+    /// The cursor for the next page, or `None` at the end. It may be a former member's id.
     pub next: Option<PersonId>,
 }
 
-/// A room's members above `after`, at most `limit`, of a bounded number of rows; for its members only.
+/// Returns up to `limit` members of a room above `after`, visiting a bounded number of rows. Only members may list
+/// them.
 pub fn members<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -73,7 +72,7 @@ pub fn members<R: Rows>(
     Ok(Ok(page))
 }
 
-/// All who are in a room, whoever asks: for the rule book, which parts people.
+/// Returns all current members of a room, without an access check. Used to enforce the policy's separation rules.
 pub fn present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<MemberView>, R::Error> {
     let mut people = Vec::new();
     rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, value| {
@@ -163,7 +162,7 @@ mod tests {
         PersonId::from_bytes(id)
     }
 
-    /// Pages from the first to the last.
+    /// Reads all pages of members.
     fn pages(world: &World, limit: usize) -> Vec<Vec<PersonId>> {
         let (mut pages, mut after) = (Vec::new(), None);
         loop {
@@ -179,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_visits_few_rows_however_many_have_left() {
+    fn page_visits_bounded_rows_despite_many_former_members() {
         let mut world = World::with_room(Visibility::Private);
         let former = |number: u64| {
             let mut member = Member::new(Role::Member, 1, 1);
@@ -191,7 +190,7 @@ mod tests {
             let key = Key::new(&keys::member(ROOM, numbered(number)));
             Change { table: Table::Member, key, value: Some(value.into()) }
         };
-        // The first one is still a member, and Ann is after them all.
+        // Only user 0 is still a member, and Ann's id sorts after all of these users.
         let changes: Vec<Change> = (0..3 * MAX_VISITED as u64).map(former).collect();
         world.rows.commit(&changes);
         let expected = [vec![numbered(0)], vec![], vec![], vec![ANN]];
@@ -200,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_page_says_so() {
+    fn last_page_has_no_next_cursor() {
         let world = World::with_bob(Role::Member);
         assert_eq!(pages(&world, 1).len(), 2);
         assert_eq!(pages(&world, 2).len(), 1);

@@ -1,5 +1,5 @@
-//! The messages that mention a person: by name, through a group, or as one of everybody in a room. The inbox also has
-//! the replies in their threads.
+//! Lists the messages that mention a user: by name, through a group, or with a mention of the whole room. The inbox
+//! also includes the replies in the user's threads.
 
 use bytes::Bytes;
 
@@ -15,23 +15,20 @@ use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// A message that mentions a person.
+/// An inbox item: a message that mentions a user, or a reply in one of their threads.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MentionView {
-    /// The room.
     pub room: RoomId,
-    /// The message as it reads now.
+    /// The message, with its latest edit applied.
     pub entry: Entry,
-    /// When it came to mention the person, microseconds UTC: unique in a shard.
+    /// When the user was mentioned or replied to, in microseconds UTC. Unique within a shard.
     pub told_us: i64,
-    /// The person has not read it.
     pub unread: bool,
-    /// It does not mention the person, but replies in a thread of theirs.
+    /// Whether the item is a reply in a followed thread, rather than a mention.
     pub is_reply: bool,
 }
 
-/// The newest mentions of a person in the rooms of this shard, newest first: those before a time and room, at most
-/// `limit`.
+/// Returns up to `limit` mentions of a user in this shard, newest first, starting after the cursor `before`.
 pub fn mentions<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -41,7 +38,7 @@ pub fn mentions<R: Rows>(
     inbox(rows, person, before, limit, false)
 }
 
-/// The same, and if wanted the replies in the person's threads.
+/// Like [`mentions`], but with `with_replies` it also includes the replies in the user's threads.
 pub fn inbox<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -75,7 +72,8 @@ pub fn inbox<R: Rows>(
     newest_first::page(rows, (sources, person), (before, limit), of_room, load)
 }
 
-/// The messages of those mentions that came after the read mark, and that the person has not read one by one.
+/// Returns the seqs of the mentioning messages that are neither covered by the read mark nor individually marked as
+/// read.
 pub(super) fn unread_among<R: Rows>(
     rows: &R,
     (person, room): (PersonId, RoomId),
@@ -91,7 +89,7 @@ pub(super) fn unread_among<R: Rows>(
     Ok(unread)
 }
 
-/// The replies in a member's threads of a room, but for those that mention the member; ascending.
+/// Returns the replies in a member's threads in a room, by ascending seq, except those that mention the member.
 pub(super) fn replies_in_room<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -109,7 +107,7 @@ pub(super) fn replies_in_room<R: Rows>(
     Ok(found)
 }
 
-/// The messages of a room that mention a member, as far as they are kept and the member may see them; ascending.
+/// Returns the stored mentions of a member in a room that the member may see, by ascending seq.
 pub(super) fn in_room<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -120,7 +118,7 @@ pub(super) fn in_room<R: Rows>(
     let read = |row: Bytes| expect_intact(decode(&row), Table::Mentioned);
     let mut found: Vec<Mention> = row(person)?.map(read).unwrap_or_default();
     let to_all: Vec<Mention> = row(PersonId::SYSTEM)?.map(read).unwrap_or_default();
-    // Everybody: who was there. Nobody is told of what they said themselves.
+    // A room-wide mention applies to those who were members at the time, except its author.
     let told = |mention: &Mention| mention.author != person && mention.by >= member.since;
     found.extend(to_all.into_iter().filter(told));
     let sight = Sight::from(member);

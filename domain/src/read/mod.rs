@@ -82,13 +82,13 @@ use crate::rules::authorize::outside;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// The feature level that a shard's record has come to; none if the record is empty.
+/// Returns the shard's current feature level, or `None` if its audit log is empty.
 pub fn level<R: Rows>(rows: &R) -> Result<Option<u64>, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map(|head| head.level.max(FIRST)))
 }
 
-/// The time of a record's newest entry, microseconds UTC; 0 if it is empty.
+/// Returns the time of the audit log's newest entry in microseconds UTC, or 0 if the log is empty.
 pub fn last_us<R: Rows>(rows: &R) -> Result<i64, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.last_us))
@@ -108,7 +108,7 @@ pub(crate) fn member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Resul
     Ok(row.map(|row| expect_intact(Member::decode(&row), Table::Member)))
 }
 
-/// A room and a person's present membership of it, or what somebody who is not in it is told.
+/// Returns a room and a user's current membership of it, or the refusal that a non-member gets.
 fn inside<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<(Room, Member), Refusal>, R::Error> {
     let Some(room) = room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
     Ok(match member(rows, id, person)? {
@@ -117,12 +117,11 @@ fn inside<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<(Roo
     })
 }
 
-/// A part of a list of which a bounded number of rows was visited. It may be empty though more follows.
+/// A page from a scan of a bounded number of rows. It may be empty although more pages follow.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Scan<T, C> {
-    /// What was found.
     pub items: Vec<T>,
-    /// Where to go on; none at the end.
+    /// The cursor for the next page, or `None` at the end.
     pub next: Option<C>,
 }
 

@@ -12,7 +12,7 @@ use crate::model::time_index::{self, Position, is_time_index_complete};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// The most rooms of one user in a shard that are read without the index.
+/// The maximum number of a user's rooms in a shard that are read without the index.
 const MAX_ROOMS: usize = 10_000;
 /// Up to this number of rooms are read directly, which saves the scans of the index.
 const FEW_ROOMS: usize = 4;

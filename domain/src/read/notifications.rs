@@ -1,5 +1,5 @@
-//! The unread messages of which people want to be notified. Whom the push worker wakes, and what their browsers then
-//! show, both go by [`newest`].
+//! Finds the unread messages that users want to be notified of. [`newest`] decides both which users the push worker
+//! wakes and what their browsers then show.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,13 +21,13 @@ use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Entries of a room that are looked through for its newest message, past reactions and the like.
+/// The maximum number of entries that are scanned for a room's newest message, skipping reactions and the like.
 const MAX_SCANNED: usize = 200;
-/// Reminders of one answer: all members of a large room may be reminded at the same moment.
+/// The maximum number of reminders in one result. All members of a large room may be reminded at the same moment.
 const MAX_REMINDERS: usize = 50_000;
 
-/// Of each of a person's rooms in this shard the newest unread message that notifies them, newest first: those before a
-/// time and room, at most `limit`.
+/// Returns the newest unread message that notifies a user, for each of their rooms in this shard. Lists up to `limit`,
+/// newest first, starting after the cursor `before`.
 pub fn notifications<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -54,8 +54,8 @@ pub fn notifications<R: Rows>(
     })
 }
 
-/// Whom these entries notify, or whose notification they take back.
-/// `subscribed_us` says since when somebody gets pushes, if they do.
+/// Returns the users whom these entries notify, or whose notification they withdraw. `subscribed_us` returns the time
+/// at which a user subscribed to push notifications, if they did.
 pub fn notified<R: Rows>(
     rows: &R,
     entries: &[RecordEntry],
@@ -80,7 +80,7 @@ pub fn notified<R: Rows>(
         let mut candidates = Vec::new();
         rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, row| {
             let member = expect_intact(Member::decode(row), Table::Member);
-            // Most messages of a large room are for nobody in particular, and cost no further reads.
+            // Most messages in a large room mention no one, so this check avoids further reads for most members.
             if member.is_current() && (is_addressed || wish(&room, &member) == Notify::All) {
                 candidates.extend(key.last_chunk().map(|person| (PersonId::from_bytes(*person), member)));
             }
@@ -98,7 +98,7 @@ pub fn notified<R: Rows>(
     Ok(people)
 }
 
-/// To whom one of these entries is urgent: a message in a direct room that mentions everybody, and notifies them.
+/// Returns the users whom one of these entries notifies urgently, which is a DM with a room-wide mention.
 pub fn urgently_notified<R: Rows>(rows: &R, entries: &[RecordEntry]) -> Result<BTreeSet<PersonId>, R::Error> {
     let mut people = BTreeSet::new();
     for entry in entries.iter().filter(|entry| entry.header.kind.is_message()) {
@@ -114,12 +114,12 @@ pub fn urgently_notified<R: Rows>(rows: &R, entries: &[RecordEntry]) -> Result<B
     Ok(people)
 }
 
-/// The other person of a direct room that somebody is in.
+/// Returns the other user of a DM, or `None` for other rooms. Refuses non-members.
 pub fn peer_in<R: Rows>(rows: &R, id: RoomId, person: PersonId) -> Result<Result<Option<PersonId>, Refusal>, R::Error> {
     Ok(super::inside(rows, id, person)?.map(|(room, _)| room.peer(person)))
 }
 
-/// The reminders that come due from one time until before another, and that no e-mail has taken yet.
+/// Returns the reminders that become due in `from_us..until_us`, and that have not been claimed for an e-mail yet.
 pub fn reminders_between<R: Rows>(rows: &R, from_us: i64, until_us: i64) -> Result<Vec<Reminder>, R::Error> {
     let mut found = Vec::new();
     if (0..until_us).contains(&from_us) {
@@ -131,13 +131,13 @@ pub fn reminders_between<R: Rows>(rows: &R, from_us: i64, until_us: i64) -> Resu
     Ok(found)
 }
 
-/// Whether somebody else has chosen a reminder's time, by asking for a confirmation.
+/// Returns whether a reminder's time was set by another user's confirmation request.
 pub fn is_imposed<R: Rows>(rows: &R, reminder: &Reminder) -> Result<bool, R::Error> {
     let row = rows.get(Table::Acknowledgement, &keys::acknowledgement(reminder.room, reminder.seq, reminder.person))?;
     Ok(Acknowledgement::stored(Table::Acknowledgement, row).is_some_and(|it| it.time_us == reminder.remind_us))
 }
 
-/// Who in a direct or group talk has not read a message, and so may have it in a notification.
+/// Returns the members of a DM or group DM who have not read a message, and so may have a notification for it.
 fn yet_to_read<R: Rows>(rows: &R, id: RoomId, seq: u64) -> Result<Vec<PersonId>, R::Error> {
     let mut people = Vec::new();
     if super::room(rows, id)?.is_some_and(|room| is_talk(&room)) {
@@ -156,7 +156,7 @@ pub(crate) fn wish(room: &Room, member: &Member) -> Notify {
     member.notify.unwrap_or(if is_talk(room) { Notify::All } else { Notify::Mentions })
 }
 
-/// Seq and time of the newest unread message from `first` to `last` that notifies a member.
+/// Returns the seq and time of the newest unread message in `first..=last` that notifies a member.
 fn newest<R: Rows>(
     rows: &R,
     (id, room): (RoomId, &Room),
@@ -169,7 +169,7 @@ fn newest<R: Rows>(
     }
     let unread_from = first.max(member.since).max(mark::of(rows, person, id)?.saturating_add(1));
     let is_news = |row: &EventRow| row.kind.is_message() && row.actor != person && !row.state.is_hidden();
-    // Replies are read in their threads, so the room's mark says nothing of them.
+    // Replies are marked as read per thread, so the room's read mark does not apply to them.
     let mut seqs: BTreeSet<u64> =
         mentions::replies_in_room(rows, person, id, member, true)?.iter().map(|reply| reply.seq).collect();
     if unread_from <= last && wish == Notify::All {

@@ -1,4 +1,4 @@
-//! What a shard's rows say of its home office: its lease, and the times in which it went on alone.
+//! A shard's stored state of its home office: the lease, and the periods in which the office was isolated.
 
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::lookup::listing::Listing;
@@ -7,52 +7,53 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-/// What the next leader must know, though it may have just started and hear nobody outside.
+/// The office state that a new leader needs, even if it has just started and cannot reach other offices.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct OfficeState {
-    /// When a leader asked `meta` for the last time that was noted and answered, microseconds UTC by that leader's clock.
+    /// When a leader sent the last recorded request that `meta` responded to, in microseconds UTC by that leader's
+    /// clock.
     pub heard_us: i64,
-    /// For how long the lease runs from then on, in seconds; 0 if the shard has none.
+    /// The length of the lease from that time, in seconds, or 0 if the shard has no lease.
     pub alone_s: u64,
-    /// The revision of `meta` by which that is so.
+    /// The revision of `meta` that this state is based on.
     pub revision: u64,
-    /// The time of the newest `office_back`, microseconds UTC; 0 if there is none.
+    /// The time of the newest `office_back` entry in microseconds UTC, or 0 if there is none.
     pub last_back_us: i64,
-    /// The newest cut, be it over or not.
+    /// The newest network partition, whether or not it has ended.
     pub cut: Option<Cut>,
 }
 
-/// The part of a record from an `office_alone` to its `office_back`.
+/// A network partition: the part of an audit log from an `office_alone` entry to its `office_back` entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Cut {
-    /// The index of `office_alone` in the record.
+    /// The audit log index of the `office_alone` entry.
     pub index: u64,
-    /// The time of that entry, microseconds UTC.
+    /// The time of the `office_alone` entry, in microseconds UTC.
     pub noted_us: i64,
-    /// Since when there was no answer from outside, microseconds UTC.
+    /// The time since which other offices were unreachable, in microseconds UTC.
     pub since_us: i64,
-    /// The revision of `meta` that the office went by.
+    /// The revision of `meta` that the office used while isolated.
     pub revision: u64,
-    /// Its end, once it has one.
+    /// The end of the partition, or `None` while it lasts.
     pub back: Option<CutEnd>,
 }
 
-/// An `office_back`.
+/// The `office_back` entry that ends a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CutEnd {
-    /// Its index in the record.
+    /// The entry's audit log index.
     pub index: u64,
-    /// Its time, microseconds UTC.
+    /// The entry's time, in microseconds UTC.
     pub time_us: i64,
 }
 
 impl OfficeState {
-    /// The cut that lasts, if there is one.
+    /// Returns the ongoing partition, if any.
     pub fn open_cut(&self) -> Option<Cut> {
         self.cut.filter(|cut| cut.back.is_none())
     }
 
-    /// Whether the record says that the office is alone, so that acks count its own quorum.
+    /// Returns whether the office is recorded as isolated, so that acks need only its own quorum.
     pub fn is_alone(&self) -> bool {
         self.open_cut().is_some()
     }
@@ -111,12 +112,12 @@ impl Cut {
     }
 }
 
-/// How the shard's office stands; the default in a shard that never had a home.
+/// Returns the state of the shard's home office, or the default if the shard never had one.
 pub fn state<R: Rows>(rows: &R) -> Result<OfficeState, R::Error> {
     Ok(OfficeState::of_row(rows.get(Table::OfficeState, keys::SINGLE)?.as_deref()))
 }
 
-/// The cuts that began after an index of the record, oldest first.
+/// Lists the partitions that began after the audit log index `after`, oldest first.
 pub fn cuts<R: Rows>(rows: &R, after: Option<u64>, limit: usize) -> Result<Listing<Cut>, R::Error> {
     let from = after.map_or(0, |after| after.saturating_add(1));
     let mut listing = Listing { items: Vec::new(), more: false };

@@ -10,7 +10,7 @@ use crate::model::sight::Sight;
 use crate::rules::authorize::outside;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// What is pinned in a room, for its members: those that they may see, as they read now, the last one first.
+/// Returns the pinned messages that a member may see, with their latest edits applied, most recently pinned first.
 pub fn pins<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<Vec<Entry>, Refusal>, R::Error> {
     let Some(room) = super::room(rows, id)? else { return Ok(Err(Refusal::RoomUnknown)) };
     let member = super::member(rows, id, person)?;

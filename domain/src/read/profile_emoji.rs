@@ -38,7 +38,7 @@ impl ProfileEmoji {
         Ok(Self { periods })
     }
 
-    /// The holds to apply in this room: `holds`, and one on each emoji that was available in the period of any of them.
+    /// Returns `holds`, plus a hold on each emoji that was available during the period of any of them.
     pub fn extend_holds(&self, mut holds: Vec<Reach>) -> Vec<Reach> {
         let count = holds.len();
         for (time_us, period) in &self.periods {
@@ -49,12 +49,13 @@ impl ProfileEmoji {
         holds
     }
 
-    /// The last possible use of the emoji in the message that was written at `time_us`, if it holds one.
+    /// Returns the last time at which the emoji in the message written at `time_us` could be used, if it has an emoji.
     pub fn last_use_us(&self, time_us: i64) -> Option<i64> {
         self.periods.get(&time_us).map(|period| *period.end())
     }
 
-    /// For how long that message must be kept, if other messages are kept for up to `longest_us`.
+    /// Returns how long the message written at `time_us` must be kept, if other messages are kept for up to
+    /// `longest_us`.
     pub fn keep_us(&self, time_us: i64, now_us: i64, longest_us: i64) -> i64 {
         let kept = |last_us: i64| last_us.min(now_us).saturating_sub(time_us).saturating_add(longest_us);
         self.last_use_us(time_us).map_or(0, kept)

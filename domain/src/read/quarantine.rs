@@ -1,4 +1,4 @@
-//! Files that cannot be opened, because a scanner found something in them or could not inspect them.
+//! Lists files that cannot be opened, because a scanner found them infected or could not inspect them.
 
 use crate::base::ids::RoomId;
 use crate::crypto::sealed::Body;
@@ -8,14 +8,13 @@ use crate::model::file::File;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// One of them.
+/// A quarantined file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Quarantined {
-    /// Where it was sent.
+    /// The room in which the file was sent.
     pub room: RoomId,
-    /// Its place in the message, from 1 on.
+    /// The file's 1-based position in its message.
     pub place: usize,
-    /// The file.
     pub file: File,
     /// The message, without its content.
     pub message: Entry,
@@ -23,7 +22,8 @@ pub struct Quarantined {
     pub verdict: Entry,
 }
 
-/// Files of this shard after a place, and where to go on; nothing at the end. Those of erased messages are gone.
+/// Returns this shard's quarantined files after the cursor `after`, and the next cursor, which is empty at the end.
+/// Files of erased messages are omitted.
 pub fn quarantine<R: Rows>(rows: &R, after: &[u8], limit: usize) -> Result<(Vec<Quarantined>, Vec<u8>), R::Error> {
     let (mut found, mut keys_found) = (Vec::new(), Vec::new());
     let from = if after.is_empty() { Vec::new() } else { keys::after(after) };

@@ -15,25 +15,25 @@ use crate::store::rows::{Rows, Table, expect_intact};
 /// The reactions to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reactions {
-    /// The message.
+    /// The message's seq.
     pub seq: u64,
-    /// What was reacted with, in the order in which it came; at most 20.
+    /// The distinct reactions, in order of first use, at most 20.
     pub kinds: Vec<Reaction>,
 }
 
-/// What people react to a message with.
+/// One kind of reaction to a message, with its count.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reaction {
     /// An emoji, or a word.
     pub reaction: String,
-    /// How many people do.
+    /// The number of users with this reaction.
     pub count: u64,
-    /// The reader is one of them.
+    /// Whether the reader is one of those users.
     pub own: bool,
 }
 
-/// Those to the messages among a page's entries, ascending. Sums are for who sees all that came after a message; to all
-/// others it is told what came of the reactions that they see.
+/// Returns the reactions to a page's messages, by ascending seq. A reader who sees everything after a message gets the
+/// stored totals. Otherwise, the totals are computed from the reactions that the reader may see.
 pub(super) fn of_page<R: Rows>(
     rows: &R,
     (person, sight): (PersonId, &Sight),
@@ -46,7 +46,7 @@ pub(super) fn of_page<R: Rows>(
     Ok(found)
 }
 
-/// The same of messages that may lie far apart.
+/// Like [`of_page`], for messages whose seqs may be far apart.
 pub(super) fn of_thread<R: Rows>(
     rows: &R,
     (person, sight): (PersonId, &Sight),
@@ -61,18 +61,19 @@ pub(super) fn of_thread<R: Rows>(
     Ok(found)
 }
 
-/// The entries after which something is kept from the reader, and the others.
+/// Splits entries into those that are followed by something the reader may not see, and the rest.
 fn parted<'a>(sight: &Sight, entries: &'a [Entry]) -> (&'a [Entry], &'a [Entry]) {
     entries.split_at(entries.partition_point(|entry| !sight.covers_all(entry.seq, u64::MAX)))
 }
 
-/// A message that is redacted or erased has no content any more, and what was thought of it is hidden with it.
+/// Returns whether `seq` is a message in `entries` with content. Redacting or erasing a message also hides its
+/// reactions.
 fn is_shown(entries: &[Entry], seq: u64) -> bool {
     let found = entries.binary_search_by_key(&seq, |entry| entry.seq);
     found.is_ok_and(|at| entries[at].kind.is_message() && !entries[at].content.is_empty())
 }
 
-/// By the entries that the reader sees.
+/// Computes the totals by replaying the reaction entries that the reader may see.
 fn as_seen<R: Rows>(
     rows: &R,
     (person, sight): (PersonId, &Sight),
@@ -116,7 +117,7 @@ fn as_seen<R: Rows>(
     Ok(found.map(|(seq, kinds)| Reactions { seq, kinds: kinds.into_iter().map(told).collect() }).collect())
 }
 
-/// As they are counted beside the messages.
+/// Reads the totals that are stored with the messages.
 fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) -> Result<Vec<Reactions>, R::Error> {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(Vec::new()) };
     let (from, to) = (keys::event(room, first.seq), keys::after(&keys::event(room, last.seq)));
@@ -141,7 +142,7 @@ fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) 
     })?;
     let seen = found.into_iter().map(|(seq, kinds)| {
         let kinds = kinds.into_iter().map(|kind| Reaction {
-            // Without its key it is still counted.
+            // A reaction that cannot be decrypted is still counted.
             reaction: Content::decode(&kind.content.open())
                 .ok()
                 .and_then(|content| content.reaction)

@@ -1,4 +1,4 @@
-//! Who reacts to a message.
+//! Lists the users who reacted to a message.
 
 use super::{Scan, current};
 use crate::base::ids::{PersonId, RoomId};
@@ -10,11 +10,11 @@ use crate::model::sight::Sight;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// People, each with what they react with.
+/// A page of users, each with their reactions.
 pub type Reactors = Scan<(PersonId, Vec<String>), PersonId>;
 
-/// Those above `after` who react to a message, at most `limit`. A member who has not seen all that came after the
-/// message is told of nobody.
+/// Returns up to `limit` users above `after` who reacted to a message. The list is empty for a member who cannot see
+/// everything after the message.
 pub fn reactors<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -32,7 +32,7 @@ pub fn reactors<R: Rows>(
     }
     let kinds = rows.get(Table::Reaction, &keys::event(room, seq))?.filter(|_| sight.covers_all(seq, u64::MAX));
     let Some(kinds) = kinds.map(|row| expect_intact(decode_kinds(&row), Table::Reaction)) else { return Ok(Ok(page)) };
-    // The rows are ordered by person, so each who has ever reacted in the room costs a seek and a read.
+    // The rows are ordered by user, so every user who ever reacted in the room costs a seek and a read.
     for _ in 0..MAX_PAGE {
         after = next_person(rows, room, after)?;
         let Some(other) = after else { break };

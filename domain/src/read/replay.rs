@@ -21,7 +21,7 @@ use crate::rules::rule_id::RuleId;
 use crate::store::keys;
 use crate::store::rows::Rows;
 
-/// The most entries that one call reads or replays.
+/// The maximum number of entries that one call reads or replays.
 pub const PAGE: usize = 256;
 
 /// Replaces a deleted text, which members would otherwise see until its redaction is replayed.
@@ -30,17 +30,16 @@ const DELETED: &str = "(deleted before the failover)";
 /// An entry of a room in the lost history, with the context that its replay needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LostEntry {
-    /// The entry.
     pub entry: RecordEntry,
-    /// The entry that it refers to.
+    /// The header of the entry's target, if it has one.
     pub target: Option<Header>,
     /// In a branch: the origin's newest seq when the branch was created.
     pub branch_since: u64,
-    /// In a branch: its author could read the branch from its start.
+    /// In a branch: whether the author could read the branch from its start.
     pub from_start: bool,
-    /// The message that it belongs to was deleted later.
+    /// Whether the message that the entry belongs to was deleted later.
     pub deleted: bool,
-    /// Its room has no other entry.
+    /// Whether this is the only entry of its room.
     pub only_entry: bool,
 }
 
@@ -73,21 +72,20 @@ pub fn lost<R: Rows>(rows: &R, shard: ShardId, from: u64) -> Result<(Vec<LostEnt
 /// What to do with a lost entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Plan {
-    /// The shard has it, or its effect, already.
+    /// The shard already has the entry or its effect.
     Present,
-    /// It cannot be replayed, for this reason.
+    /// The entry cannot be replayed, for the given reason.
     Skip(String),
-    /// Propose this in the name of its author.
+    /// Propose this request on behalf of the entry's author.
     Propose(RequestId, Action, Box<Content>),
 }
 
 /// The surviving history of a shard.
 pub struct Survivor<'a, R> {
-    /// Its rows.
     pub rows: &'a R,
     /// How many entries the two histories share.
     pub kept: u64,
-    /// How many failovers the ids of its new rooms reflect.
+    /// The number of failovers that the ids of newly created rooms are derived from.
     pub failovers: u64,
 }
 
@@ -128,8 +126,8 @@ impl<R: Rows> Survivor<'_, R> {
         Ok(lost.after_rescues(self.failovers))
     }
 
-    /// The request id for an entry, and the outcome that it has so far. The original id may have been refused since the
-    /// failover, such as when a device resent a message before its sender's invitation was replayed.
+    /// Returns the request id to use for an entry, and its outcome so far. The original id may have been refused since
+    /// the failover, such as when a device resent a message before its sender's invitation was replayed.
     fn answer(&self, room: RoomId, header: &Header) -> Result<(RequestId, Option<Outcome>), R::Error> {
         let owner = keys::person_room(header.actor, room);
         let find = |request| Ok((request, requests::find(self.rows, &owner, request)?.map(|row| row.outcome)));
@@ -178,8 +176,8 @@ impl<R: Rows> Survivor<'_, R> {
         Ok(Ok(match (header.kind, target) {
             (Kind::RoomCreated, _) => match content.origin.as_ref().and_then(|origin| origin.parse().ok()) {
                 Some(origin) => Action::CreateBranch { room, origin, since: lost.branch_since, role },
-                // If the creator got no answer, their retry may have created the room in another shard. A direct
-                // message has the same id everywhere.
+                // If the creator got no response, their retry may have created the room in another shard. A DM has the
+                // same id everywhere.
                 None if lost.only_entry && header.person.is_none() => {
                     return skip("the room was never used, and its creator may have created it again");
                 }

@@ -15,17 +15,17 @@ use crate::proposal::review::ReviewItem;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Rows that one read looks at.
+/// The maximum number of rows that one read scans.
 const LOOKED_AT: usize = 5_000;
-/// The most withheld texts that an erasure lists for one room and reason. The list must fit into an audit event.
+/// The maximum number of withheld texts that an erasure lists per room and reason. The list must fit into an audit
+/// event.
 const LISTED: usize = 32;
 
-/// Something in the queue, with its number.
+/// A review item and its number.
 pub type Reviewed = (u64, ReviewItem);
 
-/// What waits for reviewers, the oldest first; or what they have decided, the newest first. `after`: the last number
-/// that the page before has looked at, 0 for the first one. At most `limit` that are `wanted`, and the number after
-/// which the next page goes on.
+/// Lists pending items (oldest first) or decided items (newest first), up to `limit` that match `wanted`. `after` is 0
+/// for the first page, and otherwise the cursor that the previous page returned.
 pub fn reviews<R: Rows>(
     rows: &R,
     decided: bool,
@@ -53,7 +53,7 @@ pub fn reviews<R: Rows>(
     Ok((listing.items, Some(last).filter(|_| listing.more)))
 }
 
-/// Something in the queue, whether or not it is decided.
+/// Returns a review item by its number, whether pending or decided.
 pub fn review<R: Rows>(rows: &R, number: u64) -> Result<Option<ReviewItem>, R::Error> {
     for decided in [false, true] {
         if let Some(row) = rows.get(Table::Review, &keys::review(decided, number))? {
@@ -63,10 +63,10 @@ pub fn review<R: Rows>(rows: &R, number: u64) -> Result<Option<ReviewItem>, R::E
     Ok(None)
 }
 
-/// Where a look at the whole queue goes on: at what waits first, then at what is decided; after this number.
+/// A cursor over the whole queue, as `(decided, after)`. Pending items come before decided ones.
 pub type QueuePlace = (bool, u64);
 
-/// Texts that were held and never said, as far as they are `wanted`: some of them, and where to go on.
+/// Returns a page of the held and never sent texts that match `wanted`, and the next cursor.
 pub fn unsaid<R: Rows>(
     rows: &R,
     (decided, after): QueuePlace,
@@ -131,8 +131,8 @@ pub fn list_protected<R: Rows>(
     })
 }
 
-/// Whether one of the reaches speaks of something in the queue: by who wrote it, where and when, and of what was held
-/// by its words. Nobody else could see that.
+/// Returns whether an extent covers a review item by its author, room and time, and by the keywords of a held text.
+/// Only the author has seen such a text, so other members do not count.
 pub fn is_about<R: Rows>(rows: &R, reaches: &[Reach], item: &ReviewItem) -> Result<bool, R::Error> {
     let Some(room) = item.action.place() else { return Ok(false) };
     let origin = super::branches::origin_for(rows, room, reaches)?;
@@ -144,8 +144,8 @@ pub fn is_about<R: Rows>(rows: &R, reaches: &[Reach], item: &ReviewItem) -> Resu
     }))
 }
 
-/// To whom something in the queue goes: the room's name, or the other person of a direct talk. A room that was held
-/// says so itself.
+/// Returns where a review item was sent: the room's name, or the peer of a DM. For a held room creation, these come
+/// from the item itself.
 pub fn addressed<R: Rows>(rows: &R, item: &ReviewItem) -> Result<(String, Option<PersonId>), R::Error> {
     let place = item.action.place();
     let room = place.map(|id| super::room(rows, id)).transpose()?.flatten();
@@ -158,7 +158,7 @@ pub fn addressed<R: Rows>(rows: &R, item: &ReviewItem) -> Result<(String, Option
     })
 }
 
-/// What was written, in the bytes of [`crate::Content`]; none if it is erased.
+/// Returns a review item's content as an encoded [`crate::Content`], or `None` if it is erased.
 pub fn reviewed_content<R: Rows>(rows: &R, item: &ReviewItem) -> Result<Option<Bytes>, R::Error> {
     let Some(room) = item.action.place().filter(|_| item.seq > 0) else {
         return Ok(Some(item.held.clone()).filter(|held| !held.is_empty()));

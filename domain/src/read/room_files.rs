@@ -10,10 +10,11 @@ use crate::model::entry::Entry;
 use crate::model::sight::Sight;
 use crate::store::rows::Rows;
 
-/// Bytes of entries that one read visits, some 10,000 short messages. No index is kept, so files of all releases are found.
+/// The maximum number of bytes of entries that one read visits, about 10,000 short messages. There is no index, so
+/// files that were sent with any release are found.
 const VISITED_BYTES: usize = 4 << 20;
 
-/// The newest below `before` that a member sees, as they read now; at most `limit`.
+/// Returns up to `limit` of the newest messages with files below `before` that a member may see, with edits applied.
 pub fn with_files<R: Rows>(
     rows: &R,
     person: PersonId,

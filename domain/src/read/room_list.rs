@@ -12,11 +12,8 @@ const COUNT_TABLES: [Table; 3] = [Table::UnreadMark, Table::Replied, Table::Ment
 /// A change to one room in one user's list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ListChange {
-    /// The user.
     pub person: PersonId,
-    /// The room.
     pub room: RoomId,
-    /// What changed.
     pub kind: ListChangeKind,
 }
 

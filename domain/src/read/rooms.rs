@@ -1,4 +1,4 @@
-//! Rooms as a person may see them.
+//! Reads rooms as a user may see them.
 
 use super::labels;
 use crate::base::ids::{PersonId, RoomId};
@@ -11,59 +11,57 @@ use crate::model::member::Member;
 use crate::model::room::{Notify, Role, Room, Visibility};
 use crate::store::rows::{Rows, Table};
 
-/// A room as a person may see it.
+/// A room as a user may see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RoomView {
-    /// The room.
     pub room: RoomId,
-    /// Its name; empty for a direct room.
+    /// The room's name, which is empty for a DM.
     pub name: String,
-    /// Its topic.
     pub topic: String,
-    /// Who may find and enter it.
+    /// Determines who can find and join the room.
     pub visibility: Visibility,
-    /// Its newest seq that the person may know of.
+    /// The newest seq that the user may know of.
     pub head: u64,
-    /// When it was created, microseconds UTC.
+    /// The creation time, in microseconds UTC.
     pub created_us: i64,
-    /// How many members it has; 0 for who was removed.
+    /// The number of members, or 0 if the user may no longer know it.
     pub members: u64,
-    /// The person's role; none if not a member.
+    /// The user's role, or `None` if they are not a member.
     pub role: Option<Role>,
-    /// Direct: the other person.
+    /// In a DM: the other user.
     pub peer: Option<PersonId>,
-    /// The person has left it, though it stays theirs: it is direct or closed, and is hidden from lists.
+    /// Whether the user has left a DM or a closed room, which hides it from their lists but keeps the membership.
     pub hidden: bool,
-    /// The role as which the person, who has left it, is invited to come back.
+    /// The role with which the user, a former member, is invited to return.
     pub invited: Option<Role>,
-    /// Closed: it is read, and takes nothing more.
+    /// Whether the room is closed, and therefore read-only.
     pub closed: bool,
-    /// Of what the person wants to be notified, if they have said so.
+    /// The user's notification preference, if they have set one.
     pub notify: Option<Notify>,
-    /// Of a branch: the room that it branches from.
+    /// In a branch: its origin room.
     pub origin: Option<RoomId>,
-    /// Of a group talk: who else is in it, if the person may know.
+    /// In a group DM: the other members, if the user may know them.
     pub group: Option<Vec<PersonId>>,
-    /// An owner has archived it.
+    /// Whether an owner has archived the room.
     pub archived: bool,
-    /// It is private, and new members read what was said before.
+    /// Whether new members of this private room can read its earlier messages.
     pub history_shared: bool,
-    /// Only its owners post.
+    /// Whether only owners may post.
     pub posting_restricted: bool,
 }
 
 /// Which rooms to list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RoomFilter {
-    /// Those that the person is a member of.
+    /// The rooms that the user is a member of.
     Joined,
-    /// The public ones.
+    /// All public rooms.
     Public,
-    /// Those that the person has left, and is invited to come back to.
+    /// The rooms that the user has left and is invited to rejoin.
     Invited,
 }
 
-/// A room that the person is in or invited to, or a public one.
+/// Returns a room if it is public, or if the user is a member of it or invited to it.
 pub fn room_view<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<RoomView, Refusal>, R::Error> {
     let Some(room) = super::room(rows, id)? else {
         return Ok(Err(Refusal::RoomUnknown));
@@ -77,7 +75,7 @@ pub fn room_view<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Resu
     view(rows, person, id, &room, member.as_ref()).map(Ok)
 }
 
-/// Rooms of this shard above `after`, at most `limit`.
+/// Lists up to `limit` rooms of this shard above `after`.
 pub fn list_rooms<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -100,12 +98,13 @@ pub fn list_rooms<R: Rows>(
     Ok(Listing { items, more: ids.more })
 }
 
-/// A room's state, whoever asks: for the rule book.
+/// Returns a room's state without an access check, for policy evaluation.
 pub fn room_state<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Error> {
     super::room(rows, id)
 }
 
-/// Ids of this shard's rooms above `after`, at most `limit`: those that a person is in, or all.
+/// Lists the ids of up to `limit` rooms of this shard above `after`: those of the user `member`, or all if it is
+/// `None`.
 pub fn room_ids<R: Rows>(
     rows: &R,
     of: Option<PersonId>,
@@ -127,8 +126,8 @@ pub(super) fn view<R: Rows>(
     room: &Room,
     member: Option<&Member>,
 ) -> Result<RoomView, R::Error> {
-    // Who was removed learns nothing that came after, nor does who left a room that is not public; other strangers find
-    // a public room as it is.
+    // A user who was removed, or who left a non-public room, sees the room as it was then. Other non-members see a
+    // public room's current state.
     let (head, members) = match member {
         Some(member) if member.removed || (room.visibility != Visibility::Public && !member.is_current()) => {
             (member.visible_head(room.head), 0)
@@ -160,14 +159,15 @@ pub(super) fn view<R: Rows>(
         peer: room.peer(person),
         hidden: member.is_some_and(|m| m.hidden),
         invited: member.and_then(|m| m.invited),
-        // So is a direct talk that the rule book has ended.
+        // A DM that the policy has ended also counts as closed.
         closed: room.closed || (room.visibility == Visibility::Direct && !member.is_some_and(Member::is_current)),
         notify: member.and_then(|m| m.notify),
         origin: room.origin.map(|origin| origin.room),
     })
 }
 
-/// A room's name for somebody who knows of it up to `head`: its first, if the newest was given later.
+/// Returns a room's name for a user who knows the room up to `head`. If the current name was set later, returns the
+/// first.
 pub(super) fn name_at<R: Rows>(rows: &R, id: RoomId, room: &Room, head: u64) -> Result<String, R::Error> {
     let seq = room.settings.name_seq.filter(|seq| *seq <= head).unwrap_or(1);
     Ok(match super::event(rows, id, seq)? {
@@ -176,7 +176,7 @@ pub(super) fn name_at<R: Rows>(rows: &R, id: RoomId, room: &Room, head: u64) -> 
     })
 }
 
-/// The people of a group talk, if they may be `shown`. None for any other room.
+/// Returns the members of a group DM (none unless `shown`), or `None` for any other room.
 pub(super) fn group_of<R: Rows>(
     rows: &R,
     id: RoomId,
@@ -190,7 +190,7 @@ pub(super) fn group_of<R: Rows>(
     Ok(Some(present.into_iter().map(|member| member.person).collect()))
 }
 
-/// The content of an entry; nothing if it is erased, sealed, or not what a proposer should have let through.
+/// Returns an entry's content, which is empty if it is erased, still encrypted, or malformed.
 pub(super) fn said<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Content, R::Error> {
     Ok(super::event(rows, room, seq)?.as_ref().map(labels::content).unwrap_or_default())
 }

@@ -1,7 +1,7 @@
-//! The messages that a person keeps for later, and their reminders.
+//! A user's saved messages and their reminders.
 //!
-//! A row of [`Table::Saved`] is version u8 and, for each message in the order of saving, its seq as a varint and its
-//! three times as i64.
+//! A row of [`Table::Saved`] is a `u8` version followed by each message in the order of saving: its seq as a varint,
+//! and its three times as `i64`.
 
 use super::{current, newest_first};
 use crate::base::ids::{PersonId, RoomId};
@@ -16,16 +16,17 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-/// What is stored of a saved message.
+/// The stored form of a saved message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Bookmark {
     /// The message's seq.
     pub seq: u64,
-    /// When it was saved, microseconds UTC; unique among a person's bookmarks of one room.
+    /// When the message was saved, in microseconds UTC. Unique among a user's bookmarks in one room.
     pub saved_us: i64,
-    /// When to remind the person, microseconds UTC; 0 for never.
+    /// When to remind the user, in microseconds UTC, or 0 for never.
     pub remind_us: i64,
-    /// From when a worker may send the reminder: `remind_us` at first, later while one holds it, and 0 once it is sent.
+    /// The earliest time at which a worker may send the reminder: `remind_us` at first, the end of the claim while a
+    /// worker has claimed it, and 0 once it is sent.
     pub send_us: i64,
 }
 
@@ -48,18 +49,16 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<Bookmark>, CodecError> {
     })
 }
 
-/// A saved message as its person sees it.
+/// A saved message as its user sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SavedMessage {
-    /// The room.
     pub room: RoomId,
-    /// Which message, and its times.
     pub bookmark: Bookmark,
-    /// The message as it reads now, if the person is in the room and may see it.
+    /// The message with its latest edit applied, if the user is a member of the room and may see it.
     pub entry: Option<Entry>,
 }
 
-/// A person's saved messages in this shard, the last one first: those before a time and room, at most `limit`.
+/// Returns up to `limit` saved messages of a user in this shard, newest first, starting after the cursor `before`.
 pub fn saved<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -82,20 +81,20 @@ pub fn saved<R: Rows>(
     })
 }
 
-/// A reminder that waits for a worker.
+/// A reminder that a worker has yet to send.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reminder {
-    /// Whose it is.
+    /// The user to remind.
     pub person: PersonId,
     /// The message's room.
     pub room: RoomId,
     /// The message's seq.
     pub seq: u64,
-    /// The time that the person has chosen, microseconds UTC.
+    /// The time that the user chose, in microseconds UTC.
     pub remind_us: i64,
 }
 
-/// The key in [`Table::Reminder`], whose rows hold `remind_us` big-endian.
+/// Returns a bookmark's key in [`Table::Reminder`], whose rows hold `remind_us` in big-endian form.
 pub(crate) fn reminder_key(person: PersonId, room: RoomId, bookmark: &Bookmark) -> Vec<u8> {
     [&bookmark.send_us.to_be_bytes()[..], &keys::person_room(person, room), &bookmark.seq.to_be_bytes()].concat()
 }
@@ -110,7 +109,7 @@ pub(super) fn reminder(key: &[u8], row: &[u8]) -> Option<Reminder> {
     })
 }
 
-/// The reminders that a worker may send by now, those that have waited longest first, at most a page of them.
+/// Returns at most one page of the reminders that a worker may send at `now_us`, oldest first.
 pub fn due_reminders<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reminder>, R::Error> {
     let mut due = Vec::new();
     rows.scan(Table::Reminder, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, row| {

@@ -1,4 +1,4 @@
-//! Scheduled messages, for their authors and for the leader that sends them; and the timers that are due.
+//! Reads scheduled messages, for their authors and for the leader that sends them, and the timers that are due.
 
 use super::newest_first;
 use crate::audit_log::event::EventRow;
@@ -19,15 +19,15 @@ pub use crate::model::schedule::Schedule;
 /// A scheduled message as its author sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScheduledMessage {
-    /// The room.
     pub room: RoomId,
-    /// How it stands.
+    /// The message's times, and its refusal if sending failed.
     pub schedule: Schedule,
-    /// Its entry, unless that is erased.
+    /// The `Scheduled` entry, unless it is erased.
     pub entry: Option<Entry>,
 }
 
-/// A person's messages in this shard that wait or were refused, the last one first: those before a time and room.
+/// Returns a user's pending or failed scheduled messages in this shard, newest first, starting after the cursor
+/// `before`.
 pub fn scheduled<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -48,7 +48,7 @@ pub fn scheduled<R: Rows>(
     })
 }
 
-/// The timers whose time has come, the earliest first, at most `limit`.
+/// Returns up to `limit` timers that are due at `now_us`, earliest first.
 pub fn due_timers<R: Rows>(rows: &R, now_us: i64, limit: usize) -> Result<Vec<Timer>, R::Error> {
     let mut due = Vec::new();
     rows.scan(Table::Timer, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, _| {
@@ -58,24 +58,23 @@ pub fn due_timers<R: Rows>(rows: &R, now_us: i64, limit: usize) -> Result<Vec<Ti
     Ok(due)
 }
 
-/// The request by which a scheduled message is sent.
+/// The request that sends a scheduled message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Sending {
-    /// Who wrote it.
     pub author: PersonId,
-    /// When, microseconds UTC.
+    /// When the message was scheduled, in microseconds UTC.
     pub written_us: i64,
-    /// The token with which it was scheduled, if that was recorded.
+    /// The token with which the message was scheduled, if that was recorded.
     pub token: Option<TokenHash>,
-    /// The same for every try.
+    /// The request id, which is the same for every attempt.
     pub request: RequestId,
-    /// A message or a reply.
+    /// Either `SendMessage` or `Reply`.
     pub action: Action,
-    /// None if it was erased.
+    /// The message's content, or `None` if it was erased.
     pub content: Option<Content>,
 }
 
-/// The request for the message that was scheduled by this entry.
+/// Returns the request that sends the message scheduled at `seq`.
 pub fn sending<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Sending>, R::Error> {
     let token = rows.get(Table::ScheduleToken, &keys::event(room, seq))?;
     Ok(super::event(rows, room, seq)?.map(|row| {
@@ -92,7 +91,8 @@ pub fn sending<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<Sendi
     }))
 }
 
-/// The entry that had scheduled a message, if one did. It has the same text, and is erased with it.
+/// Returns the `Scheduled` entry from which a message was sent, if any. It has the same text, so both are erased
+/// together.
 pub(super) fn first_version<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -1,4 +1,4 @@
-//! Reads for search: which rooms a person may read, and messages as that person sees them now.
+//! Reads for search: which rooms a user may read, and messages as that user sees them now.
 
 use super::current;
 use crate::base::ids::{PersonId, RoomId};
@@ -7,17 +7,15 @@ use crate::model::entry::Entry;
 use crate::model::sight::Sight;
 use crate::store::rows::{Rows, Table};
 
-/// A room, and what a person may read of it.
+/// A room, and the parts of it that a user may read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RoomSight {
-    /// The room.
     pub room: RoomId,
-    /// The stretches.
     pub sight: Sight,
 }
 
-/// Rooms of a person in this shard with what the person may read of them: those that are asked for, left and hidden
-/// ones included; or (`None`) all that are on the person's list, above `after`, at most `limit`.
+/// Returns the parts of rooms in this shard that a user may read. With `wanted`, covers those rooms, even if the user
+/// has left or hidden them. Otherwise covers up to `limit` rooms above `after` from the user's room list.
 pub fn sights<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -41,7 +39,7 @@ pub fn sights<R: Rows>(
     Ok(Listing { items, more: ids.more })
 }
 
-/// Those of these messages that a person may see, each as it reads now.
+/// Returns the `wanted` messages that a user may see, with their latest edits applied.
 pub fn messages<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -73,7 +71,7 @@ mod tests {
 
     // Promise search-is-safe.
     #[test]
-    fn messages_read_as_each_person_may_see_them_now() {
+    fn search_reads_only_visible_messages_with_edits_applied() {
         let mut world = World::with_room(Visibility::Private);
         assert_eq!((world.say(ANN, "before"), world.say(ANN, "gone")), (Ok(2), Ok(3)));
         let invite = Action::Invite { room: ROOM, person: BOB, role: Role::Member };

@@ -1,5 +1,5 @@
-//! What a person has sent since a given time, for operators who undo it: the rooms and the number of recipients, but no
-//! text. Rooms that the person has since left are included, as their requests there are remembered.
+//! Finds what a user has sent since a given time, for operators who need to redact it: the rooms and the number of
+//! recipients, but no text. Rooms that the user has left are included, since their deduplication rows remain.
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
@@ -7,28 +7,27 @@ use crate::lookup::events;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// Entries of a room that are looked at, the newest first.
+/// The maximum number of entries that are scanned per room, newest first.
 const VISITED: usize = 100_000;
-/// Messages of a room that are told, the newest ones.
+/// The maximum number of messages that are returned per room. The newest are chosen.
 const TOLD: usize = 10_000;
 
-/// What somebody has sent in a room.
+/// The messages that a user has sent in one room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SentIn {
-    /// The room.
     pub room: RoomId,
-    /// Members besides whoever sent it.
+    /// The number of members other than the sender.
     pub people: u64,
-    /// The other one of a direct talk.
+    /// In a DM: the other user.
     pub peer: Option<PersonId>,
-    /// The messages that are not redacted, ascending.
+    /// The seqs of the messages that are not redacted, ascending.
     pub seqs: Vec<u64>,
 }
 
-/// Rooms in which a person has sent something since a time, and where to go on; none after the last.
+/// A page of the rooms in which a user has sent messages, and the next cursor, which is `None` at the end.
 pub type Sent = (Vec<SentIn>, Option<RoomId>);
 
-/// What a person has sent in the rooms above `after`, of which so many are looked at.
+/// Returns the messages that a user has sent since `since_us`, scanning up to `limit` rooms above `after`.
 pub fn sent<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -44,7 +43,7 @@ pub fn sent<R: Rows>(
             // A profile history has no recipients, and must not be redacted.
             continue;
         }
-        // Others than rooms are people, whose own requests these are.
+        // A request scope that is not a room is the user's own.
         if let Some(room) = super::room(rows, scope)? {
             let seqs = messages(rows, scope, person, since_us)?;
             if !seqs.is_empty() {
@@ -57,7 +56,7 @@ pub fn sent<R: Rows>(
     Ok((found, after))
 }
 
-/// The next room above `after` in which somebody has asked for something, however long ago.
+/// Returns the next room above `after` in which the user has ever made a request.
 pub fn next_room<R: Rows>(rows: &R, person: PersonId, mut after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
     while let Some(scope) = next_scope(rows, person, after)? {
         if super::room(rows, scope)?.is_some() {
@@ -68,7 +67,7 @@ pub fn next_room<R: Rows>(rows: &R, person: PersonId, mut after: Option<RoomId>)
     Ok(None)
 }
 
-/// Whether somebody has said something in this shard between two times, be it redacted by now.
+/// Returns whether the user sent a message in this shard in `from_us..=until_us`, even if it was redacted later.
 pub fn spoke_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until_us: i64) -> Result<bool, R::Error> {
     let (mut after, mut spoke) = (None, false);
     while !spoke && let Some(room) = next_room(rows, person, after)? {
@@ -81,7 +80,7 @@ pub fn spoke_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until_us
     Ok(spoke)
 }
 
-/// The next thing above `after` in which somebody has asked for something.
+/// Returns the next request scope above `after` in which the user has made a request.
 fn next_scope<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
     let from = match after {
         Some(after) => keys::end_of(&keys::person_room(person, after)),
@@ -110,8 +109,8 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
     Ok(seqs)
 }
 
-/// Whether the newest thing that was said in a room is somebody else's, and since that time: whoever speaks now answers
-/// it.
+/// Returns whether a message from `person` would be a response: the room's newest message is another user's, and is no
+/// older than `since_us`.
 pub fn answers<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<bool, R::Error> {
     let (mut found, mut left) = (false, MAX_PAGE);
     events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
@@ -136,7 +135,7 @@ mod tests {
 
     // Promise brake-stops-spread.
     #[test]
-    fn what_was_sent_is_found_also_where_one_has_left_and_operators_redact_it_without_being_there() {
+    fn operator_can_find_and_redact_messages_of_a_former_member() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.say(BOB, "before"), Ok(3));
         let since_us = world.shard.last_us() + 1;
@@ -186,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn who_speaks_after_somebody_else_lately_answers() {
+    fn message_after_another_users_recent_message_is_a_response() {
         let mut world = World::with_bob(Role::Member);
         let answers = |world: &World, since_us| answers(&world.rows, ROOM, BOB, since_us);
         assert_eq!(answers(&world, 0), Ok(false), "no messages were sent");
@@ -199,8 +198,8 @@ mod tests {
     // Promise brake-stops-spread.
     // Promise walls-hold.
     #[test]
-    fn what_the_brake_stops_is_refused_for_good_and_only_where_one_could_speak() {
-        // Files that the rule book keeps out, likewise.
+    fn throttle_refusal_is_final_and_applies_only_to_members() {
+        // The same applies to files that the policy forbids.
         let mut world = World::with_bob(Role::Member);
         let send = |drawn, actor, rule: RuleId| {
             let text = Content::text("evil.example");
@@ -228,7 +227,7 @@ mod tests {
         ];
         assert_eq!(outcomes, refusals.map(Outcome::Refused));
         assert_eq!(world.seqs(ANN), [1, 2]);
-        // A first try that was still on its way has the one answer, whatever the next one was judged to be.
+        // If an attempt in flight commits first, its outcome stands even if the retry was marked for refusal.
         for (drawn, rule) in [(94, RuleId::BrakeStops), (95, RuleId::FilesAreBarred), (96, RuleId::ContentIsRefused)] {
             let outcomes = world.apply(vec![send(drawn, BOB, RuleId::MembersSpeak), send(drawn, BOB, rule)]);
             let seq = drawn - 91;

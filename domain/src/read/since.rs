@@ -1,5 +1,5 @@
-//! Visits the later entries that a person may see. A person who sees everything since a message can be given the stored
-//! totals; for all others they are computed from these entries.
+//! Visits the entries after a message that a user may see. A user who sees everything since the message can be given
+//! stored totals. For all others, totals are computed from these entries.
 
 use crate::audit_log::event::EventRow;
 use crate::base::ids::RoomId;
@@ -8,11 +8,11 @@ use crate::lookup::events;
 use crate::model::sight::Sight;
 use crate::store::rows::Rows;
 
-/// Entries that one look visits: it ends in milliseconds, however long the room is. What came later is not told then,
-/// which is never too much.
+/// The maximum number of entries that one scan visits, which keeps it to milliseconds in any room. Later entries are
+/// ignored, so the result may be incomplete but never reveals too much.
 const VISITED: usize = 4 * MAX_PAGE;
 
-/// Visits the entries from a seq on that a person sees, ascending, until `visit` says false.
+/// Visits the entries that `sight` covers, ascending from the seq `from`, until `visit` returns `false`.
 pub(super) fn visit<R: Rows>(
     rows: &R,
     room: RoomId,

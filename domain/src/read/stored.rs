@@ -1,5 +1,5 @@
-//! A shard's record in storage order, which is the fastest way to read all of it. Nothing is trusted: a row that cannot
-//! be decoded is reported, and the scan continues.
+//! Reads a shard's audit log in storage order, which is the fastest way to read all of it. No row is trusted: one that
+//! cannot be decoded is reported, and the scan continues.
 
 use bytes::Bytes;
 
@@ -11,38 +11,37 @@ use crate::lookup::leaf::Leaf;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// A row of the record.
+/// A stored block of the audit log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum StoredBlock {
     /// Consecutive entries of a room.
     Room {
-        /// The room.
         room: RoomId,
-        /// The last one's seq, as the key has it.
+        /// The seq of the block's last entry, according to its key.
         last: u64,
-        /// The entries, ascending.
+        /// The entries, by ascending seq.
         entries: Result<Vec<Leaf>, CodecError>,
     },
-    /// Consecutive places of the record.
+    /// Consecutive indexes of the audit log.
     Record {
-        /// The last one, as the key has it.
+        /// The block's last index, according to its key.
         last: u64,
-        /// For each of them the room and the seq where the entry is, or all of it.
+        /// The location of the entry at each index.
         places: Result<Vec<EntryLocation>, CodecError>,
     },
 }
 
-/// What the record has at an index.
+/// Where the entry at an audit log index is stored.
 #[allow(clippy::large_enum_variant, reason = "values are short-lived")]
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum EntryLocation {
-    /// An entry of a room.
+    /// In a room, at this seq.
     InRoom(RoomId, u64),
-    /// An entry of no room.
+    /// In the block itself, because the entry belongs to no room.
     Whole(Leaf),
 }
 
-/// Visits all rooms' entries, by room and seq, and then the record's places, by index; until `visit` says false.
+/// Visits the blocks of all rooms by room and seq, and then the index blocks by index, until `visit` returns `false`.
 pub fn each_block<R: Rows>(
     rows: &R,
     shard: ShardId,

@@ -1,8 +1,8 @@
-//! The complete subtrees of the record's tree, from which earlier roots and proofs are computed.
+//! Reads the complete subtrees of the audit log's Merkle tree, from which earlier roots and proofs are computed.
 //!
 //! Leaves are stored in full rows of 256, and above them the hash of each complete subtree at every eighth height. Any
-//! other hash takes a few hundred hashes to compute. For the part of a record that is older than the second feature
-//! level, subtrees are recomputed from the leaves.
+//! other hash takes a few hundred hashes to compute. For entries older than feature level 2, subtrees are recomputed
+//! from the leaves.
 
 use crate::audit_log::record::leaf_hashes;
 use crate::audit_log::subtree::{STORED_EVERY, key};
@@ -12,8 +12,8 @@ use crate::limits::{LEAVES_PER_ROW, MAX_PAGE_BYTES};
 use crate::lookup::record::record;
 use crate::store::rows::{Rows, Table};
 
-/// The hashes of consecutive complete subtrees of the record of `shard`, each of 2^`height` leaves: `count` of them
-/// from the one at place `first`, or as many as there are.
+/// Returns the hashes of up to `count` consecutive complete subtrees of 2^`height` leaves each, starting with subtree
+/// number `first`.
 pub fn subtrees<R: Rows>(
     rows: &R,
     shard: ShardId,
@@ -33,7 +33,7 @@ pub fn subtrees<R: Rows>(
     Ok(hashes)
 }
 
-/// The record's root when it had so many entries; none if it never had.
+/// Returns the Merkle root of the first `size` entries, or `None` if the audit log is shorter.
 pub fn root_at<R: Rows>(rows: &R, shard: ShardId, size: u64) -> Result<Option<Hash>, R::Error> {
     let mut tree = Frontier::default();
     let in_rows = size - size % LEAVES_PER_ROW;
@@ -55,7 +55,7 @@ fn leaves<R: Rows>(rows: &R, shard: ShardId, first: u64, count: usize) -> Result
             hashes.extend(full.iter().skip(skip).take(wanted));
             continue;
         }
-        // The last row is not full: its leaves are made again from their entries.
+        // The last row is not full, so it is not stored. Recompute its leaves from their entries.
         let in_row = LEAVES_PER_ROW as usize - skip;
         let entries = record(rows, shard, next, wanted.min(in_row), MAX_PAGE_BYTES)?;
         if entries.is_empty() {
@@ -82,7 +82,7 @@ fn at_stored_height<R: Rows>(
         stored.push(<Hash>::try_from(hash).expect("rows of this table are hashes"));
         true
     })?;
-    // Those that are not stored are before those that are, or not complete.
+    // A subtree that is not stored either precedes the stored ones, and is recomputed, or is not complete yet.
     let mut hashes = Vec::with_capacity(count);
     for index in first..begin {
         let mut below = subtrees(rows, shard, height - STORED_EVERY, index << STORED_EVERY, 1 << STORED_EVERY)?;
@@ -107,7 +107,7 @@ mod tests {
     use crate::proposal::command::{Action, Command};
     use crate::testkit::{ANN, ROOM, SHARD, World, command};
 
-    /// A record whose first part is of the first feature level, and the leaves that it should have.
+    /// Returns a shard with `early` messages at feature level 1 and `late` at level 2, and its expected leaves.
     fn world(early: u64, late: u64) -> (World, Vec<Hash>) {
         let mut world = World::with_room(Visibility::Private);
         for (level, range) in [(1, 0..early), (2, early..early + late)] {
@@ -121,14 +121,14 @@ mod tests {
         let size = world.shard.record_size();
         let hash = |index| {
             let Ok(leaf) = crate::lookup::leaf::leaf(&world.rows, SHARD, index);
-            leaf.expect("it is there").hash()
+            leaf.expect("the leaf exists").hash()
         };
         let leaves = (0..size).map(hash).collect();
         (world, leaves)
     }
 
     #[test]
-    fn subtrees_and_roots_are_those_of_the_leaves_whatever_is_stored() {
+    fn subtrees_and_roots_match_leaves_whether_stored_or_recomputed() {
         for (early, late) in [(0, 700), (700, 0), (600, 700)] {
             let (world, leaves) = world(early, late);
             let mut level = leaves.clone();

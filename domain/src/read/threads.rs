@@ -14,50 +14,50 @@ use crate::rules::authorize::outside;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// A thread as a person sees it.
+/// A thread's summary as a user sees it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ThreadView {
-    /// The message that began it.
+    /// The seq of the message that started the thread.
     pub seq: u64,
-    /// How many replies there are, but for redacted ones.
+    /// The number of replies, excluding redacted ones.
     pub replies: u64,
-    /// The newest of them; 0 if there is none.
+    /// The seq of the newest reply, or 0 if there is none.
     pub last: u64,
-    /// Its time, microseconds UTC.
+    /// The time of the newest reply, in microseconds UTC.
     pub last_us: i64,
-    /// Who replied of late, the latest first; at most 5.
+    /// The users who replied most recently, latest first, at most 5.
     pub people: Vec<PersonId>,
-    /// Replies of others above the read mark, among the newest 20.
+    /// The number of other users' replies above the read mark, among the newest 20.
     pub unread: u64,
 }
 
 /// A page of a thread.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ThreadPage {
-    /// The messages as they read now, ascending; the one that began the thread is the first.
+    /// The messages with their latest edits applied, by ascending seq. The thread's root comes first.
     pub entries: Vec<Entry>,
-    /// The first seq that the page speaks of; backwards that of the thread's beginning, once it is reached.
+    /// The first seq that the page covers. When paging backwards reaches the start, this is the root's seq.
     pub from: u64,
-    /// The last one; forwards the head, once there is no more.
+    /// The last seq that the page covers. When paging forwards reaches the end, this is `head`.
     pub to: u64,
-    /// The newest seq that the person may know of.
+    /// The newest seq that the user may know of.
     pub head: u64,
-    /// The reactions to its messages, ascending; messages without any are left out.
+    /// The reactions to the page's messages, by ascending seq. Messages without reactions are omitted.
     pub reactions: Vec<Reactions>,
-    /// The thread; none if nobody has replied.
+    /// The thread's summary, or `None` if the user sees no replies.
     pub thread: Option<ThreadView>,
-    /// Its replies come into the person's inbox.
+    /// Whether the thread's replies go to the user's inbox.
     pub following: bool,
 }
 
-/// Who looks: the person, what they may see, and up to where they have read.
+/// The reading user, with the parts of the room that they may see and their read mark.
 struct Reader<'a> {
     person: PersonId,
     sight: &'a Sight,
     mark: u64,
 }
 
-/// Those that messages of a page have begun, ascending.
+/// Returns the summaries of the threads that a page's messages started, by ascending seq.
 pub(super) fn of_page<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -86,7 +86,7 @@ pub(super) fn of_page<R: Rows>(
     Ok(threads)
 }
 
-/// One thread, unless the person sees no reply in it.
+/// Returns a thread's summary, or `None` if the user sees no reply in it.
 pub(super) fn summary<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -99,7 +99,8 @@ pub(super) fn summary<R: Rows>(
     view(rows, room, &reader, root, &expect_intact(Thread::decode(&row), Table::Thread))
 }
 
-/// A thread as its row tells it to who sees all of it; to others by the replies that they see.
+/// Builds a thread's summary. The stored count is used if the reader may see the whole thread. Otherwise, the visible
+/// replies are counted.
 fn view<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -141,8 +142,8 @@ fn view<R: Rows>(
     }))
 }
 
-/// Visits the replies of a thread above the first and up to the second of `range` that a person may see, each with
-/// whether it is shown; until `visit` says false.
+/// Visits the replies with seqs in `above + 1..=to` that `sight` covers, until `visit` returns `false`. `visit` gets
+/// each reply's seq, and `false` if the reply is redacted.
 fn visit<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -171,7 +172,7 @@ fn visit<R: Rows>(
     Ok(())
 }
 
-/// A page of the thread that a message has begun.
+/// Returns a page of the thread that starts with the message `root`.
 pub fn thread<R: Rows>(
     rows: &R,
     person: PersonId,

@@ -1,7 +1,7 @@
-//! Unread counts: the messages that others wrote and that are not redacted.
+//! Unread counts: the messages that other users wrote and that are not redacted.
 //!
-//! Each entry stores the number of messages in its room up to there, so the difference to the head costs two reads.
-//! Author and redaction are known only to the entries themselves, so a bounded number of them is scanned.
+//! Each entry stores the number of messages in its room so far, so the difference to the head costs two reads. Author
+//! and redaction are stored only in the entries themselves, so a bounded number of them is scanned.
 
 use super::mentions;
 use crate::audit_log::event::EventRow;
@@ -14,42 +14,41 @@ use crate::model::row::{Row, SeqRow};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too.
-/// Nobody tells 1,000 from more.
+/// The maximum number of entries that are scanned per room. Beyond them, the user's own and redacted messages count as
+/// unread too, which does not matter at such a count.
 const LOOKED_AT: usize = 1_000;
-/// Entries that are looked at for one answer, whatever the number of rooms.
+/// The maximum number of entries that are scanned for one response, over all rooms.
 const LOOKED_AT_IN_ALL: usize = 10_000;
-/// Their bytes.
+/// The maximum number of bytes that are scanned for one response, over all rooms.
 const LOOKED_AT_BYTES: usize = 4 << 20;
 
-/// What is unread in a room.
+/// A user's unread counts in a room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Unread {
-    /// The room.
     pub room: RoomId,
-    /// The read mark; 0 if there is none.
+    /// The read mark, or 0 if there is none.
     pub read: u64,
     /// The room's newest seq.
     pub head: u64,
-    /// Messages above the mark that the person may see, but for the person's own and redacted ones.
+    /// The number of visible messages above the read mark, excluding the user's own and redacted ones.
     pub messages: u64,
-    /// Those of them that are replies in threads, as far as they were looked at.
+    /// How many of the scanned `messages` are replies in threads.
     pub thread_messages: u64,
-    /// The messages that mention the person since the mark, ascending.
+    /// The seqs of the unread messages that mention the user, ascending.
     pub mentions: Vec<u64>,
-    /// The other unread replies in the person's threads, ascending.
+    /// The seqs of the other unread replies in the user's threads, ascending.
     pub replies: Vec<u64>,
-    /// From where the person has marked the room as unread; 0 if not.
+    /// The seq from which the user has marked the room as unread, or 0 if they have not.
     pub marked: u64,
 }
 
-/// How much may still be looked at for an answer.
+/// The entries and bytes that may still be scanned for one response.
 struct Budget {
     entries: usize,
     bytes: usize,
 }
 
-/// Counts for these rooms; those that the person is not a member of, or has hidden, are left out.
+/// Returns a user's unread counts in `rooms`, omitting rooms that they have hidden or are not a member of.
 pub fn unread<R: Rows>(rows: &R, person: PersonId, rooms: &[RoomId]) -> Result<Vec<Unread>, R::Error> {
     let mut counts = Vec::with_capacity(rooms.len().min(MAX_PAGE));
     let mut budget = Budget { entries: LOOKED_AT_IN_ALL, bytes: LOOKED_AT_BYTES };
@@ -59,7 +58,7 @@ pub fn unread<R: Rows>(rows: &R, person: PersonId, rooms: &[RoomId]) -> Result<V
     Ok(counts)
 }
 
-/// Counts for the person's rooms above `after`, at most `limit`.
+/// Returns a user's unread counts in up to `limit` of their rooms above `after`.
 pub fn unread_all<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -111,7 +110,8 @@ fn count<R: Rows>(rows: &R, person: PersonId, id: RoomId, budget: &mut Budget) -
     Ok(Some(counts))
 }
 
-/// The room's messages below a seq that is no entry's: a mark may be at one that was lost.
+/// Returns the number of messages below a seq that has no entry. A read mark may be at a seq that was lost in a
+/// restore.
 fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::Error> {
     let mut messages = 0;
     events::visit(rows, room, (1, seq), true, &mut |_, row| {
@@ -121,16 +121,16 @@ fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::
     Ok(messages)
 }
 
-/// What the entries themselves tell, as far as they are looked at.
+/// The result of scanning unread entries.
 #[derive(Default)]
 struct ScanCounts {
-    /// Messages that are none to read.
+    /// The number of messages that do not count as unread: the user's own, and redacted ones.
     passed_over: u64,
-    /// Replies among those that are.
+    /// The number of replies among the unread messages.
     replies: u64,
 }
 
-/// Looks at the `messages` among these entries.
+/// Scans the seq range `entries` until it has found `messages` messages or used up the budget.
 fn look<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -159,7 +159,7 @@ fn look<R: Rows>(
     Ok(seen)
 }
 
-/// Whether a message is one that the person would want to have read.
+/// Returns whether a message above the read mark counts as unread for the user.
 fn is_to_read(message: &EventRow, person: PersonId) -> bool {
     message.actor != person && !message.state.is_hidden()
 }
@@ -177,7 +177,7 @@ mod tests {
     use crate::store::rows::MemRows;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
-    /// What one sees who read the room's row before the others changed.
+    /// Simulates a torn read: the room's row is from an older state than all other rows.
     struct Torn {
         room: MemRows,
         others: MemRows,
@@ -202,12 +202,11 @@ mod tests {
         }
     }
 
-    // Promise counts-are-right: Unread counts include neither one's own messages nor redacted ones, and their cost is
-    // bounded.
+    // Promise counts-are-right: Unread counts exclude the user's own and redacted messages, and their cost is bounded.
     #[test]
-    fn ones_own_and_redacted_messages_are_not_unread() {
+    fn own_and_redacted_messages_are_not_unread() {
         let mut world = World::with_bob(Role::Member);
-        for (who, text) in [(ANN, "oops"), (BOB, "what?"), (ANN, "sorry"), (BOB, "never mind"), (ANN, "news")] {
+        for (who, text) in [(ANN, "oops"), (BOB, "what?"), (ANN, "sorry"), (BOB, "never mind"), (ANN, "update")] {
             world.say(who, text).unwrap();
         }
         assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 3 }), Ok(8));
@@ -223,7 +222,7 @@ mod tests {
 
     // Promise counts-are-right.
     #[test]
-    fn what_is_looked_at_is_bounded_and_the_rest_is_told_by_rows() {
+    fn messages_beyond_the_scan_limit_all_count_as_unread() {
         let mut world = World::with_bob(Role::Member);
         assert_eq!(world.act(BOB, Action::MarkRead { room: ROOM, seq: 2 }), Ok(2));
         let others = LOOKED_AT / 2;
@@ -232,7 +231,7 @@ mod tests {
         }
         let Ok(counts) = unread(&world.rows, BOB, &[ROOM]);
         assert_eq!(counts[0].messages, others as u64 + 10);
-        // Rooms that come when the answer's budget is used up.
+        // The last room is counted after the response's budget is used up.
         let rooms = [ROOM; LOOKED_AT_IN_ALL / LOOKED_AT + 1];
         let Ok(counts) = unread(&world.rows, BOB, &rooms);
         assert_eq!(counts.last().unwrap().messages, LOOKED_AT as u64 + 10);

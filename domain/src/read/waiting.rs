@@ -1,4 +1,4 @@
-//! What is unread for a person who is away: counts and rooms, but no texts.
+//! Summarises the unread messages of a user who is away: counts and rooms, but no texts.
 
 use super::{Unread, room_view, unread};
 use crate::base::ids::{PersonId, RoomId};
@@ -7,35 +7,33 @@ use crate::lookup::{events, mark};
 use crate::model::room::Notify;
 use crate::store::rows::{Rows, Table};
 
-/// Rooms of one person in a shard that are looked at.
+/// The maximum number of a user's rooms that are scanned per shard.
 const ROOMS: usize = 10_000;
 
-/// What is unread for a person in one shard.
+/// A summary of a user's unread messages in one shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Waiting {
-    /// When the person last read anything here, microseconds UTC; 0 if that was never, or before the second feature
-    /// level.
+    /// When the user last read anything in this shard, in microseconds UTC. 0 if never, or only before feature level 2.
     pub read_us: i64,
-    /// Since when something waits, microseconds UTC; 0 if nothing does.
+    /// The time of the oldest unread entry in `rooms`, in microseconds UTC, or 0 if there is none.
     pub oldest_us: i64,
-    /// The rooms where something does of which the person wants to be notified.
+    /// The rooms with unread messages that the user wants to be notified of.
     pub rooms: Vec<WaitingRoom>,
 }
 
-/// A room where something waits.
+/// A room with unread messages.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WaitingRoom {
-    /// Its id.
     pub room: RoomId,
-    /// Its name; empty for a direct one.
+    /// The room's name, which is empty for a DM.
     pub name: String,
-    /// Of a group talk: who else is in it.
+    /// In a group DM: the other members.
     pub group: Option<Vec<PersonId>>,
-    /// Direct: the other person.
+    /// In a DM: the other user.
     pub peer: Option<PersonId>,
-    /// Unread messages.
+    /// The number of unread messages.
     pub messages: u64,
-    /// Those of them that mention the person.
+    /// How many of the unread messages mention the user.
     pub mentions: u64,
 }
 
@@ -97,7 +95,7 @@ mod tests {
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     #[test]
-    fn who_is_away_has_numbers_and_places_and_a_time_when_they_last_read() {
+    fn summary_lists_unmuted_unread_rooms_and_last_read_time() {
         let mut world = World::with_bob(Role::Member);
         world.say(ANN, "one").unwrap();
         assert_eq!(world.run_at(2, BOB, Action::MarkRead { room: ROOM, seq: 3 }, &Content::default()), Ok(3));
