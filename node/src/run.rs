@@ -51,10 +51,11 @@ use crate::{
     throttles::Throttles,
 };
 
-/// How long the listener may take to end its streams after everything else has stopped.
+/// How long each shutdown step waits for remaining tasks, such as the listener's streams, after everything else has
+/// stopped.
 const LINGER: Duration = Duration::from_secs(2);
 
-/// How long what was queued for routers may take to be sent before the connections break.
+/// How long to wait for queued messages to reach the routers before their connections are closed.
 const FAREWELL: Duration = Duration::from_millis(200);
 
 /// A peer that is silent for this long plus an election timeout counts as unreachable.
@@ -64,9 +65,9 @@ const OUT_OF_REACH: Duration = Duration::from_secs(2);
 pub struct NodeHandle {
     /// The node's id.
     pub id: u64,
-    /// Where it listens for nodes and routers, with the real port.
+    /// The address on which the node listens for nodes and routers, with the actual port.
     pub addr: String,
-    /// Where it listens for probes and scrapes, with the real port.
+    /// The address on which the node serves health probes and metrics, with the actual port.
     pub metrics_addr: String,
     inspector: Inspector,
     node: Arc<Node>,
@@ -78,8 +79,9 @@ pub struct NodeHandle {
 }
 
 impl NodeHandle {
-    /// Creates an operator invitation, valid for a week, for the secret with this SHA-256. Anyone who runs the node may
-    /// ask for it, since no one else could while there is no operator. It is recorded like any other invitation.
+    /// Creates an operator invitation, valid for a week, for the secret with this SHA-256 hash. Anyone who runs the
+    /// node may create one, since there is no other way to get the first operator. It is recorded like any other
+    /// invitation.
     ///
     /// # Errors
     /// Returns the reason why the invitation was not created.
@@ -98,21 +100,22 @@ impl NodeHandle {
         }
     }
 
-    /// Generates the node's next checkpoint signing key. The previous key signs until `meta` knows the new one.
+    /// Generates the node's next checkpoint signing key. The previous key keeps signing until the new key is registered
+    /// in `meta`.
     ///
     /// # Errors
-    /// The new key cannot be stored.
+    /// Fails if the new key cannot be stored.
     pub fn renew_key(&self) -> Result<(), String> {
         self.node.checkpoints.keys.renew(&*self.node.member.seams.entropy).map_err(|error| error.to_string())
     }
 
-    /// Returns when this node can stop without taking a second voter from a shard, or after
-    /// [`NodeConfig::drain_wait`]. It serves meanwhile. From the first call on others wait for it, so shut it down next.
+    /// Waits until this node can stop without a shard losing a second voter, for at most [`NodeConfig::drain_wait`].
+    /// The node keeps serving meanwhile. From the first call on, other nodes wait for this node, so shut it down next.
     pub async fn await_turn(&self) {
         drain_turns::wait(&self.node.member, &self.node.drain_tickets).await;
     }
 
-    /// Drains and stops: no longer ready, hands its leaderships over, flushes, closes.
+    /// Drains and stops the node: reports not ready, transfers its leaderships, flushes, and closes the store.
     pub async fn shutdown(mut self) {
         tracing::info!(node = self.id, "draining");
         self.node.member.lifecycle.draining.store(true, Ordering::SeqCst);
@@ -134,7 +137,7 @@ impl NodeHandle {
         tracing::info!(node = id, "stopped");
     }
 
-    /// Breaks all connections and waits briefly for the last reference to the node to go, which frees its directory.
+    /// Closes all connections, and waits briefly until no task references the node, which releases its data directory.
     async fn part(mut self) {
         self.serving.start();
         self.node.member.peers.close();
@@ -149,7 +152,7 @@ impl NodeHandle {
         }
     }
 
-    /// Stops at once, as a crash would: nothing is handed over. What is on the disk stays as it is.
+    /// Stops immediately, as a crash would, without transferring leadership or flushing.
     pub async fn kill(mut self) {
         self.jobs.abort();
         self.serving.start();
@@ -166,8 +169,8 @@ impl NodeHandle {
         release(store).await;
     }
 
-    /// Waits for a fatal condition, such as finding another cluster's data, and returns the reason. The caller should
-    /// then shut the node down.
+    /// Waits for a fatal error, such as finding another cluster's data, and returns the reason. The caller should then
+    /// shut the node down.
     pub async fn misplaced(&self) -> String {
         let mut misplaced = self.node.member.lifecycle.fatal_error.subscribe();
         match misplaced.wait_for(Option::is_some).await {
@@ -181,17 +184,17 @@ impl NodeHandle {
         self.inspector.clone()
     }
 
-    /// Whether the node has caught up and serves.
+    /// Whether the node has caught up and is ready to serve.
     pub fn ready(&self) -> bool {
         self.node.member.lifecycle.health.ready()
     }
 }
 
-/// Starts a node: opens its directory, listens, goes on with its shards, or founds or joins a cluster in the
-/// background.
+/// Starts a node: opens its data directory, listens, and resumes its shards. A new node bootstraps or joins a cluster
+/// in the background.
 ///
 /// # Errors
-/// [`RunError`] says what to do.
+/// Returns a [`RunError`] whose message explains how to fix the problem.
 #[inline(never)]
 pub fn run(config: NodeConfig, seams: Seams) -> BoxFuture<'static, Result<NodeHandle, RunError>> {
     // An `async fn` is compiled in every crate that awaits it. A boxed future is compiled once, here (ADR 7).
@@ -231,7 +234,8 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     .map_err(|source| RunError::Listen { address: node.member.config.metrics_listen.clone(), source })?;
     let metrics_addr = probes.address.clone();
     if node.member.binding.cluster().is_some() {
-        // This directory may have lost promises that other nodes remember, so its replicas are held back.
+        // This directory may be an older copy that lacks votes or acks that other nodes remember, so hold its replicas
+        // until they are admitted.
         node.member.host.hold();
     }
     node.member.host.start_stored().await.map_err(|error| RunError::Host(error.to_string()))?;
@@ -259,7 +263,7 @@ async fn start(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError>
     })
 }
 
-/// Waits briefly for the tasks of shards, which end by themselves, so that the directory is unlocked when this returns.
+/// Waits briefly for the shards' tasks to finish, so that the directory is unlocked when this returns.
 async fn release(store: Store) {
     let until = Instant::now() + LINGER;
     while store.is_shared() && Instant::now() < until {
@@ -292,7 +296,7 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
     let options = Options {
         keys: config.keys.clone(),
         tail_cache_bytes: memory.log_cache,
-        // Above what the log is kept to, so that little is written again that will soon be purged.
+        // Target twice the retained log size, so that few entries are rewritten shortly before they are purged.
         log_target_bytes: config.log_bytes.saturating_mul(2),
         // Flush shortly before RocksDB finds the first of its three write buffers full, filter and index included.
         // Otherwise it would start another buffer, which the next flush would write nearly empty.
@@ -311,7 +315,7 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
     Ok(store)
 }
 
-/// Whether the node has taken part in its cluster. One that was only just restored has no log yet.
+/// Whether the node has taken part in its cluster before. A node that was just restored has no log yet.
 fn has_served(store: &Store) -> Result<bool, RunError> {
     if !store.shards().contains(&ShardId::META) {
         return Ok(false);

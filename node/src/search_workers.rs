@@ -1,4 +1,4 @@
-//! The search workers that are connected to this node, and the forwarding of routers' searches to them.
+//! Tracks the search workers that are connected to this node, and forwards routers' searches to them.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -27,13 +27,15 @@ use tonic::Code;
 
 use crate::sync::Mutex;
 
-/// Workers that may offer at once: one at each site is enough.
+/// The maximum number of connected workers. One per site is enough.
 const MOST: usize = 32;
 
-/// Searches that one worker may have under way for this node: it answers a few at a time, each in some milliseconds.
+/// The maximum number of searches in flight from this node to one worker. A worker handles a few at a time, each within
+/// milliseconds.
 const UNDER_WAY: usize = 64;
 
-/// How many disconnected workers are remembered, so that their indexing lag stays visible.
+/// The maximum number of workers whose progress is remembered. Disconnected workers are kept, so that their indexing
+/// lag stays visible.
 const REMEMBERED: usize = 64;
 
 type SearchResult = Result<Found, Status>;
@@ -48,11 +50,11 @@ pub(crate) struct SearchWorkers {
 #[derive(Default)]
 struct State {
     present: BTreeMap<u64, Arc<SearchWorker>>,
-    /// Up to when each worker has searched, by its name, microseconds UTC; those that are gone included.
+    /// The time up to which each worker has indexed, by name, in microseconds UTC. Includes disconnected workers.
     searched_us: BTreeMap<String, i64>,
 }
 
-/// A worker that offers to answer.
+/// A connected search worker.
 pub(crate) struct SearchWorker {
     id: u64,
     name: String,
@@ -90,38 +92,38 @@ impl SearchWorkers {
         Some((searcher, asked))
     }
 
-    /// Removes a worker; the searches that wait for it fail.
+    /// Removes a worker, and fails the searches that are waiting for it.
     pub(crate) fn close(&self, searcher: &SearchWorker) {
         self.state.lock().present.remove(&searcher.id);
         searcher.waiting.lock().clear();
     }
 
-    /// A worker says how far it is, or answers.
-    pub(crate) fn told(&self, searcher: &SearchWorker, told: AnswerSearchesRequest) {
-        if told.searched_us > 0 {
-            searcher.searched_us.store(told.searched_us, Ordering::Relaxed);
+    /// Handles a message from a worker: a progress report, a search result, or both.
+    pub(crate) fn told(&self, searcher: &SearchWorker, message: AnswerSearchesRequest) {
+        if message.searched_us > 0 {
+            searcher.searched_us.store(message.searched_us, Ordering::Relaxed);
             let mut state = self.state.lock();
             if state.searched_us.len() < REMEMBERED || state.searched_us.contains_key(&searcher.name) {
-                state.searched_us.insert(searcher.name.clone(), told.searched_us);
+                state.searched_us.insert(searcher.name.clone(), message.searched_us);
             }
         }
-        let Some(waiting) = searcher.waiting.lock().remove(&told.id) else { return };
-        let answer = match told.answer {
+        let Some(waiting) = searcher.waiting.lock().remove(&message.id) else { return };
+        let answer = match message.answer {
             Some(WorkerAnswer::Found(found)) => Ok(found),
             Some(WorkerAnswer::Refused(why)) => Err(why),
             None => Err(unavailable()),
         };
-        // The caller may have gone.
+        // The caller may have stopped waiting.
         let _ = waiting.send(answer);
     }
 
-    /// Up to when each worker has searched, microseconds UTC.
+    /// Returns the time up to which each worker has indexed, in microseconds UTC.
     pub(crate) fn searched_us(&self) -> BTreeMap<String, i64> {
         self.state.lock().searched_us.clone()
     }
 
-    /// Sends a search to the workers at this site first, starting with the most up to date, and then to the others.
-    /// `looking` is set for an auditor's search within their scopes.
+    /// Runs a search on the first worker that responds. Workers at this site are tried first, starting with the most up
+    /// to date. `looking` is set for an auditor's search within their scopes.
     pub(crate) async fn ask(
         &self,
         site: &str,
@@ -136,8 +138,7 @@ impl SearchWorkers {
         let mut refused = unavailable();
         for searcher in present {
             match searcher.ask(person, search, &looking, until).await {
-                // This worker does not support scopes and has searched the auditor's own rooms, so its answer is
-                // discarded.
+                // This worker does not support scopes and has searched the auditor's own rooms, so discard its result.
                 Some(Ok(found)) if looking.is_some() && !found.in_scope => {}
                 Some(Err(why)) if status::code_of(&why) == Code::Unavailable => refused = why,
                 Some(answer) => return answer,
@@ -149,7 +150,7 @@ impl SearchWorkers {
 }
 
 impl SearchWorker {
-    /// Asks one worker. Returns `None` if it is gone, overloaded or too slow.
+    /// Sends a search to this worker. Returns `None` if the worker is disconnected, overloaded or too slow.
     async fn ask(
         &self,
         person: &Bytes,
@@ -180,7 +181,7 @@ impl SearchWorker {
     }
 }
 
-/// Forgets a question whose caller has given up.
+/// Removes a pending search when dropped, in case its caller has stopped waiting.
 struct Forget<'a>(&'a SearchWorker, u64);
 
 impl Drop for Forget<'_> {
@@ -203,7 +204,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_worker_at_the_same_site_is_asked_and_then_another() {
+    async fn search_tries_local_site_first_then_falls_back() {
         let searchers = SearchWorkers::default();
         let (person, search) = (Bytes::from_static(&[7; 16]), Search::default());
         let ask = || searchers.ask("denver", &person, &search, None, Duration::from_secs(60));
@@ -211,7 +212,7 @@ mod tests {
         let (far, mut of_far) = searchers.open(&hello("a", "boston")).unwrap();
         let (near, mut of_near) = searchers.open(&hello("b", "denver")).unwrap();
         let answer = async {
-            // The one that is near goes away without an answer.
+            // The nearby worker disconnects without responding.
             let asked = of_near.recv().await.unwrap();
             assert_eq!(asked.person, person);
             searchers.close(&near);

@@ -1,4 +1,4 @@
-//! The parts of a running node, put together for the modules that serve calls, report on it, and start its jobs.
+//! The components of a running node, combined for the modules that serve calls, report status and start jobs.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::{
     search_workers::SearchWorkers, throttles::Throttles,
 };
 
-/// A running node. Modules below this one take the parts that they need, never the whole.
+/// A running node. Lower-level modules take only the components that they need, never the whole node.
 pub(crate) struct Node {
     pub(crate) member: Arc<ClusterMember>,
     pub(crate) drain_tickets: Tickets,
@@ -24,7 +24,7 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    /// Whether a task still works for this node. The tasks that pass news on to routers hold that part alone.
+    /// Whether any task still references this node. The tasks that send updates to routers reference only `routers`.
     pub(crate) fn is_in_use(self: &Arc<Self>) -> bool {
         Arc::strong_count(self) > 1 || Arc::strong_count(&self.routers) > 1
     }

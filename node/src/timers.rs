@@ -1,6 +1,6 @@
-//! Does what is due in the shards that this node leads: sends scheduled messages, and reminds people to confirm.
+//! Runs the due timers of the shards that this node leads: sends scheduled messages and read confirmation reminders.
 //!
-//! A timer stays in the rows until its work is committed, so whatever fails here is tried again in the next round.
+//! A timer stays in the rows until its work is committed, so any failure is retried in the next round.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,14 +17,14 @@ use crate::shard::{ProposeError, ProposeRequest, ShardHandle, unreadable};
 use crate::state::Node;
 use crate::throttles::brake;
 
-/// How often timers are looked at.
+/// The interval between checks for due timers.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
-/// Timers of a shard in one round.
+/// The maximum number of timers per shard and round.
 const PER_ROUND: usize = 512;
-/// Rooms of a shard whose timers are worked on at once. Those of one room keep their order.
+/// The maximum number of rooms per shard whose timers run concurrently. The timers of one room run in order.
 const ROOMS_AT_ONCE: usize = 64;
 
-/// Runs until the node stops. A shard that can't commit holds up no other.
+/// Runs due timers until the node stops. A shard that cannot commit does not delay the other shards.
 pub(crate) async fn run(node: &Node) {
     let (mut rounds, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
     let mut timer = std::pin::pin!(node.member.host.tick(PERIOD));
@@ -57,7 +57,7 @@ async fn round(node: &Node, shard: ShardHandle) -> ShardId {
     shard.id()
 }
 
-/// Works through the due timers of one room.
+/// Runs the due timers of one room.
 async fn fire(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<(), ProposeError> {
     for timer in timers {
         if timer.task == Task::Remind {
@@ -78,7 +78,7 @@ async fn fire(node: &Node, shard: &ShardHandle, timers: Vec<Timer>) -> Result<()
     Ok(())
 }
 
-/// Sends a message as if its author did so now: past revocations, the brake and the rule book.
+/// Sends a scheduled message as if its author sent it now, so that revocations, the spam throttle and the policy apply.
 async fn send(node: &Node, shard: &ShardHandle, message: Sending) -> Result<Outcome, ProposeError> {
     let Sending { author, written_us, token, request, action, content } = message;
     let view = node.member.view().ok_or(ProposeError::NotLeader { leader: None })?;
@@ -113,7 +113,7 @@ fn is_revoked(node: &Node, token: TokenHash) -> Result<bool, ProposeError> {
     was_revoked(&meta.rows(), token).map_err(unreadable)
 }
 
-/// Has a person's devices read something of theirs anew.
+/// Notifies a user's devices that they should reload part of the user's own state.
 fn tell(node: &Node, person: PersonId, room: RoomId, state: OwnState) {
     let own = OwnNews { person: bytes(person), room: bytes(room), what: Some(What::Changed(state.into())) };
     for link in node.routers.links.all() {

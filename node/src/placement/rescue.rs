@@ -1,5 +1,6 @@
-//! Carries rescues out. Every node counts the wait; the one that leads meta ends it and chooses the heirs. What is to
-//! be done follows from meta's state alone, so another leader goes on where this one stopped.
+//! Carries out forced failovers. Every node times the waiting period. The leader of `meta` ends it, and chooses each
+//! shard's successor replica. Each step follows only from the state of `meta`, so a new leader resumes where the
+//! previous leader stopped.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -29,30 +30,30 @@ use crate::{
     sync::Mutex,
 };
 
-/// The interval between checks for rescues.
+/// The interval between checks for forced failovers.
 pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 
-/// How long a node may take to stop its replicas. It is asked again after that.
+/// The timeout for a node to stop its replicas. After a timeout the request is repeated.
 const ANSWER: Duration = Duration::from_secs(10);
 
-/// How far the heir's term is above the newest that is known outside. An office that holds ten elections a second needs
-/// thirteen years for it.
+/// How far the successor's term is above the highest term that any off-site replica knows. The lost office would need
+/// thirteen years to catch up, at ten elections per second.
 const TERMS_SKIPPED: u64 = 1 << 32;
 
-/// What this node has seen of the rescues that are under way, by site.
+/// This node's state of the forced failovers in progress, by site.
 #[derive(Default)]
 pub(crate) struct Rescues(Mutex<BTreeMap<String, Countdown>>);
 
 struct Countdown {
     fenced_us: i64,
-    /// When this process first saw the fence, which was committed no later than that.
+    /// When this process first saw the fence. The fence was committed no later than this.
     since: Moment,
-    /// Why the last step did not succeed; empty if it did, or if another node takes the steps.
+    /// The reason why the last step failed. Empty if it succeeded, or if another node takes the steps.
     obstacle: String,
 }
 
 impl Rescues {
-    /// How much of a rescue's wait is left, at most.
+    /// Returns an upper bound of the time that remains in a failover's waiting period.
     fn left(&self, node: &ClusterMember, site: &str, rescue: &Rescue) -> Duration {
         let (clock, mut seen) = (&*node.seams.clock, self.0.lock());
         if seen.get(site).is_none_or(|seen| seen.fenced_us != rescue.fenced_us) {
@@ -72,7 +73,7 @@ impl Rescues {
         }
     }
 
-    /// The rescues that are under way, and what each waits for.
+    /// Returns the forced failovers in progress, and what each is waiting for.
     pub(crate) fn status(&self, node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueStatus> {
         let status = |(site, rescue): (&String, &Rescue)| {
             let left = if rescue.begun { Duration::ZERO } else { self.left(node, site, rescue) };
@@ -93,7 +94,7 @@ impl Rescues {
     }
 }
 
-/// The rescues whose shards have their heirs, and wait for more voters.
+/// Returns the forced failovers whose shards have a successor replica, but are still waiting for more voters.
 fn awaiting_voters(node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueStatus> {
     let down = steps::active(view).filter(|row| !node.reachable(row.info.id)).map(|row| row.info.name.as_str());
     let waits_for = match down.collect::<Vec<_>>().join(", ") {
@@ -114,7 +115,7 @@ fn awaiting_voters(node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueSta
     offices.into_values().collect()
 }
 
-/// Says once of each rescued shard that it goes on though the cluster is too small to give it three voters.
+/// Warns once for each failed-over shard that runs with fewer than three voters because the cluster is too small.
 fn warn_of_few_voters(view: &MetaView, warned: &mut BTreeSet<ShardId>) {
     for place in view.rescued.keys().filter_map(|shard| view.place(*shard)) {
         let voters = place.voters.len();
@@ -129,7 +130,8 @@ fn under_way(view: &MetaView) -> impl Iterator<Item = (&String, &Rescue)> {
     view.rescues.iter().filter(|(_, rescue)| !rescue.shards.is_empty())
 }
 
-/// Whether an action asks for a rescue, or says yes to one, while more than half of the office's nodes answer.
+/// Whether an action requests or approves the forced failover of an office in which a majority of the nodes is still
+/// reachable.
 pub(crate) async fn is_of_living_office(
     node: &ClusterMember,
     meta: &MetaShard,
@@ -148,7 +150,7 @@ pub(crate) async fn is_of_living_office(
     Ok(there().filter(|row| node.reachable(row.info.id)).count() > there().count() / 2)
 }
 
-/// Waits until the routers of a site are turned away; for ever if they never are.
+/// Waits until a site is fenced, so that its routers must be refused. Never returns if that does not happen.
 pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
     if let Some(mut views) = node.host.meta().map(|meta| meta.view())
         && views.wait_for(|view| view.is_site_fenced(site)).await.is_ok()
@@ -158,7 +160,7 @@ pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
     std::future::pending().await
 }
 
-/// Runs until it is aborted, or finds this node fenced.
+/// Advances forced failovers until the task is aborted. Stops this node if it is fenced.
 pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
     let mut warned = BTreeSet::new();
     loop {
@@ -183,7 +185,8 @@ pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
     }
 }
 
-/// Ends the wait, or hands the shards over. `Err`: what it waits for.
+/// Completes the waiting period, or hands the shards over to their successors. An error describes what the failover is
+/// waiting for.
 async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Rescue) -> Result<(), String> {
     let site = SiteName::new(office).expect("the approval request validated the name");
     let commit = async |action| put(node, MetaAction::Rescue(action)).await.map_err(|why| format!("meta: {why}"));
@@ -205,8 +208,8 @@ async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Resc
     waits
 }
 
-/// Stops these shards on all nodes outside, and returns how far each copy goes. Not only the nodes that the placement
-/// names must answer: an ack may rest on a member that was added just before the office was lost.
+/// Stops these shards on all off-site nodes, and returns the end of each replica's log. Nodes that the placement does
+/// not list must respond too, because an ack may rely on a member that was added just before the office was lost.
 async fn fence_all(
     node: &ClusterMember,
     view: &MetaView,
@@ -248,11 +251,11 @@ async fn ask(node: &ClusterMember, id: NodeId, request: wire::FenceShardsRequest
     };
     let answer = tokio::time::timeout(ANSWER, asked).await.ok()?;
     let answer = answer.inspect_err(|why| tracing::debug!(node = id, %why, "node has not fenced its replicas")).ok();
-    // Another node may have got its address.
+    // Another node may have taken over the address, so check the responder's id.
     answer.filter(|answer| answer.node == id)
 }
 
-/// Answers `FenceShards`.
+/// Handles a `FenceShards` request: stops the local replicas, and returns the ends of their logs.
 pub(crate) async fn fence(
     node: &ClusterMember,
     request: wire::FenceShardsRequest,
@@ -270,7 +273,8 @@ pub(crate) async fn fence(
     Ok(wire::FenceShardsResponse { node: node.local.id, ends })
 }
 
-/// The copy that is most up to date, as Raft compares logs: it has every committed entry that any of the others has.
+/// Chooses the most up-to-date replica by Raft's log comparison. It has every committed entry that any other replica
+/// has.
 fn choose(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogEnd)]) -> Option<Heir> {
     let copies = || ends.iter().filter(|(_, end)| end.shard[..] == shard.as_bytes()[..]);
     let stays = |id: &NodeId| view.nodes.get(id).is_some_and(|row| row.state == NodeState::Active);
@@ -291,7 +295,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_heir_has_the_newest_term_and_then_the_longest_log() {
+    fn successor_has_newest_term_then_longest_log() {
         let (shard, other) = (ShardId::from_bytes([1; 16]), ShardId::from_bytes([2; 16]));
         let view = MetaView { shards: vec![ShardPlace::new(shard, &[1])], ..MetaView::default() };
         let end = |node, shard: ShardId, last_term, last_index, term| {

@@ -1,4 +1,4 @@
-//! Derives the first placement, and each next step, from meta's state alone.
+//! Derives the initial placement, and each subsequent step, from only the state of `meta`.
 
 use hansard_domain::{
     ClusterId, NodeId, ShardId,
@@ -13,13 +13,13 @@ use crate::{
 
 /// The epoch of a placement that was never changed.
 pub(super) const FIRST_EPOCH: u64 = 1;
-/// Nodes that hold their share.
+/// Returns the active nodes, which host their share of the replicas.
 pub(super) fn active(view: &MetaView) -> impl Iterator<Item = &NodeRow> {
     view.nodes.values().filter(|row| row.state == NodeState::Active)
 }
 
-/// Returns a node to activate without an operator's order. A restored cluster starts on one node and takes in as many
-/// as would have founded it, which spares the operator that step.
+/// Returns a standby node to activate automatically. A restored cluster starts on one node, and activates further nodes
+/// until it has `expect` of them, so that the operator does not have to.
 pub(super) fn awaited(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -> bool) -> Option<NodeId> {
     if view.before.is_empty() || active(view).count() >= expect as usize {
         return None;
@@ -28,7 +28,7 @@ pub(super) fn awaited(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -
     standby.into_iter().find(|id| reachable(*id))
 }
 
-/// The next step of placement, as the place that it leads to.
+/// Returns the next placement step, with the placement that results from it.
 pub(super) fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Next> {
     match placement::next_step(view, &reachable)? {
         Step::Retire(node) => Some(Next::Retire(node)),
@@ -36,15 +36,15 @@ pub(super) fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> 
     }
 }
 
-/// What placement wants next.
+/// The next placement step.
 pub(super) enum Next {
-    /// A shard shall have these voters and observers.
+    /// Give a shard these voters and observers.
     Place(ShardPlace),
-    /// A node has nothing left, and is gone for good.
+    /// Permanently retire a node that no longer has any replicas.
     Retire(NodeId),
 }
 
-/// The founding of a cluster by these nodes.
+/// Builds the action that bootstraps a cluster with these nodes.
 pub(super) fn found(
     cluster: ClusterId,
     shards: Vec<ShardId>,

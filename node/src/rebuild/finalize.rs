@@ -1,5 +1,5 @@
-//! The last steps of a rebuild: every record notes where it continues, rooms skip the seqs that may have been given
-//! out, the cluster gets a new id and its single node, and the state is moved into place.
+//! The last steps of a rebuild. Each audit log records the restore, rooms skip the seqs that may already have been
+//! issued, the cluster gets a new id and its single node, and the state is moved into place.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,14 +32,14 @@ use crate::raft::{
 };
 use crate::shard::resume::{SLACK_S, ids, resumes};
 
-/// Routers take a token for one of before its end if it was issued up to so many seconds later: people come back at
-/// once.
+/// Routers treat a token as revoked if it was issued up to this many seconds after the revocation. Revocations are
+/// backdated by this much, because users sign in again immediately.
 const TOKEN_LEEWAY_S: i64 = 5;
 
 /// The name of the backup worker. Further backup workers use it as a prefix, as in `backup-bucket`.
 pub const BACKUPS: &str = "backup";
 
-/// Whether a worker takes backups.
+/// Whether this is the name of a backup worker.
 pub fn takes_backups(worker: &str) -> bool {
     worker.strip_prefix(BACKUPS).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
@@ -47,44 +47,44 @@ pub fn takes_backups(worker: &str) -> bool {
 /// The parameters of a restore.
 #[derive(Clone, Debug)]
 pub struct RestoreOptions {
-    /// Where the state comes from: see [`Statement::source`].
+    /// The origin of the restored state: see [`Statement::source`].
     pub source: String,
-    /// The two operators who authorize the restore.
+    /// The two operators who authorise the restore.
     pub by: [String; 2],
     /// The time up to which the data is complete, in microseconds UTC. `None` means each shard's newest entry.
     pub until_us: Option<i64>,
-    /// The time of day, microseconds UTC.
+    /// The current time, in microseconds UTC.
     pub now_us: i64,
-    /// Ends all tokens that were issued until now: some may have been revoked since.
+    /// Whether to revoke all tokens issued so far, since some may have been revoked after the restore point.
     pub end_tokens: bool,
-    /// Contents that were erased after the restore point and must not come back.
+    /// Content that was erased after the restore point and must be erased again.
     pub gone: Vec<Erasure>,
-    /// Whether meta may have had later entries, whose decisions are unknown.
+    /// Whether `meta` may have had later entries, whose decisions are lost.
     pub lacks_decisions: bool,
 }
 
-/// Contents that were erased together.
+/// Content that was erased together.
 #[derive(Clone, Debug)]
 pub struct Erasure {
-    /// Which; at most as many as one command takes.
+    /// The erased content, limited to as many items as fit in one command.
     pub contents: Contents,
-    /// The legal ground.
+    /// The legal ground for the erasure.
     pub ground: String,
 }
 
-/// Contents of one shard.
+/// Erased content in one shard.
 #[derive(Clone, Debug)]
 pub enum Contents {
-    /// Those of a room's entries.
+    /// The content of a room's entries, by seq.
     Said(RoomId, Vec<u64>),
-    /// Texts that were held and never posted, by their numbers in the shard's queue. An item whose leaf differs from
-    /// the one given here is another text, which reused the number after an earlier restore.
+    /// Texts that were held for review and never posted, by their number in the shard's queue. If an item's leaf hash
+    /// differs from the one given here, it is another text that reused the number after an earlier restore.
     Unsaid(ShardId, BTreeMap<u64, Hash>),
-    /// A person's picture.
+    /// A user's avatar.
     Face(PersonId),
 }
 
-/// Those of these texts that are still held here.
+/// Returns the numbers of those `items` whose text is still stored in the shard.
 fn unsaid(shard: ShardId, rows: &ShardRows, items: &BTreeMap<u64, Hash>) -> Result<Vec<u64>, StoreError> {
     let mut found = Vec::new();
     for (item, told) in items {
@@ -101,7 +101,7 @@ impl Rebuild {
     /// cluster.
     ///
     /// # Errors
-    /// There is no shard of the cluster itself, or storage failed.
+    /// Fails if `meta` or another shard is missing, or on a storage error.
     pub fn finish(self, told: &RestoreOptions, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
         let cluster = ClusterId::from_bytes(entropy.id());
         let meta = load(&self.store.shard(ShardId::META)?, self.cache_bytes)?;
@@ -145,9 +145,9 @@ struct Settling<'a> {
     rebuild: &'a Rebuild,
     told: &'a RestoreOptions,
     entropy: &'a dyn Entropy,
-    /// The cluster's id until now.
+    /// The cluster's id before the restore.
     before: ClusterId,
-    /// See [`resumes`].
+    /// The random number that is passed to [`resumes`].
     drawn: u64,
 }
 
@@ -158,13 +158,13 @@ impl Settling<'_> {
         (RequestId::from_bytes(self.entropy.id()), Salt(salt))
     }
 
-    /// Returns the time up to which the data is complete, and the statement about it for the record.
+    /// Returns the time up to which the data is complete, and the restore statement for the audit log.
     fn statement(&self, machine: &Machine) -> (i64, String) {
         let last_us = match machine {
             Machine::Rooms(shard) => shard.last_us(),
             Machine::Meta(meta, _) => meta.last_us(),
         };
-        // A clock may have been ahead, and dates of a record only grow.
+        // Cap the time at the present, since a clock may have been ahead and timestamps in an audit log never decrease.
         let until_us = self.told.until_us.unwrap_or(last_us).min(self.told.now_us);
         let (record, RestoreOptions { source, by, .. }) = (head(machine), self.told);
         let statement = Statement {
@@ -178,17 +178,17 @@ impl Settling<'_> {
         (until_us, statement.to_string())
     }
 
-    /// The mark of the next entry. This node is the one member from now on.
+    /// Returns the applied mark for the next entry, with this node as the only member.
     fn next_mark(&self, before: &AppliedMark, first: (u64, u64)) -> AppliedMark {
         let node = &self.rebuild.node;
         let member = Member { name: node.name.clone(), site: node.site.clone(), address: node.address.clone() };
         let membership = Membership::new(vec![BTreeSet::from([node.id])], BTreeMap::from([(node.id, member)]));
-        let membership = membership.expect("the voter is there");
+        let membership = membership.expect("the voter is a member");
         let stored = StoredMembership::new(Some(log_id(first.0, first.1)), membership);
         AppliedMark { term: first.0, index: before.index + 1, membership: encode_stored(&stored).into() }
     }
 
-    /// Applies batches, each as an entry of its own, and gives their outcomes to `check`.
+    /// Applies each batch as a separate entry, and passes the outcomes to `check`.
     fn run(
         &self,
         store: &ShardStore,
@@ -216,8 +216,8 @@ impl Settling<'_> {
         let resumed = resumes(&rows, self.told.now_us, until_us, self.drawn)?;
         actions.extend(resumed.into_iter().map(|action| (action, Content::default())));
         actions.append(&mut self.erasures(store.id(), &rows)?);
-        // Workers keep state of their own, such as files, from another point in time, so they start over. Backup
-        // workers keep their cursors and go on reporting erasures.
+        // Reset workers' cursors, since their own state, such as files, is from another point in time. Backup workers
+        // keep their cursors and continue to report erasures.
         for Cursor { name, of, .. } in read::cursors(&rows)?.into_iter().filter(|cursor| !takes_backups(&cursor.name)) {
             actions.push((Action::EndCursor { of }, Content { name: Some(name), ..Content::default() }));
         }
@@ -274,7 +274,7 @@ impl Settling<'_> {
                 Contents::Unsaid(of, items) if *of == shard => (None, unsaid(shard, rows, items)?),
                 Contents::Unsaid(..) | Contents::Face(_) => continue,
             };
-            // Several backups may tell of one erasure.
+            // Several backups may report the same erasure.
             there.retain(|content| known.insert((room, *content)));
             if there.is_empty() {
                 continue;
@@ -289,7 +289,8 @@ impl Settling<'_> {
         Ok(found)
     }
 
-    /// Like `erasures`, for the profile entries of meta. A restored cluster reuses indexes, so the hash must match too.
+    /// Like `erasures`, for the profile entries of `meta`. A restored cluster reuses indexes, so the hash must match
+    /// too.
     fn profile_erasures(&self, rows: &ShardRows) -> Result<Vec<MetaAction>, StoreError> {
         let (holds, mut found) = (read::keeping::heeded_holds(rows)?, BTreeMap::new());
         for Erasure { contents, ground } in &self.told.gone {

@@ -1,4 +1,5 @@
-//! Reads what a failover lost from the office's disks, and has the running cluster replay it (ADR 37).
+//! Reads the changes that a forced failover lost from the office's disks, and has the running cluster replay them (ADR
+//! 37).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,28 +15,28 @@ use tonic::Code;
 use super::{RebuildError, Remains};
 use crate::member::PeerClients;
 
-/// How long one page may take. Its entries may all be in one room, and then take a commit each.
+/// The timeout for replaying one page. Its entries may all be in one room, in which case each needs its own commit.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(300);
-/// How long calls may fail before the recovery stops.
+/// How long to retry failing calls before the recovery stops.
 const PATIENCE: Duration = Duration::from_secs(30);
 const RETRY: Duration = Duration::from_millis(200);
 
-/// What became of one lost change.
+/// The result of replaying one lost change.
 #[derive(Clone, Debug)]
 pub struct LostChange {
-    /// What it was.
+    /// The kind of change.
     pub kind: Kind,
-    /// Who made it.
+    /// The user who made the change.
     pub actor: PersonId,
-    /// Its room, under the id that the office knew. A revocation has none.
+    /// The change's room, under the id that the office knew. `None` for a revocation.
     pub room: Option<RoomId>,
-    /// When it was made, in microseconds UTC.
+    /// When the change was made, in microseconds UTC.
     pub time_us: i64,
-    /// What the cluster did with it.
+    /// How the cluster handled the change.
     pub result: wire::ReplayResult,
 }
 
-/// A connection to the running cluster, with a node's identity.
+/// A client that replays lost changes into the running cluster, using a node's identity.
 pub struct OfficeRecovery {
     clients: PeerClients,
     /// The addresses to try. The first is tried next.
@@ -43,15 +44,16 @@ pub struct OfficeRecovery {
 }
 
 impl OfficeRecovery {
-    /// Connects on first use to one of these nodes, of which there must be at least one.
+    /// Creates a client that connects to one of `nodes` on first use. `nodes` must not be empty.
     pub fn new(transport: Arc<dyn Transport>, tls: Option<Arc<Tls>>, nodes: Vec<String>) -> Self {
         Self { clients: PeerClients::new(transport, tls), nodes }
     }
 
-    /// Replays all that these disks hold and a failover lost. Returns how many of their shards had a failover.
+    /// Replays every change on these disks that a forced failover lost. Returns the number of their shards that had a
+    /// failover.
     ///
     /// # Errors
-    /// A disk cannot be read, or the cluster refuses or does not answer. Running it again is safe.
+    /// Fails if a disk is unreadable, or if the cluster refuses a request or does not respond. It is safe to run again.
     pub async fn run(&mut self, remains: &Remains, report: &mut dyn FnMut(LostChange)) -> Result<usize, RebuildError> {
         let (cluster, mut shards) = (bytes(remains.view.cluster.unwrap_or_default()), 0);
         for (&shard, left) in remains.shards.iter().filter(|(shard, _)| **shard != ShardId::META) {

@@ -1,8 +1,8 @@
-//! A cluster's state made anew, while no process serves it: from a backup, or from what is left of its nodes.
+//! Rebuilds a cluster's state offline, from a backup or from the surviving disks of its nodes.
 //!
-//! It is made beside, and takes the data directory's place when it is whole. It is the state of a cluster with one
-//! node, which begins a new epoch of the record: under an id of its own, so that nothing of before can take part, and
-//! with seqs beyond all that were given out. Other nodes join it with empty directories.
+//! The state is built in a working folder, and moved into the data directory when it is complete. The result is a
+//! single-node cluster that starts a new epoch of the audit log. It has a new cluster id, so that no old node can take
+//! part, and its seqs are above all seqs that were issued before. Other nodes join it with empty directories.
 //!
 //! ```text
 //! let rebuild = Rebuild::begin(&config, bytes, &entropy)?;
@@ -10,11 +10,11 @@
 //! rows.take(&chunk)?; …
 //! let mut replay = rows.end(until_us)?;
 //! replay.take(entry)?; …
-//! replay.end()?;                                  // the record's head, to be compared with what it was
-//! rebuild.finish(&told, &entropy)?;
+//! replay.end()?;                                  // the audit log's head, to compare with the original
+//! rebuild.finish(&options, &entropy)?;
 //! ```
 //!
-//! All of it blocks.
+//! All of these calls block.
 
 mod finalize;
 mod lost_office;
@@ -48,23 +48,23 @@ use crate::raft::MachineError;
 /// The working folder of a rebuild. It is inside the data directory so that both are on the same disk.
 const WORK: &str = "rebuilding";
 
-/// The entries that make a directory a node's data directory.
+/// The files and folders that mark a directory as a node's data directory.
 const OWNED: [&str; 3] = ["IDENTITY", "log", "state"];
 
-/// Refuses a data directory with an unfinished rebuild. A node would take it for empty and found a new cluster.
+/// Refuses a data directory with an unfinished rebuild. A node would treat it as empty and bootstrap a new cluster.
 pub(crate) fn refuse_a_half(data: &Path) -> Result<(), RunError> {
-    // The identity file is put in place last.
+    // The identity file is moved into place last.
     let is_half = data.join(WORK).exists() && !data.join(OWNED[0]).exists();
     if is_half { Err(RunError::HalfMade(data.to_owned())) } else { Ok(()) }
 }
 
-/// Why a rebuild failed. The data directory is unchanged, except for its `rebuilding` folder.
+/// The reason why a rebuild failed. The data directory is unchanged, except for its `rebuilding` folder.
 #[derive(Debug, thiserror::Error)]
 pub enum RebuildError {
-    /// The node's settings can't work.
+    /// The node's configuration is invalid.
     #[error(transparent)]
     Config(#[from] RunError),
-    /// There is data already.
+    /// The directory already holds a node's data.
     #[error("{} already holds a node's data: use an empty directory, or move that data elsewhere", .0.display())]
     Occupied(PathBuf),
     /// The restored state does not fit on the disk.
@@ -73,14 +73,13 @@ pub enum RebuildError {
         data.display(), *free >> 20, *needed >> 20
     )]
     Full {
-        /// The data directory.
         data: PathBuf,
-        /// Bytes that can be written there.
+        /// The free space, in bytes.
         free: u64,
-        /// Bytes of the state, and what a node needs to take messages.
+        /// The size of the state plus the free space that a node needs to accept messages, in bytes.
         needed: u64,
     },
-    /// A directory can't be used.
+    /// A directory could not be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
     /// Storage failed.
@@ -89,28 +88,23 @@ pub enum RebuildError {
     /// The input is not a valid set of a shard's rows.
     #[error("cannot load the rows of shard {shard}: {source}")]
     Rows {
-        /// The shard.
         shard: ShardId,
-        /// What is wrong.
         source: SnapshotError,
     },
     /// The input is not a valid log of a shard.
     #[error("cannot load the log of shard {shard}: {why}")]
     Log {
-        /// The shard.
         shard: ShardId,
-        /// What is wrong.
         why: String,
     },
     /// A command did not have the expected effect.
     #[error("{0}")]
     Wrong(String),
-    /// The file system.
+    /// A file system operation failed.
     #[error("{what}: {source}")]
     Io {
-        /// What was done.
+        /// A description of the operation.
         what: String,
-        /// Why it failed.
         source: std::io::Error,
     },
 }
@@ -128,7 +122,7 @@ impl RebuildError {
     }
 }
 
-/// Ends the process, because a failed write is never retried. No node uses this data yet.
+/// Aborts the process after a storage failure, because a failed write is never retried. No node uses this data yet.
 fn abort(what: &str) {
     eprintln!(
         "hansard: storage failed: {what}; no data has been installed. Check the disk and its free space, then run \
@@ -137,7 +131,7 @@ fn abort(what: &str) {
     std::process::abort();
 }
 
-/// A rebuild in progress, in a folder beside the data that it will replace.
+/// A rebuild in progress, in a working folder inside the data directory.
 pub struct Rebuild {
     store: Store,
     data: PathBuf,
@@ -162,7 +156,7 @@ impl Rebuild {
     /// removed. `bytes` is the expected size of the data, as far as it is known.
     ///
     /// # Errors
-    /// There is a node's data, the disk is too small, or the directory can't be used.
+    /// Fails if the directory holds a node's data or is unusable, or if the disk is too small.
     pub fn begin(config: &NodeConfig, bytes: u64, entropy: &dyn Entropy) -> Result<Self, RebuildError> {
         Self::check(config, bytes)?;
         let work = config.data.join(WORK);
@@ -171,7 +165,7 @@ impl Rebuild {
             move |source| RebuildError::Io { what, source }
         };
         if work.exists() {
-            // Another process may be making one there now.
+            // Take the lock first, since another process may be running a rebuild there.
             let lock = RealDisk::new(&work).lock("LOCK").map_err(io("locking"))?;
             let _lock = lock.ok_or_else(|| OpenError::Locked(work.clone()))?;
             fs::remove_dir_all(&work).map_err(io("emptying"))?;
@@ -187,8 +181,8 @@ impl Rebuild {
         let options = Options { keys: config.keys.clone(), ..Options::new(&work, fresh) };
         let seams = Seams { fatal: Arc::new(abort), ..Seams::real(&options, rocks) };
         let store = Store::open(options, seams)?;
-        // The rebuild ends at the newest level, so raise it now. Nothing is encrypted below the second level, and rows
-        // written earlier would stay in the clear.
+        // The rebuild ends at the newest level, so raise the level now. Nothing is encrypted below the second level, so
+        // rows written before the raise would stay unencrypted.
         store.shard(ShardId::META)?.raise_level(NEWEST)?;
         let node = NodeInfo {
             id: fresh.node,
@@ -199,18 +193,18 @@ impl Rebuild {
         Ok(Self { store, data: config.data.clone(), node, cache_bytes: config.memory.shard_cache })
     }
 
-    /// Takes a shard's rows in.
+    /// Starts loading a shard's rows.
     ///
     /// # Errors
-    /// Storage failed.
+    /// Fails on a storage error.
     pub fn rows(&self, shard: ShardId) -> Result<Rows, RebuildError> {
         Rows::new(self.store.shard(shard)?, self.cache_bytes)
     }
 
-    /// Begins a shard that has no rows, to be rebuilt entirely from its log, starting at entry `first`.
+    /// Starts a shard that has no rows, to be rebuilt entirely from its log, beginning at entry `first`.
     ///
     /// # Errors
-    /// Storage failed.
+    /// Fails on a storage error.
     pub fn nothing(&self, shard: ShardId, first: u64) -> Result<Replay, RebuildError> {
         Replay::from_nothing(self.store.shard(shard)?, self.cache_bytes, first)
     }
@@ -218,7 +212,7 @@ impl Rebuild {
     /// Abandons the rebuild and removes its files.
     ///
     /// # Errors
-    /// The file system failed.
+    /// Fails on a file system error.
     pub fn give_up(self) -> Result<(), RebuildError> {
         let Self { store, data, .. } = self;
         store.close()?;
@@ -236,7 +230,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_is_made_at_a_time_where_there_is_room_for_it_and_nothing_else_is_left() {
+    fn rebuild_checks_space_locks_and_cleans_its_folder() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path().join("node");
         let begin = |bytes| Rebuild::begin(&NodeConfig::new("node", "site", &data), bytes, &OsEntropy);
@@ -244,8 +238,8 @@ mod tests {
         assert!(!data.exists(), "nothing was written");
         let left = data.join(WORK).join("state/left");
         fs::create_dir_all(&left).unwrap();
-        let Ok(first) = begin(0) else { panic!("there is room") };
-        assert!(!left.exists(), "an aborted one has left it");
+        let Ok(first) = begin(0) else { panic!("there is enough space") };
+        assert!(!left.exists(), "leftovers of an aborted rebuild are removed");
         assert_eq!(first.store.level(), NEWEST, "restored rows are encrypted if there is a key");
         assert!(matches!(refuse_a_half(&data), Err(RunError::HalfMade(_))));
         assert!(matches!(begin(0), Err(RebuildError::Open(OpenError::Locked(_)))));

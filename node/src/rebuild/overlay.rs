@@ -1,4 +1,4 @@
-//! An in-memory view of rows as an unapplied log would leave them, for inspection without writing.
+//! An in-memory view of the rows as they would be after applying the rest of the log, for inspection without writing.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -78,7 +78,7 @@ mod tests {
     type Visit<'visit> = dyn FnMut(&[u8], &[u8]) -> bool + 'visit;
 
     #[test]
-    fn changes_stand_in_their_places_whichever_way_one_reads() {
+    fn scan_merges_changes_in_both_directions() {
         let change = |key: u8, value: Option<&'static [u8]>| Change {
             table: Table::Room,
             key: Key::new(&[key]),

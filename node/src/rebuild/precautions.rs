@@ -1,6 +1,6 @@
-//! Precautions against decisions that a restore has lost. Holds may have been placed and retention lengthened, so the
-//! earlier rules erase nothing until people have reviewed them. Acts may have been refused, so none takes effect by
-//! itself.
+//! Precautions against decisions that a restore has lost. Legal holds may have been placed and retention extended, so
+//! the restored retention rules erase nothing until they have been reviewed. Approval requests may have been rejected,
+//! so none takes effect automatically.
 
 use hansard_domain::limits::MAX_HOLDS;
 use hansard_domain::meta::MetaAction;
@@ -8,11 +8,11 @@ use hansard_domain::meta::accounts::audit::{AuditAction, Extent, RetentionTarget
 use hansard_domain::meta::accounts::{AccountAction, open_acts};
 use hansard_domain::{ClusterId, HoldId, Rows, RuleId};
 
-/// A restore, as far as it matters here.
+/// The details of a restore that the precautions need.
 pub(super) struct Restored<'a> {
-    /// The cluster's id from now on.
+    /// The cluster's new id.
     pub(super) cluster: ClusterId,
-    /// Where its state comes from.
+    /// The origin of the restored state.
     pub(super) source: &'a str,
     /// No restored entry is later than this, in microseconds UTC.
     pub(super) until_us: i64,
@@ -33,13 +33,13 @@ pub(super) fn precautions<R: Rows>(
     } else if holds(rows)?.1.len() < MAX_HOLDS {
         keep_all(restored, hold)
     } else {
-        // No further hold can be placed, and that must not fail the restore.
+        // The limit of holds is reached, which must not fail the restore, so disable the retention rules instead.
         rules.into_iter().map(|of| AuditAction::SetRetention { of, rule: Some(0) }).collect()
     };
     Ok(refused.chain(kept.into_iter().map(AccountAction::Audit)).map(MetaAction::Account).collect())
 }
 
-/// Opens a case for the restore and places a hold in it on everything restored.
+/// Opens a case for the restore, and places a legal hold on all restored messages.
 fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
     let Restored { cluster, source, until_us } = restored;
     let case = format!("restore-{:.8}", cluster.to_string());
@@ -55,7 +55,7 @@ fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
     ]
 }
 
-/// The rule by which a restore does something.
+/// Returns the policy rule under which a restore performs this action.
 pub(super) fn rule(action: &MetaAction) -> RuleId {
     match action {
         // Apply requires this rule for audit actions and erasures.
@@ -96,7 +96,7 @@ mod tests {
             world
         }
 
-        /// Applies actions, all of which are done.
+        /// Applies actions, and asserts that none is refused.
         fn run(&mut self, actor: PersonId, rule: RuleId, actions: Vec<MetaAction>) {
             self.drawn += 1;
             let commands = actions.into_iter().enumerate().map(|(at, action)| {
@@ -125,7 +125,7 @@ mod tests {
             }
         }
 
-        /// The company says that somebody is an operator.
+        /// Makes `person` an operator, as if the company's identity provider had named them.
         fn name_operator(&mut self, person: PersonId) {
             let enroll = MetaAction::EnrollPerson { person, issuer: "i".into(), subject: "operator".into() };
             self.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![enroll]);
@@ -135,7 +135,7 @@ mod tests {
             self.run(person, RuleId::PeopleKeepAccounts, vec![MetaAction::Account(note)]);
         }
 
-        /// Two people have what anybody says erased after an hour.
+        /// Sets a retention period of one hour for all messages, with a second operator's approval.
         fn keep_for_an_hour(&mut self) {
             self.name_operator(ANN);
             let hour = AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(3_600) };
@@ -148,37 +148,37 @@ mod tests {
         }
     }
 
-    // Promise holds-keep: After a restore nothing expires, and no pending act takes effect by itself, until people have
-    // looked for what was lost.
+    // Promise holds-keep: After a restore, nothing expires and no pending approval request takes effect automatically,
+    // until operators have checked what was lost.
     #[test]
-    fn nothing_is_erased_by_rules_until_people_have_looked_for_lost_holds() {
+    fn restore_places_hold_on_everything_if_retention_is_set() {
         let mut world = World::new();
-        assert_eq!(world.precautions(), [], "nothing is erased by itself");
+        assert_eq!(world.precautions(), [], "no precautions are needed without retention");
         world.keep_for_an_hour();
         world.restore();
         let Ok((revision, held)) = holds(&world.rows);
         assert_eq!((revision, held.len()), (1, 1));
         assert!(held[0].people.is_none() && held[0].rooms.is_empty() && held[0].words.is_empty());
-        assert!(held[0].has_time(0) && held[0].has_time(NOW_US), "all of it is kept");
+        assert!(held[0].has_time(0) && held[0].has_time(NOW_US), "the hold covers all times");
     }
 
     // Promise holds-keep.
     #[test]
-    fn no_act_takes_effect_by_itself_that_may_have_been_refused() {
+    fn restore_rejects_requests_that_would_apply_automatically() {
         let mut world = World::new();
         let ann = MetaAction::EnrollPerson { person: ANN, issuer: "i".into(), subject: "ann".into() };
         world.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![ann]);
         let operator = Deed::SetOperator { person: ANN, operator: true };
         world.run(BEN, RuleId::OperatorsOperate, vec![MetaAction::Account(AccountAction::AskAct(operator))]);
         let Ok(open) = open_acts(&world.rows);
-        assert!(open.len() == 1 && open[0].1.alone_us > NOW_US, "it has most of its day before it: {open:?}");
+        assert!(open.len() == 1 && open[0].1.alone_us > NOW_US, "its delay has not passed: {open:?}");
         world.restore();
         let Ok(open) = open_acts(&world.rows);
         assert_eq!(open, []);
     }
 
     #[test]
-    fn where_no_hold_more_is_taken_the_rules_themselves_stand_still() {
+    fn restore_disables_retention_at_the_hold_limit() {
         let mut world = World::new();
         world.keep_for_an_hour();
         let place = |number: usize| {
@@ -193,6 +193,6 @@ mod tests {
         world.run(ANN, RuleId::OperatorsOperate, actions.collect());
         world.restore();
         let Ok(rules) = retention(&world.rows);
-        assert_eq!(rules, [(RetentionTarget::Everything, 0)], "for ever");
+        assert_eq!(rules, [(RetentionTarget::Everything, 0)], "messages are retained indefinitely");
     }
 }

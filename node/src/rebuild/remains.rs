@@ -1,4 +1,4 @@
-//! What is left of a cluster: the data directories of its nodes, none of which is running.
+//! Inspects the surviving data directories of a cluster's nodes, none of which is running.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -23,21 +23,21 @@ use crate::{
     },
 };
 
-/// Bytes of the log that are read at once.
+/// The number of log bytes to read at once.
 const PAGE: usize = 4 << 20;
-/// How many of the newest entries are searched for a timestamp. Few entries lack one.
+/// The number of newest entries to search for a timestamp. Few entries lack one.
 const LOOKED_AT: u64 = 100;
 
 /// The best surviving copy of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Left {
-    /// The directory that has it: its place in the list that was given.
+    /// The index of the directory that holds the copy, in the list that was given.
     pub at: usize,
-    /// Term and index of its newest log entry.
+    /// The term and index of the copy's newest log entry.
     pub newest: (u64, u64),
-    /// When that was proposed, microseconds UTC, if its log tells.
+    /// When the newest entry was proposed, in microseconds UTC, if the log shows that.
     pub newest_us: Option<i64>,
-    /// Voters of the shard.
+    /// The shard's voters.
     pub voters: BTreeSet<NodeId>,
     /// The voters whose directories are available.
     pub here: BTreeSet<NodeId>,
@@ -49,18 +49,19 @@ pub struct Left {
 pub struct Remains {
     directories: Vec<PathBuf>,
     stores: Vec<Store>,
-    /// The cluster, as far as is left of it.
+    /// The state of `meta`, from its best surviving copy.
     pub view: MetaView,
-    /// Its shards.
+    /// The best surviving copy of each shard.
     pub shards: BTreeMap<ShardId, Left>,
 }
 
 impl Remains {
-    /// Looks at directories, with the cluster's keys if they are sealed. Nothing in them is changed but what a start of
-    /// their node would change.
+    /// Opens the directories, using the cluster keys if they are encrypted. Changes nothing in them beyond what
+    /// starting their node would change.
     ///
     /// # Errors
-    /// One of them is no node's, in use, damaged, or of another cluster than the first.
+    /// Fails if a directory is not a node's data directory, is in use, is damaged, or belongs to another cluster than
+    /// the first.
     pub fn open(directories: &[PathBuf], keys: Option<&Arc<Keyring>>) -> Result<Self, RebuildError> {
         let mut cluster = None;
         let mut stores = Vec::new();
@@ -75,23 +76,23 @@ impl Remains {
     /// Inspects stores of one cluster that are already open and have no directories whose size could be measured.
     ///
     /// # Errors
-    /// One of them is damaged, or none has the shard of the cluster itself.
+    /// Fails if a store is damaged, or if none has the `meta` shard.
     pub fn of(stores: Vec<Store>) -> Result<Self, RebuildError> {
         // An older copy of a node's data may lack what the node had acknowledged.
         let nodes: BTreeSet<NodeId> =
             stores.iter().filter(|store| !is_older_copy(store, &stores)).map(|store| store.identity().node).collect();
         let mut shards: BTreeMap<ShardId, Left> = BTreeMap::new();
         let mut voters: BTreeMap<ShardId, Voters> = BTreeMap::new();
-        // A node whose replica has moved away keeps nothing of the shard, so it cannot inform nodes that missed the
-        // move.
+        // A node whose replica has moved away keeps nothing of the shard, so it does not count towards the shard's
+        // majority.
         let mut holders: BTreeMap<ShardId, BTreeSet<NodeId>> = BTreeMap::new();
         for (at, store) in stores.iter().enumerate() {
             let node = Some(store.identity().node).filter(|node| nodes.contains(node));
             for shard in store.shards() {
                 let store = store.shard(shard)?;
                 let Some((newest, told)) = look(&store)? else { continue };
-                // The node with the newest membership change decides which disks are needed, whatever else its own disk
-                // holds.
+                // The newest membership decides which disks are needed, even if the disk that holds it has no complete
+                // copy.
                 if voters.get(&shard).is_none_or(|known| known.since < told.since) {
                     voters.insert(shard, told);
                 }
@@ -109,22 +110,23 @@ impl Remains {
         let view = view(&stores[meta.at].shard(ShardId::META)?, meta.newest.1)?;
         for (shard, left) in &mut shards {
             left.count(&voters[shard], &holders[shard]);
-            // A replica that is coming back to a node has the old voters until its log has caught up.
+            // A replica that is moving back to a node lists the old voters until its log has caught up, so check the
+            // placement too.
             let placed = view.place(*shard).map(|place| place.voters.iter().copied().collect());
             left.whole &= placed.is_none_or(|placed| is_majority(&holders[shard], &placed));
         }
         Ok(Self { directories: Vec::new(), stores, view, shards })
     }
 
-    /// The node whose directory is at this position in the list.
+    /// Returns the id of the node whose directory has index `at`.
     pub fn node(&self, at: usize) -> NodeId {
         self.stores[at].identity().node
     }
 
-    /// About how many bytes all that is copied takes.
+    /// Estimates the total size of the shards to copy, in bytes.
     ///
     /// # Errors
-    /// A directory can't be read.
+    /// Fails if a directory is unreadable.
     pub fn bytes(&self) -> Result<u64, RebuildError> {
         let mut bytes = 0_u64;
         for (at, directory) in self.directories.iter().enumerate() {
@@ -136,7 +138,7 @@ impl Remains {
         Ok(bytes)
     }
 
-    /// The rows of a shard of rooms after the last entry of its best copy. Nothing is written.
+    /// Returns the rows of a room shard as of the last entry of its best copy. Nothing is written.
     pub(super) fn newest_rows(&self, shard: ShardId) -> Result<RowOverlay<ShardRows>, RebuildError> {
         let left = &self.shards[&shard];
         let store = self.stores[left.at].shard(shard)?;
@@ -152,10 +154,10 @@ impl Remains {
         Ok(rows)
     }
 
-    /// Copies a shard.
+    /// Copies a shard's best copy into a rebuild.
     ///
     /// # Errors
-    /// It is not here, or damaged.
+    /// Fails if the shard is missing or damaged.
     pub fn copy(&self, shard: ShardId, into: &Rebuild) -> Result<(), RebuildError> {
         let left = self.shards.get(&shard).ok_or_else(|| RebuildError::log(shard, &"no data remains"))?;
         let store = self.stores[left.at].shard(shard)?;
@@ -188,16 +190,16 @@ fn open(directory: &Path, cluster: Option<ClusterId>, keys: Option<Arc<Keyring>>
     let Memory { block_cache, write_buffers, .. } = Memory::default();
     // An existing store has its own ids, so these are never used.
     let fresh = FreshIdentity { store: [0; 16], node: 0 };
-    // What is left may be on a full disk.
+    // Disable the free space checks, since the surviving data may be on a full disk.
     let options = Options { cluster, keys, ballast_bytes: 0, end_below: 0, ..Options::new(directory, fresh) };
     Ok(Store::open_real(options, RocksOptions::bounded(write_buffers, block_cache))?)
 }
 
-/// Who votes in a shard.
+/// The voters in a shard's Raft membership.
 struct Voters {
-    /// Term and index of the entry that says so.
+    /// The term and index of the membership entry.
     since: (u64, u64),
-    /// One set; two, each of which needs a majority, while a change stands half way.
+    /// One set of voters, or two during a joint-consensus change. Each set needs its own majority.
     sets: Vec<BTreeSet<NodeId>>,
 }
 
@@ -221,13 +223,14 @@ fn is_older_copy(store: &Store, stores: &[Store]) -> bool {
     stores.iter().filter_map(|other| other.lives().noted.get(&node)).any(|noted| claim.objection(noted).is_some())
 }
 
-/// The first entry that is not in a shard's rows, if rows and log together have all of the shard. Until the first flush
-/// the rows of a node that was killed are empty, and its log has everything.
+/// Returns the index of the first entry that is not in a shard's rows, or `None` if the rows and the log together do
+/// not cover the whole shard. If a node was killed before its first flush, its rows are empty and its log has
+/// everything.
 fn begins(store: &ShardStore) -> Option<u64> {
     match store.rows().applied() {
         Some(mark) => Some(mark.index + 1),
         None if bug::is(Bug::RecoveryNeedsFlush) => None,
-        // A log begins at 0 where its shard was founded, and at 1 elsewhere.
+        // A log starts at index 0 on the node that bootstrapped the shard, and at 1 elsewhere.
         None if store.log().bounds().purged.is_none() => {
             let has_first = store.log().read(0, 1, 1).is_ok_and(|first| !first.is_empty());
             Some(u64::from(!has_first))
@@ -236,7 +239,7 @@ fn begins(store: &ShardStore) -> Option<u64> {
     }
 }
 
-/// Reads a log.
+/// Calls `visit` for each log entry from `next` to `last`, inclusive.
 fn each_entry(
     store: &ShardStore,
     mut next: u64,
@@ -252,8 +255,8 @@ fn each_entry(
     Ok(())
 }
 
-/// Returns the newest entry that a directory has of a shard and the voters of its newest membership, or `None` if it
-/// never had an entry.
+/// Returns the position of a store's newest entry and the voters of its newest membership, or `None` if it never had an
+/// entry.
 fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildError> {
     let unreadable = |error: PayloadError| RebuildError::log(store.id(), &error);
     let (mark, last) = (store.rows().applied(), store.log().bounds().last);
@@ -263,7 +266,8 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
         since: applied.log_id().as_ref().map(parts).unwrap_or_default(),
         sets: applied.membership().get_joint_config().clone(),
     };
-    // What is applied and not flushed counts as well, and so does what others may have acknowledged.
+    // Scan the log too: it holds entries that were applied but not flushed, and entries that other nodes may have
+    // acknowledged.
     let kept = store.log().bounds().purged.map_or(0, |(_, index)| index + 1);
     each_entry(store, begins(store).unwrap_or(kept), newest.1, &mut |entry| {
         if let Payload::Membership(members) = decode_payload(entry.payload.clone()).map_err(unreadable)?
@@ -276,7 +280,7 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
     Ok(Some((newest, voters)))
 }
 
-/// Reads the batches that are in a shard's log and not in its rows.
+/// Calls `visit` for each batch that is in a shard's log but not yet in its rows.
 fn each_unapplied(
     store: &ShardStore,
     newest: u64,
@@ -290,7 +294,7 @@ fn each_unapplied(
     })
 }
 
-/// Computes meta's state including log entries that may not have been applied. Nothing is written.
+/// Computes the state of `meta`, including log entries that may not have been applied. Nothing is written.
 fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
     let mut rows = RowOverlay::new(store.rows());
     let mut meta = Meta::load(&rows)?;
@@ -304,7 +308,7 @@ fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
     Ok(meta.view().clone())
 }
 
-/// When the newest batch of a log was proposed.
+/// Returns when the newest batch in a log was proposed, in microseconds UTC.
 fn time_of(store: &ShardStore, newest: u64) -> Result<Option<i64>, RebuildError> {
     let shard = store.id();
     for index in (newest.saturating_sub(LOOKED_AT)..=newest).rev() {
@@ -339,7 +343,7 @@ mod tests {
 
     fn voters(ids: &[u64]) -> Vec<u8> {
         let nodes: BTreeMap<u64, Member> = ids.iter().map(|id| (*id, Member::default())).collect();
-        let members = Membership::new(vec![ids.iter().copied().collect()], nodes).expect("the voters are there");
+        let members = Membership::new(vec![ids.iter().copied().collect()], nodes).expect("voters are members");
         encode_payload(&Payload::Membership(members)).to_vec()
     }
 
@@ -361,7 +365,7 @@ mod tests {
         payload.to_vec()
     }
 
-    /// The directory of a node that was killed before the first flush.
+    /// Creates the data directory of a node that was killed before its first flush.
     fn killed(folder: &Path, node: u64, logs: &[(ShardId, &[Vec<u8>])]) -> PathBuf {
         let directory = folder.join(format!("node{node}"));
         let options = Options::small(&directory, FreshIdentity { store: [node as u8; 16], node });
@@ -378,9 +382,10 @@ mod tests {
     }
 
     // Promise backups-restore.
-    /// The bugs `recovery-needs-flush` and `recovery-by-old-voters` make it fail; see docs/contribute/testing.md.
+    /// The injected bugs `recovery-needs-flush` and `recovery-by-old-voters` make this test fail; see
+    /// docs/contribute/testing.md.
     #[test]
-    fn the_log_of_a_killed_node_has_all_and_says_whose_disks_it_takes() {
+    fn recovery_reads_state_and_voters_from_unflushed_log() {
         let folder = tempfile::tempdir().unwrap();
         let (meta, before) = ([voters(&[1, 2, 3]), founding()], [voters(&[1, 2, 3])]);
         let after = [&before[..], &[voters(&[2, 3, 4])]].concat();
@@ -406,7 +411,7 @@ mod tests {
             source: "nodes n1, n2".to_owned(),
             by: ["Ann".to_owned(), "Ben".to_owned()],
             until_us: None,
-            // The clock was ahead when the cluster was founded.
+            // The clock was ahead when the cluster was bootstrapped.
             now_us: 1_600_000_000_000_000,
             end_tokens: true,
             gone: Vec::new(),
@@ -419,7 +424,7 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn the_data_of_an_observer_is_taken_where_it_goes_furthest_and_counts_for_no_quorum() {
+    fn newest_observer_copy_is_used_but_not_counted_for_quorum() {
         let folder = tempfile::tempdir().unwrap();
         let (meta, members) = ([voters(&[1, 2, 3]), founding()], voters(&[1, 2, 3]));
         let voter = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, std::slice::from_ref(&members))]);
@@ -430,12 +435,12 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn a_node_that_has_given_its_replica_away_does_not_count_for_it() {
+    fn node_whose_replica_moved_does_not_count_for_quorum() {
         let folder = tempfile::tempdir().unwrap();
         let meta = [voters(&[1, 2, 3]), founding()];
         let away = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, &[voters(&[1, 2, 3])])]);
         let relieved = killed(folder.path(), 2, &[(ShardId::META, &meta)]);
         let left = &Remains::open(&[away, relieved], None).unwrap().shards[&SHARD];
-        assert_eq!((&left.here, left.whole), (&[1].into(), false), "3 and who came for 2 have gone on without 1");
+        assert_eq!((&left.here, left.whole), (&[1].into(), false), "3 and the successor of 2 continued without 1");
     }
 }

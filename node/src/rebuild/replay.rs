@@ -1,4 +1,4 @@
-//! Loads a shard's rows from an earlier moment, and replays its log up to a chosen time.
+//! Loads a snapshot of a shard's rows, and replays the shard's log up to a chosen time.
 
 use std::sync::Arc;
 
@@ -13,15 +13,15 @@ use crate::raft::entry::decode_payload;
 use crate::raft::types::{Payload, StoredMembership};
 use crate::raft::{Decoded, Machine, RecordHead, encode_stored};
 
-/// Batches that are committed together at most.
+/// The maximum number of batches to commit together.
 const GROUP: usize = 64;
-/// Their bytes.
+/// The maximum size of the batches that are committed together, in bytes.
 const GROUP_BYTES: usize = 4 << 20;
 
-/// The most that correct clocks may differ, in microseconds.
+/// The maximum difference between correct clocks, in microseconds.
 const RIGHT_US: i64 = 10_000_000;
 
-/// Rows on their way in.
+/// Loads a shard's rows from snapshot chunks.
 pub struct Rows {
     store: ShardStore,
     writer: SnapshotWriter,
@@ -34,18 +34,19 @@ impl Rows {
         Ok(Self { store, writer, cache_bytes })
     }
 
-    /// Takes the next chunk.
+    /// Loads the next chunk.
     ///
     /// # Errors
-    /// It is damaged, or not the next one.
+    /// Fails if the chunk is damaged or out of order.
     pub fn take(&mut self, chunk: &[u8]) -> Result<(), RebuildError> {
         self.writer.write(chunk).map_err(|source| RebuildError::Rows { shard: self.store.id(), source })
     }
 
-    /// All chunks have come. What was proposed after `until_us` (microseconds UTC) will be left out of the log.
+    /// Finishes loading, and starts the log replay. The replay omits entries that were proposed after `until_us`
+    /// (microseconds UTC).
     ///
     /// # Errors
-    /// Chunks are missing.
+    /// Fails if chunks are missing.
     pub fn end(self, until_us: Option<i64>) -> Result<Replay, RebuildError> {
         let shard = self.store.id();
         let mark = self.writer.finish().map_err(|source| RebuildError::Rows { shard, source })?;
@@ -62,7 +63,7 @@ pub(super) fn load(store: &ShardStore, cache_bytes: usize) -> Result<Machine, Re
     machine.map_err(|error| RebuildError::machine(store.id(), error))
 }
 
-/// When a batch was proposed, microseconds UTC: all its commands at one time.
+/// Returns when a batch was proposed, in microseconds UTC. All commands in a batch have the same timestamp.
 pub(super) fn stamp_of(batch: &Decoded) -> Option<i64> {
     match batch {
         Decoded::Room(batch) => batch.commands.first().map(|command| command.stamp_us),
@@ -70,11 +71,11 @@ pub(super) fn stamp_of(batch: &Decoded) -> Option<i64> {
     }
 }
 
-/// A log that is applied.
+/// Replays a shard's log on top of its rows.
 pub struct Replay {
     store: ShardStore,
     machine: Machine,
-    /// Up to where it was read.
+    /// The position of the last entry that was read.
     mark: AppliedMark,
     /// The index of the next entry.
     next: u64,
@@ -82,7 +83,7 @@ pub struct Replay {
     bytes: usize,
     until_us: Option<i64>,
     beyond: Option<Beyond>,
-    /// Where to end, once that is known.
+    /// The index of the last entry to replay, once it is known.
     last: Option<u64>,
 }
 
@@ -105,15 +106,15 @@ impl Replay {
         Self { store, machine, mark, next, waiting: Vec::new(), bytes: 0, until_us, beyond: None, last: None }
     }
 
-    /// The entry that it needs next.
+    /// Returns the index of the next entry that the replay needs.
     pub fn next(&self) -> u64 {
         self.next
     }
 
-    /// Takes the next entry, as the log had it. Those that it has already are passed over.
+    /// Replays the next encoded log entry. Entries that are already applied are skipped.
     ///
     /// # Errors
-    /// It is damaged, or not the next one.
+    /// Fails if the entry is damaged or out of order.
     pub fn take(&mut self, frame: Bytes) -> Result<(), RebuildError> {
         let shard = self.store.id();
         let entry = LogEntry::decode(frame).map_err(|error| RebuildError::log(shard, &error))?;
@@ -149,8 +150,9 @@ impl Replay {
         if self.waiting.len() >= GROUP || self.bytes >= GROUP_BYTES { self.commit() } else { Ok(()) }
     }
 
-    /// Whether the log must be fed again from its beginning. That happens when a fast clock made an entry appear later
-    /// than the restore point although some after it are not; nothing acknowledged by then may be left out.
+    /// Returns whether the caller must feed the log again from its beginning, and prepares for that pass. This is
+    /// needed if a fast clock dated an entry after the restore point although some later entries precede that point.
+    /// Nothing that was acknowledged before the restore point may be omitted.
     pub fn goes_on(&mut self) -> bool {
         self.last = self.beyond.take().map(|beyond| beyond.in_time).filter(|last| *last >= self.next);
         self.last.is_some()
@@ -162,10 +164,10 @@ impl Replay {
         apply(&self.store, &mut self.machine, batches, self.mark.clone()).map(drop)
     }
 
-    /// The log has ended. The record as it is now.
+    /// Finishes the replay, and returns the head of the audit log.
     ///
     /// # Errors
-    /// Storage failed.
+    /// Fails on a storage error.
     pub fn end(mut self) -> Result<RecordHead, RebuildError> {
         self.commit()?;
         Ok(head(&self.machine))
@@ -176,7 +178,7 @@ pub(super) fn head(machine: &Machine) -> RecordHead {
     RecordHead { size: machine.record().size(), root: machine.record().root() }
 }
 
-/// Applies batches and commits what they did.
+/// Applies batches and commits their changes.
 pub(super) fn apply(
     store: &ShardStore,
     machine: &mut Machine,
@@ -186,7 +188,7 @@ pub(super) fn apply(
     let (shard, rows): (ShardId, _) = (store.id(), store.rows());
     let mut effects = machine.apply(&rows, batches).map_err(|error| RebuildError::machine(shard, error))?;
     store.raise_level(machine.level())?;
-    // What is erased here is to leave the disk, too, once the node runs.
+    // Record the erasures, so that the node also removes the erased data from disk once it runs.
     rows.commit_erasing(std::mem::take(&mut effects.changes), mark, &effects.erased)?;
     machine.committed();
     Ok(effects)

@@ -7,11 +7,12 @@ use hansard_storage::{Disk, FreshIdentity, Options, RealDisk};
 
 use super::{RebuildError, WORK};
 
-/// Refuses a data directory whose disk can't hold so much, and what a node needs to take messages.
+/// Fails unless the data directory's disk has room for `bytes`, plus the free space that a node needs to accept
+/// messages.
 pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
     let io = |source| RebuildError::Io { what: format!("checking the free space in {}", data.display()), source };
     let there = data.ancestors().find(|dir| dir.exists()).unwrap_or(Path::new("."));
-    // What an aborted attempt has left goes before the next one begins.
+    // Leftovers of an aborted attempt count as free, since they are removed before the next attempt.
     let left = taken(&data.join(WORK)).map_err(io)?;
     let free = RealDisk::new(there).free_bytes().map_err(io)?.saturating_add(left);
     let options = Options::new(data, FreshIdentity { store: [0; 16], node: 0 });
@@ -27,7 +28,7 @@ pub(super) fn share(directory: &Path, copied: usize, held: usize) -> Result<u64,
     Ok(bytes / held.max(1) as u64 * copied as u64)
 }
 
-/// Bytes of a data directory's tables, blob files and log; 0 if it has none.
+/// Returns the total size of a data directory's tables, blob files and log, in bytes, or 0 if it has none.
 fn taken(data: &Path) -> io::Result<u64> {
     let mut bytes = 0_u64;
     for part in ["state", "log"] {
@@ -50,14 +51,14 @@ fn taken(data: &Path) -> io::Result<u64> {
 mod tests {
     use super::*;
 
-    /// A file that has a length and takes no room.
+    /// Creates a sparse file of this length.
     fn put(file: &Path, bytes: u64) {
         fs::create_dir_all(file.parent().unwrap()).unwrap();
         fs::File::create(file).unwrap().set_len(bytes).unwrap();
     }
 
     #[test]
-    fn what_an_aborted_attempt_has_left_counts_as_free() {
+    fn leftovers_of_aborted_attempt_count_as_free_space() {
         let folder = tempfile::tempdir().unwrap();
         let free = RealDisk::new(folder.path()).free_bytes().unwrap();
         assert!(matches!(check(folder.path(), free), Err(RebuildError::Full { .. })));
@@ -66,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_blob_files_and_log_count_and_of_shards_that_are_copied_alone_their_share() {
+    fn size_estimate_is_copied_shards_share_of_data_files() {
         let folder = tempfile::tempdir().unwrap();
         let (directory, files) = (folder.path().to_owned(), ["state/7.sst", "state/8.blob", "log/1.seg", "BALLAST"]);
         assert_eq!(share(&directory, 0, 0).unwrap(), 0);

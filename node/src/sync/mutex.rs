@@ -1,5 +1,5 @@
-//! A mutex whose `lock` returns no `Result`. A panic while it is held leaves state that cannot be trusted, so every
-//! later `lock` panics too, and the fault does not stay hidden.
+//! A mutex whose `lock` returns no `Result`. A panic while the lock is held leaves state that cannot be trusted, so
+//! every later `lock` panics too, which keeps the fault visible.
 
 use std::sync::{self, MutexGuard};
 

@@ -5,30 +5,30 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-/// How much is left. Clones share it.
+/// The remaining capacity, shared between clones.
 #[derive(Clone)]
 pub(crate) struct Quota(Arc<AtomicUsize>);
 
-/// A part of a quota, until it is dropped.
+/// A reserved part of a quota, which is released on drop.
 pub(crate) struct Share {
     quota: Quota,
     size: usize,
 }
 
 impl Quota {
-    /// Nothing of it is taken.
+    /// Creates a quota with `size` units available.
     pub(crate) fn new(size: usize) -> Quota {
         Quota(Arc::new(AtomicUsize::new(size)))
     }
 
-    /// A part of this size, if so much is left.
+    /// Reserves `size` units, or returns `None` if too few are left.
     pub(crate) fn take(&self, size: usize) -> Option<Share> {
         // The counter guards no other memory, so relaxed ordering suffices.
         let taken = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size));
         taken.is_ok().then(|| Share { quota: self.clone(), size })
     }
 
-    /// Whether anything of it is taken.
+    /// Whether any share or clone of this quota still exists.
     pub(crate) fn is_used(&self) -> bool {
         Arc::strong_count(&self.0) > 1
     }
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_taken_in_parts_and_comes_back() {
+    fn dropped_share_returns_its_capacity() {
         let quota = Quota::new(5);
         let (three, two) = (quota.take(3).unwrap(), quota.take(2).unwrap());
         assert!(quota.take(1).is_none() && quota.is_used());

@@ -1,6 +1,8 @@
-//! The brake, which stops one account from sending the same thing to many. Each node watches who sends where; once a
-//! person repeats something in a few rooms, it asks the leader of meta, which counts for the whole cluster. A stop is
-//! committed, so that the next leader knows of it. In an office that is alone, the leader of its first shard counts.
+//! The spam throttle, which blocks an account from sending the same content to many conversations.
+//!
+//! Each node tracks which users send to which rooms. Once a user repeats content in a few rooms, the node queries the
+//! leader of `meta`, which counts for the whole cluster. A block is committed, so that the next leader knows of it. In
+//! an isolated office, the leader of the office's first shard does the counting.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,29 +29,29 @@ use crate::{
     sync::Mutex,
 };
 
-/// How long the leader of meta is searched for. Nothing passes meanwhile, and the client tries again.
+/// How long to search for the leader of `meta`. The message is held meanwhile, and the client retries after a timeout.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// How long one node may take.
+/// The timeout for one attempt on one node.
 const ATTEMPT: Duration = Duration::from_secs(1);
-/// The time between two rounds of asking.
+/// The delay between rounds of attempts.
 const PAUSE: Duration = Duration::from_millis(50);
-/// The most items that one query to the leader of meta may carry.
+/// The maximum number of items in one count request to the leader of `meta`.
 const MOST_CARRIED: usize = 32;
 
-/// Orders a person's messages in a room while the leader of meta is asked about one of them.
+/// Keeps a user's messages in a room in order while one of them waits for the leader of `meta`.
 type Queue = Arc<Turn<()>>;
 
-/// This node's observations, and the cluster's counts while it leads meta.
+/// The spam throttle's state: this node's observations, and the cluster-wide counts while this node leads `meta`.
 pub(crate) struct Brake {
     watch: Mutex<Watch>,
     counts: Mutex<Counts>,
     queues: Mutex<HashMap<(PersonId, RoomId), Queue>>,
-    /// How many queues there are: while there are none, the map is not locked.
+    /// The number of queues. While it is zero, the map need not be locked.
     waiting: AtomicUsize,
     started: Instant,
 }
 
-/// A message that must wait for the brake, or behind one that does.
+/// A message that must wait for the throttle's decision, or behind another such message.
 pub(crate) struct HeldMessage {
     node: Arc<ClusterMember>,
     brake: Arc<Brake>,
@@ -67,13 +69,13 @@ impl Default for Brake {
 }
 
 impl Brake {
-    /// The time that the brake counts by, in seconds.
+    /// Returns the throttle's monotonic time, in seconds.
     pub(crate) fn now_s(&self) -> u32 {
         u32::try_from(self.started.elapsed().as_secs()).unwrap_or(u32::MAX)
     }
 }
 
-/// Checks a proposal against the brake. `None`: it passes, as nearly all do.
+/// Checks a proposal against the spam throttle. Returns `None` if it passes immediately, as nearly all proposals do.
 pub(crate) fn check(
     node: &Arc<ClusterMember>,
     brake: &Arc<Brake>,
@@ -117,10 +119,11 @@ impl Drop for HeldMessage {
 }
 
 impl HeldMessage {
-    /// Submits the message, or has it refused. The person's next message in the room waits until this one is proposed.
+    /// Submits the message, or refuses it if the throttle blocks it. The user's next message in the room waits until
+    /// this message is proposed.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if there is no outcome. See [`ProposeError`] for what the caller may conclude.
     pub(crate) async fn submit(self, shard: &ShardHandle, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         let turn = self.queue.clone().lock_owned().await;
         let refusal = self.judge(shard).await?;
@@ -130,7 +133,7 @@ impl HeldMessage {
                 Some(refusal) => shard.hold_back(request, refusal).await,
             }
         });
-        // Once the message is proposed its order is fixed, and the next one may go.
+        // Once the message is proposed its order is fixed, so the next message may proceed.
         let early = work.as_mut().now_or_never();
         drop((turn, self));
         match early {
@@ -139,7 +142,7 @@ impl HeldMessage {
         }
     }
 
-    /// The refusal, if the brake stops the message.
+    /// Returns the refusal if the throttle blocks the message.
     async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
         let HeldMessage { node, brake, person, room, look, .. } = self;
         let mut asks = match look {
@@ -147,7 +150,7 @@ impl HeldMessage {
             BrakeDecision::Refused(number) => return Ok(Refusal::from_number(*number)),
             BrakeDecision::Ask(asks) => asks.clone(),
         };
-        // Sending the same reply to many people is not worm behaviour, unless it carries a link or a file.
+        // Sending the same reply to many users is not worm behaviour, unless the reply contains a link or a file.
         if asks.iter().any(|asks| asks.carried.is_text) {
             let since_us = node.seams.clock.now_us() - i64::from(PAUSE_S) * 1_000_000;
             let answers = read::answers(&shard.rows(), *room, *person, since_us);
@@ -166,7 +169,7 @@ impl HeldMessage {
     }
 }
 
-/// Asks the leader of meta.
+/// Sends a count request to the node that keeps the counts, and returns the refusal, if any.
 async fn ask(
     node: &ClusterMember,
     brake: &Brake,
@@ -215,13 +218,13 @@ async fn ask(
     }
 }
 
-/// Whether this node keeps the counts.
+/// Whether this node keeps the throttle's counts.
 pub(crate) fn counts_here(node: &ClusterMember, meta: &MetaShard) -> bool {
     let leads = meta.leadership().borrow().serving;
     leads || office::standing_in(node).is_some()
 }
 
-/// The nodes that may keep them.
+/// Returns the nodes that may keep the throttle's counts.
 fn counters(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
     let mut nodes = meta::leaders_of_meta(node, hint);
     if meta::is_alone(node) {
@@ -234,10 +237,10 @@ fn later() -> ProposeError {
     ProposeError::Overloaded { retry_after: PAUSE * 10 }
 }
 
-/// Counts for the whole cluster, as the leader of meta. Returns the reason if the message must be stopped.
+/// Updates the cluster-wide counts, as the leader of `meta`. Returns the refusal if the message must be blocked.
 ///
 /// # Errors
-/// The question makes no sense, or meta's rows cannot be read.
+/// Fails if the request is invalid, or if the rows of `meta` are unreadable.
 pub(crate) async fn count(
     node: &ClusterMember,
     brake: &Brake,
@@ -280,7 +283,7 @@ pub(crate) async fn count(
     Ok(None)
 }
 
-/// Commits a stop, so that operators see it and every node knows of it.
+/// Commits a block, so that operators see it and every node knows of it.
 async fn commit_stop(
     node: &ClusterMember,
     brake: &Brake,

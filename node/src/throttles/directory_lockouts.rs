@@ -1,6 +1,6 @@
-//! Limits the wrong passwords that reach the company's directory, across all routers. A directory locks an account
-//! after a few of them, for all its uses, and resets its count only after a quiet period (Active Directory's "reset
-//! account lockout counter after"). So once the limit is reached, nothing is tried for that long.
+//! Limits the wrong passwords that reach the company's directory, across all routers. A directory locks an account for
+//! all its uses after a few wrong passwords, and resets its count only after a quiet period (Active Directory's "reset
+//! account lockout counter after"). Once the limit is reached, no attempt is therefore forwarded for that long.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 /// How long a directory remembers wrong passwords, unless it is configured for longer than the Windows default.
 const FORGOTTEN: Duration = Duration::from_secs(31 * 60);
-/// The most accounts remembered, and the most addresses from which their owners have signed in.
+/// The maximum number of accounts to track, and separately the maximum number of known sign-in addresses.
 const REMEMBERED: usize = 65_536;
 
 /// The recent attempts of each account.
@@ -32,12 +32,12 @@ struct Tries {
     all: Count,
 }
 
-/// Tries, and when the last one was.
+/// The number of attempts, and the time of the last attempt.
 #[derive(Debug, Clone, Copy)]
 struct Count(u32, Instant);
 
 impl Count {
-    /// Whether there may be one more; an error says how long to wait.
+    /// Checks that another attempt is allowed. The error is the time to wait.
     fn check(&mut self, most: u32, now: Instant) -> Result<(), Duration> {
         let since = now.saturating_duration_since(self.1);
         if since >= FORGOTTEN {
@@ -52,8 +52,8 @@ impl Count {
 }
 
 impl DirectoryLockouts {
-    /// Counts an attempt before it reaches the directory; an error says how long to wait. Unknown addresses get `most`
-    /// attempts, so that as many remain for the owner.
+    /// Counts an attempt before it reaches the directory. The error is the time to wait. Unknown addresses share
+    /// `max_attempts` attempts, so that as many remain for the owner.
     pub(crate) fn begin(&self, account: &str, address: &str, most: u32, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.accounts.len() >= REMEMBERED && !known.accounts.contains_key(account) {
@@ -89,12 +89,12 @@ impl DirectoryLockouts {
 mod tests {
     use super::*;
 
-    // Promise sign-in-is-safe: Nobody is locked out of Windows by the sign-in page.
+    // Promise sign-in-is-safe: The sign-in page cannot lock a user out of Windows.
     #[test]
-    fn a_directory_never_hears_of_enough_wrong_passwords_to_lock_an_account() {
+    fn wrong_passwords_never_reach_directory_lockout_threshold() {
         let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
         lockouts.was_right("ann", "home");
-        // Active Directory's own count, at the threshold that Microsoft's baseline and CIS have.
+        // Simulate Active Directory's own count, with the threshold from Microsoft's baseline and CIS.
         let (mut counted, mut last) = (0, start);
         for minute in 0..24 * 60 {
             let now = start + Duration::from_secs(60 * minute);
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn the_owner_still_comes_in_from_home_and_others_are_not_concerned() {
+    fn limit_spares_owners_known_address_and_other_accounts() {
         let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
         lockouts.was_right("ann", "home");
         let tried = (0..100).take_while(|_| lockouts.begin("ann", "elsewhere", 3, start).is_ok()).count();
@@ -118,6 +118,6 @@ mod tests {
         lockouts.begin("ann", "home", 3, start).unwrap();
         lockouts.begin("ben", "elsewhere", 3, start).unwrap();
         lockouts.was_right("ann", "home");
-        lockouts.begin("ann", "elsewhere", 3, start).expect("the directory has forgotten them, too");
+        lockouts.begin("ann", "elsewhere", 3, start).expect("a correct password resets the count");
     }
 }

@@ -1,6 +1,6 @@
-//! Guards against the company's directory locking out many people at once, which is probably a mistake, such as a
-//! changed filter. Further lockouts wait until an operator confirms them or a day has passed. The hold is stored in
-//! meta as a stop of the brake, so that operators see it and the next leader knows of it.
+//! Guards against the company's directory deactivating many users at once, which is probably a mistake such as a
+//! changed filter. Further lockouts are held until an operator confirms them or a day has passed. The hold is stored in
+//! `meta` as a spam throttle block, so that operators see it and the next leader knows of it.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -19,23 +19,23 @@ use crate::{
     shard::{MetaShard, ReadError},
 };
 
-/// How long a lockout that went through counts towards the limit.
+/// How long an allowed lockout counts towards the limit.
 const PASSED: Duration = Duration::from_secs(3_600);
-/// How long a held lockout counts towards the limit. A directory that keeps requesting it is still mistaken after the
-/// previous stop has ended.
+/// How long a held lockout counts towards the limit. If the directory keeps requesting the lockout, it is held again
+/// after the previous block has expired.
 const HELD: Duration = Duration::from_secs(12 * 3_600);
-/// This many lockouts are always allowed within `PASSED`, however small the company is.
+/// This many lockouts are always allowed within `ALLOWED_WINDOW`, however small the company is.
 const FEW: usize = 10;
-/// People who are remembered.
+/// The maximum number of users to track.
 const REMEMBERED: usize = 100_000;
 
-/// The people recently reported for lockout, with the time and whether the lockout was held.
+/// The users who were recently reported for lockout, with the time and whether the lockout was held.
 #[derive(Default)]
 pub(crate) struct MassLockoutGuard(Mutex<HashMap<PersonId, (Instant, bool)>>);
 
 impl MassLockoutGuard {
-    /// Records these people. Returns the current count and whether their lockout is held, because the count is over the
-    /// limit or a stop is in force.
+    /// Records lockouts of these users. Returns the current count, and whether the lockouts are held because the count
+    /// is over the limit or a block is in force.
     fn add(&self, people: &[PersonId], most: usize, stopped: bool, now: Instant) -> (usize, bool) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.retain(|_, (at, held)| now.saturating_duration_since(*at) < if *held { HELD } else { PASSED });
@@ -54,8 +54,8 @@ impl MassLockoutGuard {
     }
 }
 
-/// Whether locking out these people as well suggests that the directory is mistaken. Up to `most` lockouts an hour are
-/// accepted, or half of a small company.
+/// Whether locking out these users too suggests that the directory is misconfigured. Up to `limit` lockouts per hour
+/// are accepted, or half of the users in a small company.
 pub(crate) async fn is_suspect(
     node: &ClusterMember,
     guard: &MassLockoutGuard,
@@ -85,7 +85,7 @@ pub(crate) async fn is_suspect(
     Ok(held)
 }
 
-/// Commits the stop, so that operators see it and the next leader knows of it.
+/// Commits the block, so that operators see it and the next leader knows of it.
 async fn commit_stop(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
     let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
     match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
@@ -110,23 +110,22 @@ mod tests {
         numbers.map(|number| PersonId::from_bytes([number; 16])).collect()
     }
 
-    // Promise directory-is-followed: A directory that would lock out many people at once, by SCIM or LDAP, is held
-    // until an operator lets it go on.
+    // Promise directory-is-followed: A mass deactivation by SCIM or LDAP is held until an operator releases it.
     #[test]
-    fn a_few_leave_at_once_and_many_are_held() {
+    fn lockouts_above_the_limit_are_held() {
         let (leavers, start) = (MassLockoutGuard::default(), Instant::now());
         for person in people(0..5) {
             assert!(!leavers.add(&[person], 5, false, start).1, "one after the other");
         }
-        assert!(!leavers.add(&people(0..5), 5, false, start).1, "who is said twice counts once");
+        assert!(!leavers.add(&people(0..5), 5, false, start).1, "a repeated user counts once");
         assert_eq!(leavers.add(&people(5..6), 5, false, start), (6, true));
-        assert!(!leavers.add(&people(6..7), 5, false, start + HELD).1, "it was long ago");
+        assert!(!leavers.add(&people(6..7), 5, false, start + HELD).1, "old lockouts have expired");
         assert_eq!(leavers.add(&people(10..20), 5, false, start + HELD), (11, true), "one LDAP sync counts as a whole");
     }
 
     // Promise directory-is-followed.
     #[test]
-    fn who_still_asks_for_many_when_the_stop_ends_is_held_on() {
+    fn repeated_mass_lockout_stays_held_after_block_expires() {
         let (leavers, start) = (MassLockoutGuard::default(), Instant::now());
         let day = Duration::from_secs(24 * 3_600);
         for hour in 0..24 {
@@ -134,6 +133,6 @@ mod tests {
             assert!(people(0..9).iter().all(|person| leavers.add(&[*person], 5, true, now).1));
         }
         assert!(leavers.add(&people(0..1), 5, false, start + day).1);
-        assert!(!leavers.add(&people(0..1), 5, false, start + day + HELD).1, "the directory was put right");
+        assert!(!leavers.add(&people(0..1), 5, false, start + day + HELD).1, "the directory was fixed");
     }
 }

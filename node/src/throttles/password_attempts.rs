@@ -1,6 +1,6 @@
-//! Limits wrong passwords across all routers: by account, and by address, behind which there may be a whole office.
-//! Attempts from elsewhere do not block an owner at an address that they have signed in from before, and no block is
-//! permanent.
+//! Limits wrong passwords across all routers, by account and by address. A whole office may share one address. Attempts
+//! from other addresses do not block an account's owner at an address from which they have signed in before, and no
+//! block is permanent.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -15,9 +15,10 @@ use hansard_runtime::bucket::Bucket;
 const ACCOUNT: (u32, u32) = (10, 1);
 /// Wrong passwords allowed from one address: the burst, and the rate per minute.
 const ADDRESS: (u32, u32) = (100, 20);
-/// The tokens that one attempt costs. Buckets refill per second, so a cost of 60 turns their rate into one per minute.
+/// The number of tokens that one attempt costs. Buckets refill per second, so a cost of 60 turns their rate into a rate
+/// per minute.
 const GUESS: u32 = 60;
-/// Accounts and addresses that are remembered, each.
+/// The maximum number of buckets in each table.
 const REMEMBERED: usize = 65_536;
 
 /// Token buckets by account and by address.
@@ -34,7 +35,7 @@ struct Buckets {
 }
 
 impl PasswordAttempts {
-    /// Counts an attempt before the password is checked; an error says how long to wait.
+    /// Counts an attempt before the password is checked. The error is the time to wait.
     pub(crate) fn begin(&self, account: &str, address: &str, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let home = known.homes.get_mut(&(account.to_owned(), address.to_owned()));
@@ -46,7 +47,7 @@ impl PasswordAttempts {
         bucket(&mut known.addresses, address.to_owned(), ADDRESS, now).take(GUESS, now)
     }
 
-    /// The guess was right: it does not count, and its address is one of the owner's.
+    /// Records a correct password: refunds the attempt, and remembers the address as one of the owner's.
     pub(crate) fn was_right(&self, account: &str, address: &str, now: Instant) {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(of_address) = known.addresses.get_mut(address) {
@@ -67,8 +68,8 @@ fn bucket<K: Eq + Hash>(
     now: Instant,
 ) -> &mut Bucket {
     if all.len() >= REMEMBERED && !all.contains_key(&key) {
-        // Those that are full again say nothing. If there are none, whoever fills this table has only forgotten guesses
-        // of others.
+        // Evict full buckets, which carry no information. If there are none, clear the table: an attacker who fills it
+        // only resets the attempt counts.
         all.retain(|_, bucket| !bucket.is_full(now));
         if all.len() >= REMEMBERED {
             all.clear();
@@ -83,7 +84,7 @@ mod tests {
 
     // Promise sign-in-is-safe: Wrong passwords are counted over all routers.
     #[test]
-    fn guesses_are_bounded_and_the_owner_still_comes_in_from_home() {
+    fn account_limit_spares_owners_known_address() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         guesses.begin("alice", "home", start).unwrap();
         guesses.was_right("alice", "home", start);
@@ -92,15 +93,15 @@ mod tests {
         let wait = guesses.begin("alice", "a third place", start).unwrap_err();
         assert!(wait <= Duration::from_secs(60), "the lockout is not permanent: {wait:?}");
         guesses.begin("alice", "a third place", start + wait).unwrap();
-        guesses.begin("alice", "home", start).expect("at home the owner is not concerned");
-        guesses.begin("bob", "elsewhere", start).expect("nor are others");
+        guesses.begin("alice", "home", start).expect("the owner's known address is unaffected");
+        guesses.begin("bob", "elsewhere", start).expect("other accounts are unaffected");
     }
 
     #[test]
-    fn an_address_tries_so_many_and_right_ones_do_not_count() {
+    fn address_limit_counts_only_wrong_passwords() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         for person in 0..10 * ADDRESS.0 {
-            guesses.begin(&person.to_string(), "office", start).expect("an office comes to work");
+            guesses.begin(&person.to_string(), "office", start).expect("a whole office signs in");
             guesses.was_right(&person.to_string(), "office", start);
         }
         let tried = (0..10_000).take_while(|n| guesses.begin(&format!("x{n}"), "office", start).is_ok()).count();
@@ -108,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_remembered_is_bounded() {
+    fn number_of_tracked_accounts_is_bounded() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         for number in 0..2 * REMEMBERED {
             let _ = guesses.begin(&number.to_string(), &number.to_string(), start);

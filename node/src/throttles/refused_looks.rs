@@ -1,4 +1,4 @@
-//! Counts each auditor's refused looks, so that only the first few of a minute become entries of their own.
+//! Counts each auditor's refused accesses, so that only the first few per minute get their own audit log entry.
 
 use std::{
     collections::HashMap,
@@ -10,23 +10,23 @@ use hansard_domain::PersonId;
 use tokio::time::Instant;
 
 const MINUTE: Duration = Duration::from_secs(60);
-/// How many refused accesses of one auditor per minute get a record entry of their own.
+/// The maximum number of one auditor's refused accesses per minute that get their own audit log entry.
 const RECORDED_A_MINUTE: u32 = 10;
-/// People whose refused looks are counted.
+/// The maximum number of users to track.
 const MAX_PEOPLE: usize = 10_000;
 
-/// For each auditor, when the current minute began and how many looks were refused in it.
+/// For each auditor, the start of the current minute and the number of accesses refused since then.
 #[derive(Default)]
 pub(crate) struct RefusedLooks(Mutex<HashMap<PersonId, (Instant, u32)>>);
 
 impl RefusedLooks {
-    /// Whether this person was refused too often within a minute for each look to be an entry of its own.
+    /// Whether this user has reached the per-minute limit, so that further refused accesses get no entry of their own.
     pub(crate) fn is_over_limit(&self, person: PersonId, now: Instant) -> bool {
         let looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         looks.get(&person).is_some_and(|(since, count)| now < *since + MINUTE && *count >= RECORDED_A_MINUTE)
     }
 
-    /// Counts a refused look.
+    /// Counts a refused access.
     pub(crate) fn note(&self, person: PersonId, now: Instant) {
         let mut looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if looks.len() >= MAX_PEOPLE && !looks.contains_key(&person) {
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn looks_in_vain_are_entries_of_their_own_ten_times_a_minute() {
+    fn ten_refused_accesses_per_minute_are_recorded_individually() {
         let (looks, start, ann) = (RefusedLooks::default(), Instant::now(), PersonId::from_bytes([1; 16]));
         let mut vain = 0;
         while !looks.is_over_limit(ann, start) {
