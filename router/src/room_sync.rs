@@ -20,7 +20,7 @@ use tokio::time::Instant;
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(5);
 /// The delay of a resync, which merges related causes and lets all nodes learn of them.
 const RESYNC_DELAY: Duration = Duration::from_secs(1);
-/// The most sessions that are asked to resync per tick: 500 a second.
+/// The maximum number of sessions asked to resync per tick, which makes 500 a second.
 const RESYNCS_PER_TICK: usize = 125;
 
 /// The router's position in each shard's changes, and the pending resyncs.
@@ -38,13 +38,13 @@ struct State {
 struct Watch {
     /// The term and index up to which changes were received.
     position: (u64, u64),
-    /// The link with the unanswered watch.
+    /// The link on which a watch request is awaiting its response.
     pending: Option<ConnId>,
     unlinked_since: Option<Instant>,
     condition: Condition,
 }
 
-/// What affects all rooms of a shard without appearing in its changes.
+/// The state that affects all rooms of a shard, but is not reported in the shard's changes.
 #[derive(Default, PartialEq)]
 struct Condition {
     failovers: u64,
@@ -53,7 +53,7 @@ struct Condition {
     is_isolated: bool,
 }
 
-/// The sessions that wait for their turn, each at most once.
+/// The sessions waiting to be asked to resync. Each is queued at most once.
 #[derive(Default)]
 struct Resyncs {
     queue: VecDeque<(Instant, Arc<Inbox>)>,
@@ -121,7 +121,8 @@ impl RoomSync {
 }
 
 impl Resyncs {
-    /// `open` holds all open sessions. Closed ones leave the queue, which bounds it.
+    /// Queues a resync for the subscribed sessions in `open`, which must hold all open sessions. Closed sessions are
+    /// removed from the queue, which keeps it bounded.
     fn add(&mut self, open: Vec<Arc<Inbox>>, now: Instant) {
         let syncing = open.into_iter().filter(|inbox| inbox.syncs_rooms());
         let mut syncing: BTreeMap<u64, Arc<Inbox>> = syncing.map(|inbox| (inbox.session, inbox)).collect();

@@ -1,4 +1,4 @@
-//! Starts a router, and stops it.
+//! Router start-up and shutdown.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -32,49 +32,49 @@ use crate::jobs::{JobInputs, RunningJobs};
 use crate::presence::PresenceRelay;
 use crate::{draining, websocket};
 
-/// Why a router does not start.
+/// The reason why a router failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum RouterError {
-    /// The configuration would not do what was meant.
+    /// The configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// A TLS identity cannot be used.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// The keys for tokens cannot be used.
+    /// The keys for verifying tokens cannot be used.
     #[error(transparent)]
     Keys(#[from] KeysError),
-    /// The store of files cannot be used.
+    /// The file store cannot be opened.
     #[error("bad configuration: files: {0}")]
     Files(#[from] hansard_files::ObjectsError),
-    /// An address cannot be listened on.
+    /// A listen address cannot be bound.
     #[error("the router cannot listen: {0}")]
     Listen(#[from] std::io::Error),
 }
 
 /// A running router.
 pub struct RouterHandle {
-    /// Where it serves gRPC, `host:port`.
+    /// The gRPC listener's address, as `host:port`.
     pub grpc_addr: String,
-    /// Where it serves WebSocket, `host:port`.
+    /// The HTTP and WebSocket listener's address, as `host:port`.
     pub ws_addr: String,
-    /// Where it serves metrics and health, `host:port`.
+    /// The metrics and health listener's address, as `host:port`.
     pub metrics_addr: String,
     edge: Arc<Edge>,
     health: Health,
     drain_time: Duration,
     /// Stops accepting clients.
     stop: DrainTrigger,
-    /// Closes the health listener, last.
+    /// Closes the health listener, as the last step of a shutdown.
     stop_health: DrainTrigger,
     health_listener: HealthListener,
     jobs: RunningJobs,
 }
 
-/// Starts a router. It serves at once, and admits people as soon as it has reached the cluster.
+/// Starts a router. It listens immediately, and admits users as soon as it has reached the cluster.
 ///
 /// # Errors
-/// [`RouterError`] says what to change.
+/// Returns a [`RouterError`] that describes what to fix.
 #[inline(never)]
 pub fn run(config: RouterConfig, seams: Seams) -> BoxFuture<'static, Result<RouterHandle, RouterError>> {
     // An `async fn` is compiled in every crate that awaits it. A boxed future is compiled once, here (ADR 7).
@@ -143,7 +143,8 @@ async fn start(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Route
 }
 
 impl RouterHandle {
-    /// Stops: not ready any more, no new connections, sessions sent elsewhere at a paced rate, then everything closed.
+    /// Shuts down gracefully: reports not ready, stops accepting connections, moves sessions to other routers at a
+    /// limited rate, and then closes everything.
     pub async fn shutdown(mut self) {
         self.health.set_draining();
         self.stop.start();
@@ -236,7 +237,7 @@ pub(crate) async fn build(
     })
 }
 
-/// The address that clients are told to dial: the configured one, or else the listener's. A wildcard address is not
+/// Returns the address to advertise to clients: the configured one, or else the listener's. A wildcard address is not
 /// advertised, because each client would take it for a different machine.
 fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String) -> String {
     let for_all = listens.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
@@ -249,7 +250,7 @@ mod tests {
 
     // Promise protocol-is-enough.
     #[test]
-    fn clients_are_told_addresses_that_they_can_dial() {
+    fn wildcard_listen_address_is_not_advertised() {
         let url = |listens: &str| advertised(&None, listens, || format!("ws://{listens}/v1/connect"));
         assert_eq!(url("10.0.0.1:7501"), "ws://10.0.0.1:7501/v1/connect");
         assert_eq!((url("0.0.0.0:7501"), url("[::]:7501")), (String::new(), String::new()));

@@ -1,5 +1,5 @@
-//! Schedules the repetition of local people's presence to the other routers, round robin, at a byte rate that does not
-//! grow with the number of people. With more people a round takes longer, and each announcement is valid for longer.
+//! Schedules the repetition of local users' presence to the other routers, round robin, at a byte rate that does not
+//! grow with the number of users. With more users a round takes longer, and each announcement is valid for longer.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
@@ -23,7 +23,7 @@ struct Turn {
 /// The schedule of repetitions.
 #[derive(Debug)]
 pub(crate) struct Repeats {
-    /// Local people who have set a presence, in the order of their next repetition.
+    /// Local users who have set a presence, in the order of their next repetition.
     turns: VecDeque<Turn>,
     people: HashSet<PersonId>,
     /// Total bytes of one round of repetitions.
@@ -45,13 +45,13 @@ impl Repeats {
         }
     }
 
-    /// Whether the rate limit allows announcing a change now. If not, the person's next repetition carries it, or the
-    /// old presence expires on the other routers.
+    /// Whether the rate limit allows announcing a change now. If not, the user's next repetition carries it, or the old
+    /// presence expires on the other routers.
     pub(crate) fn may_tell(&mut self, bytes: usize, now: Instant) -> bool {
         self.changes.take(cost(bytes), now).is_ok()
     }
 
-    /// Schedules repetitions for a person whose announcement takes `bytes` bytes.
+    /// Schedules a repetition for a user whose announcement has the size `bytes`.
     pub(crate) fn add(&mut self, person: PersonId, bytes: usize, now: Instant) {
         if self.people.insert(person) {
             self.bytes += bytes;
@@ -64,7 +64,7 @@ impl Repeats {
         self.turns.iter_mut().for_each(|turn| turn.due = turn.due.min(now));
     }
 
-    /// Removes and returns the next person who is due. They are not repeated again unless they are added back.
+    /// Removes and returns the next user who is due. The user is not repeated again unless added back.
     pub(crate) fn next(&mut self, now: Instant) -> Option<PersonId> {
         let next = self.turns.front().filter(|turn| turn.due <= now)?;
         self.repeats.take(cost(next.bytes), now).ok()?;
@@ -74,7 +74,7 @@ impl Repeats {
         Some(person)
     }
 
-    /// How long a presence announced now stays valid. People added later are queued behind it, so they do not delay it.
+    /// How long a presence announced now stays valid. Users added later are queued behind it, so they do not delay it.
     pub(crate) fn hold(&self) -> Duration {
         let round = Duration::from_secs_f64(self.bytes as f64 / f64::from(PRESENCE_REPEAT_BYTES));
         PRESENCE_REPEAT.max(round) * MISSED
@@ -95,7 +95,7 @@ mod tests {
         PersonId::from_bytes((number as u128).to_be_bytes())
     }
 
-    /// Looks as often as the router does, and returns how often each was told and how many bytes that took.
+    /// Polls at the router's interval for `time`. Returns the users that were announced, and the total bytes.
     fn run(repeats: &mut Repeats, from: Instant, time: Duration) -> (Vec<PersonId>, usize) {
         let (mut told, mut now) = (Vec::new(), from);
         while now < from + time {
@@ -109,10 +109,10 @@ mod tests {
         (told, bytes)
     }
 
-    // Promise resources-are-bounded: What routers tell each other of presence has a bound in bytes a second, however
-    // many people there are.
+    // Promise resources-are-bounded: Presence traffic between routers is limited in bytes per second, regardless of the
+    // number of users.
     #[test]
-    fn presence_is_told_again_before_it_ends_in_bounded_bytes_a_second_however_many_people_there_are() {
+    fn every_presence_is_repeated_before_expiry_within_byte_rate() {
         for people in [1, 100, 10_000] {
             let start = Instant::now();
             let mut repeats = Repeats::new(start);
@@ -127,14 +127,14 @@ mod tests {
     }
 
     #[test]
-    fn whoever_may_know_nothing_is_told_at_once() {
+    fn renew_makes_repetitions_due_immediately() {
         let now = Instant::now();
         let mut repeats = Repeats::new(now);
         repeats.add(person(1), BYTES, now);
         assert_eq!(repeats.next(now), None);
         repeats.renew(now);
         assert_eq!(repeats.next(now), Some(person(1)));
-        assert_eq!(repeats.next(now + PRESENCE_REPEAT), None, "who is not here any more has no turn");
+        assert_eq!(repeats.next(now + PRESENCE_REPEAT), None, "a user who was not added back is not repeated");
         assert_eq!(repeats.bytes, 0);
     }
 }

@@ -22,16 +22,16 @@ use tonic::Code;
 
 use super::{Cx, policy, views};
 
-/// Longest e-mail address, bytes.
+/// The maximum length of an e-mail address, in bytes.
 const MAX_EMAIL: usize = 254;
 
 impl Cx<'_> {
-    /// Has a command about accounts committed.
+    /// Commits an account command.
     pub(super) async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Fault> {
         self.edge.identity.accounts().change(Some(self.who), request, action).await.map_err(Fault::There)
     }
 
-    /// Commits a command about the rule book or contacts.
+    /// Commits a policy or contact command.
     pub(super) async fn change_book(
         &self,
         request: RequestId,
@@ -41,7 +41,7 @@ impl Cx<'_> {
         self.edge.identity.accounts().change_meta(Some(self.who), request, kind, content).await.map_err(Fault::There)
     }
 
-    /// Commits a command about accounts, and returns the affected person as others now see them.
+    /// Commits an account command, and returns the affected user as others now see them.
     pub(super) async fn change_person(
         &self,
         request: RequestId,
@@ -56,8 +56,8 @@ impl Cx<'_> {
 pub(super) async fn get(cx: &Cx<'_>, _asked: v1::GetAccountRequest) -> Result<v1::GetAccountResponse, Fault> {
     let read = wire::ReadNotes { people: vec![bytes(cx.who.person)], kind: NotesKind::Settings as u32 };
     let own = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(cx.who.person)], only_open: false });
-    let asked = tokio::try_join!(cx.ask(Target::Meta, own), cx.ask(Target::Meta, Call::ReadNotes(read)))?;
-    let (Outcome::People(page), Outcome::Notes(notes)) = asked else { return Err(wrong_answer()) };
+    let outcomes = tokio::try_join!(cx.ask(Target::Meta, own), cx.ask(Target::Meta, Call::ReadNotes(read)))?;
+    let (Outcome::People(page), Outcome::Notes(notes)) = outcomes else { return Err(wrong_answer()) };
     let notes = notes.notes.into_iter().next().unwrap_or_default();
     let person = page.people.first().map(views::person);
     Ok(v1::GetAccountResponse {
@@ -70,7 +70,7 @@ pub(super) async fn get(cx: &Cx<'_>, _asked: v1::GetAccountRequest) -> Result<v1
     })
 }
 
-/// A person's settings for digest e-mails about waiting messages.
+/// Extracts a user's settings for digest e-mails about waiting messages.
 fn digest(known: &Attributes) -> v1::DigestSettings {
     let DigestWish { off, after_hours, quiet: (from, until) } = DigestWish::read(known.text(Attribute::Digest));
     v1::DigestSettings { off, after_hours: after_hours.into(), quiet_from: from.into(), quiet_until: until.into() }
@@ -218,11 +218,11 @@ async fn invite(
     }
 }
 
-/// Asks for a second person's approval of a password reset link. Returns the refusal that the caller gets meanwhile.
+/// Requests a second operator's approval of a password reset link. Returns the refusal that the caller gets meanwhile.
 async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<Fault, Fault> {
     let request = RequestId::derive_answer(&[b"second person", request.as_bytes()]);
     let reason = Refusal::SecondPerson.reason();
-    let asked = match act(cx, request, &AccountAction::AskAct(Deed::ResetPassword(guest))).await {
+    let approval = match act(cx, request, &AccountAction::AskAct(Deed::ResetPassword(guest))).await {
         Ok(act) => act.ok_or_else(wrong_answer)?,
         // The request is already waiting for approval.
         Err(fault) if fault.has_reason(reason) => return Ok(fault),
@@ -230,19 +230,19 @@ async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<F
     };
     let then = "then request the link again, which you can do once within a day. If the cluster sends e-mail and the user's \
          address is at least a week old, the link is e-mailed within a minute to that address only";
-    let text = match asked.alone_at {
+    let text = match approval.alone_at {
         Some(_) => format!(
             "this link gives access to the user's account, and there is no second operator to approve it: approval \
              request {} takes effect in a day unless it is refused; {then}",
-            asked.id
+            approval.id
         ),
         None => format!(
             "this link gives access to the user's account, so another operator must approve it first: hansard \
              operator approve {}; {then}",
-            asked.id
+            approval.id
         ),
     };
-    Ok(Fault::Here(status::with_metadata(Code::FailedPrecondition, reason, text, [("act", asked.id)])))
+    Ok(Fault::Here(status::with_metadata(Code::FailedPrecondition, reason, text, [("act", approval.id)])))
 }
 
 /// Creates a credential from the hash of a client-generated secret. `expires_s` is 0 if `meta` sets the expiry.
@@ -352,7 +352,7 @@ pub(super) async fn set_person_zone(
 
 pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1::AskActResponse, Fault> {
     let request = fields::request(&asked.request_id)?;
-    let deed = match asked.what.and_then(|what| what.deed) {
+    let change = match asked.what.and_then(|what| what.deed) {
         Some(v1::deed::Deed::SetOperator(wanted)) => {
             let person = fields::person("what.set_operator.person", &wanted.person)?;
             Deed::SetOperator { person, operator: wanted.operator }
@@ -365,7 +365,7 @@ pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1:
         Some(v1::deed::Deed::BelieveTime(wanted)) => {
             Deed::BelieveTime { time_us: time_us("what.believe_time.time", wanted.time)? }
         }
-        // The others are asked for by calls of their own.
+        // Other kinds of approval request are created by their own methods.
         _ => {
             return Err(field(
                 reason::INVALID_ARGUMENT,
@@ -374,7 +374,7 @@ pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1:
             ));
         }
     };
-    Ok(v1::AskActResponse { act: act(cx, request, &AccountAction::AskAct(deed)).await? })
+    Ok(v1::AskActResponse { act: act(cx, request, &AccountAction::AskAct(change)).await? })
 }
 
 pub(super) async fn confirm_act(cx: &Cx<'_>, asked: v1::ConfirmActRequest) -> Result<v1::ConfirmActResponse, Fault> {
@@ -387,26 +387,27 @@ pub(super) async fn refuse_act(cx: &Cx<'_>, asked: v1::RefuseActRequest) -> Resu
     Ok(v1::RefuseActResponse { act: act(cx, request, &AccountAction::RefuseAct(number)).await? })
 }
 
-/// Commits an action that may need a second person's approval. Returns the pending act, if there is one.
+/// Commits an action that may need a second user's approval. Returns the approval request, if there is one.
 pub(super) async fn act(cx: &Cx<'_>, request: RequestId, action: &AccountAction) -> Result<Option<v1::Act>, Fault> {
     let done = cx.change(request, action).await?;
     act_done(cx, &done).await
 }
 
-/// Returns the act that a command concerned, preferably from the command's result. If the act changed the caller's
-/// role, their old session could no longer query it.
+/// Returns the approval request that a command concerned, preferably from the command's result: if the request changed
+/// the caller's role, their old session can no longer query it.
 pub(super) async fn act_done(cx: &Cx<'_>, done: &wire::MetaChanged) -> Result<Option<v1::Act>, Fault> {
     match done.act {
         0 => Ok(None),
-        // Nodes of earlier releases return only the act's number.
+        // Nodes of earlier releases return only the approval request's number.
         act if done.act_row.is_empty() => act_of(cx, act).await,
         act => views::act(act, &done.act_row).map(Some),
     }
 }
 
-/// The act with this number.
+/// Reads the approval request with this number.
 pub(super) async fn act_of(cx: &Cx<'_>, act: u64) -> Result<Option<v1::Act>, Fault> {
-    // The list runs from the newest act to the oldest, so this one is the first below the next number.
+    // The list is sorted newest first, so the wanted request is the first item of the page that starts below its number
+    // + 1.
     let wanted = v1::ListActsRequest { only_open: false, page_size: 1, page_token: (act + 1).to_string() };
     Ok(cx.read(Target::Meta, &wanted).await?.acts.into_iter().find(|found| found.id == act.to_string()))
 }

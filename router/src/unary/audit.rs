@@ -1,4 +1,4 @@
-//! `AuditService`: the calls of those who are responsible for the record, and the notice.
+//! `AuditService`: the methods for records officers, and for the recording notice.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::limits::{MAX_CASE_BYTES, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
@@ -20,9 +20,9 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use super::Cx;
 use super::account::act;
 
-/// Shards that are told of a hold at once.
+/// The number of shards that are notified of a hold concurrently.
 const AT_ONCE: usize = 16;
-/// Messages that one call erases by their seqs.
+/// The maximum number of messages that one call erases by seq.
 const ERASED: usize = 100;
 
 pub(super) fn audit(action: AuditAction) -> AccountAction {
@@ -34,7 +34,7 @@ fn made_by(cx: &Cx<'_>, request: RequestId) -> [u8; 16] {
     *PersonId::derive(cx.who.person, request).as_bytes()
 }
 
-/// A page of rows as `show` converts them, with the token of the next one.
+/// Returns a page of rows, each converted by `show`, and the token of the next page.
 pub(super) async fn scan<T>(
     cx: &Cx<'_>,
     listed: Listed,
@@ -49,24 +49,24 @@ pub(super) async fn scan<T>(
     Ok((items.ok_or_else(wrong_answer)?, token_of_key(&page.next)))
 }
 
-/// Reads back the row with an id, which a command has just written.
+/// Reads back the row with this id, which a command has just written.
 pub(super) async fn one<T>(cx: &Cx<'_>, listed: Listed, id: &[u8], show: ShowRow<T>) -> Result<T, Fault> {
     let wanted = wire::ScanKeeping { id: id.to_vec().into(), limit: 1, ..wire::ScanKeeping::default() };
     scan(cx, listed, wanted, "", show).await?.0.into_iter().next().ok_or_else(wrong_answer)
 }
 
-fn extent(asked: Option<v1::Extent>) -> Result<Extent, Fault> {
-    let asked = asked.ok_or_else(|| {
+fn extent(requested: Option<v1::Extent>) -> Result<Extent, Fault> {
+    let requested = requested.ok_or_else(|| {
         field(reason::INVALID_ARGUMENT, "extent", "`extent` is missing: specify which messages are covered")
     })?;
-    let groups = fields::people("extent.groups", &asked.groups)?;
+    let groups = fields::people("extent.groups", &requested.groups)?;
     Ok(Extent {
-        people: fields::people("extent.people", &asked.people)?,
+        people: fields::people("extent.people", &requested.people)?,
         groups: groups.iter().map(|id| GroupId::from_bytes(*id.as_bytes())).collect(),
-        rooms: fields::rooms(&asked.rooms)?,
-        words: asked.words,
-        from_us: time_us("extent.from", asked.from)?,
-        until_us: time_us("extent.until", asked.until)?,
+        rooms: fields::rooms(&requested.rooms)?,
+        words: requested.words,
+        from_us: time_us("extent.from", requested.from)?,
+        until_us: time_us("extent.until", requested.until)?,
     })
 }
 

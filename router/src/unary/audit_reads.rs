@@ -1,4 +1,4 @@
-//! Reads by auditors. The node commits an entry about the read before it answers.
+//! Reads by auditors. The node records each read in the audit log before it responds.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -16,10 +16,10 @@ use super::Cx;
 use super::search::{excerpt, in_record};
 use super::walk::{RECORDED_READS, Walk};
 
-/// Ids that the entry of a search names, of each kind.
+/// The maximum number of room ids, and likewise user ids, listed in the audit entry of a search.
 const NAMED: usize = 10;
 
-/// Builds an audited look from its case and reason.
+/// Builds an audited access request from its case and reason.
 pub(super) fn because(cx: &Cx<'_>, look: Option<v1::Look>) -> Result<wire::LookAtShard, Fault> {
     let v1::Look { case, reason } = audit_fields::look(look)?;
     let request_id = bytes(RequestId::from_bytes(cx.edge.entropy.id()));
@@ -55,7 +55,7 @@ pub(super) async fn search(cx: &Cx<'_>, asked: v1::SearchRecordRequest) -> Resul
     let wire::LookAtShard { request_id, case, reason, .. } = because(cx, asked.look)?;
     let wanted = asked.search.unwrap_or_default();
     let text = wanted.text.clone();
-    // A search that is refused as invalid is not recorded as a look.
+    // A search that is refused as invalid is not recorded as an audited access.
     let Some(search) = in_record(cx, wanted).await? else { return Ok(v1::SearchRecordResponse::default()) };
     let what = searched(&text, &search);
     let call = Call::SearchRecord(wire::SearchRecord { request_id, case, reason, what, search: Some(search) });
@@ -73,7 +73,7 @@ pub(super) async fn search(cx: &Cx<'_>, asked: v1::SearchRecordRequest) -> Resul
     })
 }
 
-/// What was looked for, in words, for the record.
+/// Describes a search in words, for the audit log.
 fn searched(text: &str, search: &wire::Search) -> String {
     let mut said = vec![format!("search for {text}")];
     let mut say = |what: &str, ids: &[Bytes]| {

@@ -1,4 +1,4 @@
-//! `ClusterService.GetBacklog`: what waits for reviewers and workers, of all shards together.
+//! `ClusterService.GetBacklog`: the pending work of reviewers and workers, summed over all shards.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_worker_that_stands_still_in_one_shard_is_not_hidden_by_the_others() {
+    fn worker_stalled_in_one_shard_is_reported_as_stalled() {
         let scan = |still_seconds, moved_us| v1::WorkerBacklog {
             name: "scan".into(),
             still_seconds,

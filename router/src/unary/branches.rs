@@ -1,4 +1,4 @@
-//! `BranchRoom`: passes the call to the shard that has the branch, or is to have it.
+//! `BranchRoom`: forwards the call to the shard that has the branch or will create it.
 
 use hansard_domain::{Refusal, RoomId};
 use hansard_proto::cluster::v1::EnterBranch;
@@ -20,7 +20,7 @@ pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v
     })?;
     let target = match named {
         Some(branch) => Some(Target::Room(branch)),
-        // All routers of the office go to its first shard, whose log decides who was first.
+        // All routers of the office use its first shard, so that this shard's log orders concurrent requests.
         None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
     };
     let target = target.ok_or_else(|| Fault::Here(status::from_refusal(Refusal::NoHomeShard)))?;

@@ -1,4 +1,5 @@
-//! Calls: a message invites a room to a meeting at the company's provider, and who goes there is recorded (ADR 35).
+//! Audio and video calls. A message invites a room to a meeting at the company's provider, and each join is recorded
+//! (ADR 35).
 
 use std::future::{Ready, ready};
 
@@ -20,7 +21,7 @@ use tonic::Code;
 
 use super::{Cx, Serve, rooms};
 
-/// Seconds for which a token lets somebody in. Jitsi checks it on connecting alone, so the meeting may last longer.
+/// A meeting token's lifetime in seconds. Jitsi checks it only on connecting, so the meeting may last longer.
 const TOKEN_SECONDS: i64 = 15 * 60;
 
 pub(super) fn settings(
@@ -37,7 +38,7 @@ pub(super) fn settings(
 
 pub(super) async fn start(cx: &Cx<'_>, asked: v1::StartCallRequest) -> Result<v1::StartCallResponse, Fault> {
     let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
-    // A repeated request must name the same meeting, and no request the meeting of another room.
+    // Derive the meeting from these ids, so that a retry gets the same meeting, and no request gets another room's.
     let (ids, own_link) = ([room.as_bytes(), cx.who.person.as_bytes(), request.as_bytes()], asked.link.trim());
     if own_link.len() > MAX_CALL_LINK_BYTES {
         return Err(too_long(reason::TEXT_TOO_LONG, "link", own_link.len(), MAX_CALL_LINK_BYTES, "bytes"));
@@ -80,7 +81,7 @@ async fn allowed_link(cx: &Cx<'_>, room: RoomId, own_link: &str, ids: &[&[u8; 16
     Ok(link)
 }
 
-/// The commit of an earlier attempt. The router must not refuse a request that is already in the audit log.
+/// Returns the commit of an earlier attempt, if any. The router must not refuse a request that is already committed.
 async fn first_commit(cx: &Cx<'_>, retry: Proposal, generated_link: bool) -> Result<Option<v1::Commit>, Fault> {
     let (request_id, action) = (convert::bytes(retry.request), retry.action.encode().into());
     let call = Call::FindOutcome(FindOutcome { request_id, action, content: retry.content, generated_link });
@@ -114,7 +115,7 @@ pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::
             false => Err(barred("your company no longer uses this call's provider: start a new call")),
         };
     }
-    // All that can fail is done before the commit, so that a refusal means that nothing was recorded.
+    // Do everything that can fail before the commit, so that a refusal means that nothing was recorded.
     let signed = match meeting.filter(|_| !calls.jitsi_secret.0.is_empty()) {
         Some(meeting) => Some((meeting, own_name(cx).await?)),
         None => None,
@@ -124,7 +125,8 @@ pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::
         Ok(()) => cx.commit(proposal).await?,
         Err(fault) => Some(first_commit(cx, proposal, false).await?.ok_or(fault)?),
     };
-    // A token runs from its entry's time, or a former member could repeat an old request for a new token.
+    // The token's lifetime starts at the entry's time. Otherwise a former member could retry an old request for a new
+    // token.
     let joined_s = commit.as_ref().and_then(|commit| commit.time).ok_or_else(wrong_answer)?.seconds;
     let url = match signed {
         Some((meeting, name)) => with_parameter(&link, &format!("jwt={}", jitsi_token(cx, meeting, &name, joined_s))),
@@ -133,14 +135,14 @@ pub(super) async fn join(cx: &Cx<'_>, asked: v1::JoinCallRequest) -> Result<v1::
     Ok(v1::JoinCallResponse { commit, url })
 }
 
-/// What is said in a call passes no content rule, so a company has to choose that outsiders may hear it.
+/// Refuses a call in a room with external users, unless the company allows it. Content rules cannot check calls.
 async fn refuse_outsiders(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
     if cx.edge.calls.with_outsiders {
         return Ok(());
     }
     match rooms::view(cx, room).await {
         Ok(Some(room)) if room.outside => Err(barred("your company does not allow calls in rooms with external users")),
-        // The shard refuses who is not in the room, but for a request that it has committed before.
+        // Leave non-members to the shard, which refuses them unless it has already committed their request.
         Err(fault) if !fault.has_reason(Refusal::RoomUnknown.reason()) => Err(fault),
         _ => Ok(()),
     }
@@ -155,8 +157,8 @@ async fn own_name(cx: &Cx<'_>) -> Result<String, Fault> {
     Ok([person.name, person.user_name].into_iter().find(|name| !name.is_empty()).unwrap_or(person.subject))
 }
 
-/// The claims are those of `doc/tokens.md` in lib-jitsi-meet. `sub` is any domain, since the XMPP domain of a Jitsi
-/// need not be its host: its containers call it `meet.jitsi`.
+/// Signs a Jitsi token with the claims from `doc/tokens.md` in lib-jitsi-meet. `sub` is a wildcard, since a Jitsi
+/// server's XMPP domain may differ from its host name: the Jitsi containers use `meet.jitsi`.
 fn jitsi_token(cx: &Cx<'_>, meeting: &str, name: &str, joined_s: i64) -> String {
     let calls = &cx.edge.calls;
     let claims = json!({

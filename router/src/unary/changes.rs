@@ -1,4 +1,4 @@
-//! Changes in rooms: each is a line of the methods' table and a function from the request to what is proposed.
+//! Room changes. Each has a row in the method table, and a function here that converts its request to a proposal.
 
 use bytes::Bytes;
 use hansard_domain::{Action, Content, RoomId};

@@ -1,4 +1,4 @@
-//! `ClusterService.GetCheckpoints`: the checkpoints of all shards' records.
+//! `ClusterService.GetCheckpoints`: the audit log checkpoints of all shards.
 
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;

@@ -24,7 +24,7 @@ use tonic::Code;
 use super::Cx;
 use crate::files;
 
-/// Longest shard name or id, bytes.
+/// The maximum length of a shard's name or id, in bytes.
 const MAX_SHARD_BYTES: usize = 64;
 
 pub(super) async fn status(
@@ -36,13 +36,13 @@ pub(super) async fn status(
         Ok(Ok(Outcome::StatusView(view))) => (view, false),
         Ok(Ok(_)) => return Err(wrong_answer()),
         Ok(Err(fault)) if !is_unavailable(&fault) => return Err(fault),
-        // The status is wanted most when something is broken.
+        // Fall back to an unconfirmed status, since the status is needed most when something is broken.
         Ok(Err(_)) | Err(_) => (best_known(cx).await?, true),
     };
     Ok(shown(if cx.who.operator { view } else { view.for_everybody() }, unconfirmed))
 }
 
-/// The cluster's status as clients get it.
+/// Converts the cluster's status to the form that clients receive.
 pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
     let mut nodes: Vec<v1::Node> = view.nodes.iter().filter_map(|node| shown_node(node, &view.shards)).collect();
     nodes.sort_by(|a, b| a.name.cmp(&b.name));
@@ -71,8 +71,8 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
 
 /// Returns the most up-to-date status among the nodes that respond.
 async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
-    let asked = Call::ReadStatus(ReadStatus::default());
-    let answers = cx.edge.upstream.ask_all(Some(cx.who), asked, STATUS_KNOWN).await;
+    let call = Call::ReadStatus(ReadStatus::default());
+    let answers = cx.edge.upstream.ask_all(Some(cx.who), call, STATUS_KNOWN).await;
     let views = answers.into_iter().filter_map(|answer| match answer {
         Outcome::StatusView(view) => Some(view),
         _ => None,
@@ -81,14 +81,14 @@ async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
     views.max_by_key(|view| view.revision).ok_or_else(|| Fault::There(nobody()))
 }
 
-/// Asks each node to measure its shards. For each shard, the most advanced replica's answer is used.
+/// Asks each node to measure its shards. For each shard, the most advanced replica's response is used.
 pub(super) async fn measure(
     cx: &Cx<'_>,
     _asked: v1::MeasureClusterRequest,
 ) -> Result<v1::MeasureClusterResponse, Fault> {
     cx.only_operators()?;
-    let asked = Call::ReadStatus(ReadStatus { measured: true, ..ReadStatus::default() });
-    let answers = cx.edge.upstream.ask_all(Some(cx.who), asked, MEASURE).await;
+    let call = Call::ReadStatus(ReadStatus { measured: true, ..ReadStatus::default() });
+    let answers = cx.edge.upstream.ask_all(Some(cx.who), call, MEASURE).await;
     let mut shards: Vec<ShardStatus> = Vec::new();
     for answer in answers {
         let Outcome::StatusView(view) = answer else { continue };
@@ -100,7 +100,7 @@ pub(super) async fn measure(
             }
         }
     }
-    // As the status has them: meta first, whose id is all zeros, then by ordinal.
+    // Use the same order as the status: `meta` first, then the other shards by ordinal.
     shards.sort_by_key(|shard| shard.name.parse::<u32>().map_or(0, |ordinal| ordinal + 1));
     Ok(v1::MeasureClusterResponse { shards: shards.iter().map(shown_measures).collect() })
 }
@@ -234,7 +234,7 @@ fn revocation_result(approval_request: u64) -> Result<v1::RevokeTokenResponse, F
     Err(Fault::There(errors::with_metadata(Code::FailedPrecondition, Refusal::SecondPerson.reason(), text, metadata)))
 }
 
-/// Runs an operator's command. Returns the number of the act that awaits a second person, or 0 if there is none.
+/// Runs an operator's command. Returns the number of the approval request that it created, or 0 if there is none.
 async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Command, Fault>) -> Result<u64, Fault> {
     cx.only_operators()?;
     let request_id: Bytes = bytes(fields::request(request)?);

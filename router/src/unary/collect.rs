@@ -1,4 +1,4 @@
-//! Collections of messages in a case, and their export. Their messages are read room by room, like an auditor's other
+//! Collections of messages in a case, and their export. The messages are read room by room, like an auditor's other
 //! reads.
 
 use std::collections::BTreeMap;
@@ -24,10 +24,10 @@ use super::Cx;
 use super::audit::{one, scan};
 use super::audit_reads::{because, entry, look};
 
-/// Rooms that are looked at at once.
+/// The number of rooms that are read concurrently.
 const AT_ONCE: usize = 8;
 
-/// The messages of a page, by their rooms.
+/// The seqs of a page's messages, grouped by room.
 type ByRoom = BTreeMap<RoomId, Vec<u64>>;
 
 fn name(field_name: &str, text: &str) -> Result<String, Fault> {
@@ -64,7 +64,7 @@ fn place(MessageAt { room, seq }: MessageAt) -> v1::MessagePlace {
     v1::MessagePlace { room: room.to_string(), seq }
 }
 
-/// The entries of these places that the caller's scopes show.
+/// Reads the entries at these positions, omitting those that the caller's scopes do not cover.
 async fn in_scope(
     cx: &Cx<'_>,
     why: &wire::LookAtShard,
@@ -128,7 +128,7 @@ pub(super) async fn collect(
     Ok(v1::CollectMessagesResponse { collection: found(cx, &case, &name).await? })
 }
 
-/// A page of what is in a collection, and the token of the next one.
+/// Returns a page of a collection's items, and the token of the next page.
 async fn inside(
     cx: &Cx<'_>,
     (case, name): (&str, &str),
@@ -190,18 +190,18 @@ pub(super) async fn export(cx: &Cx<'_>, asked: v1::ExportMessagesRequest) -> Res
         let export =
             wire::ExportMessages { request_id, case, reason, what: format!("{what} {named}"), room: bytes(room), seqs };
         match cx.ask(Target::Room(room), Call::ExportMessages(export)).await? {
-            Outcome::RecordEntries(found) => Ok(found.entries),
+            Outcome::RecordEntries(fetched) => Ok(fetched.entries),
             _ => Err(wrong_answer()),
         }
     });
-    let found: Vec<Vec<_>> = stream::iter(exports).buffered(AT_ONCE).try_collect().await?;
-    let entries: Vec<bytes::Bytes> = found.into_iter().flatten().collect();
+    let fetched: Vec<Vec<_>> = stream::iter(exports).buffered(AT_ONCE).try_collect().await?;
+    let entries: Vec<bytes::Bytes> = fetched.into_iter().flatten().collect();
     let there: Vec<_> = entries.iter().filter_map(exported).collect();
     let missing = messages.into_iter().filter(|at| !there.contains(&(at.room, at.seq))).map(place).collect();
     Ok(v1::ExportMessagesResponse { entries, missing, next_page_token })
 }
 
-/// Where an entry of the record is.
+/// Returns the room and seq of an encoded audit log entry.
 fn exported(entry: &bytes::Bytes) -> Option<(RoomId, u64)> {
     let header = hansard_domain::read::RecordEntry::decode(entry).ok()?.header;
     header.room.zip(header.seq)

@@ -1,4 +1,5 @@
-//! Serves each row of the table of methods: reads go to where the rows are, and the rest to a handler of the router.
+//! Implements each row of the method table. Plain reads are forwarded to the shard that has the data, and all other
+//! methods go to a handler in the router.
 
 use hansard_proto::methods::{Method, Unary};
 use hansard_proto::{fields, v1, with_methods};
@@ -13,28 +14,28 @@ use super::{
 };
 
 macro_rules! serve {
-    ($request:ident, |$asked:ident, $cx:ident| $body:expr) => {
+    ($request:ident, |$req:ident, $cx:ident| $body:expr) => {
         impl Serve for v1::$request {
             async fn serve(self, $cx: &Cx<'_>) -> Result<Self::Response, Fault> {
-                let $asked = self;
+                let $req = self;
                 $body
             }
         }
     };
 }
 
-/// Serves a method by its placement. Those of the router itself are left to `handlers!`.
+/// Implements a method according to its placement. Methods placed on the router are left to `handlers!`.
 macro_rules! placed {
     ($request:ident, Router) => {};
     ($request:ident, Shards) => {};
     ($request:ident, Room) => {
-        serve!($request, |asked, cx| cx.read(Target::Room(fields::room(&asked.room)?), &asked).await);
+        serve!($request, |req, cx| cx.read(Target::Room(fields::room(&req.room)?), &req).await);
     };
     ($request:ident, Meta) => {
-        serve!($request, |asked, cx| cx.read(Target::Meta, &asked).await);
+        serve!($request, |req, cx| cx.read(Target::Meta, &req).await);
     };
     ($request:ident, $order:ident($($list:tt)*)) => {
-        serve!($request, |asked, cx| lists::serve(cx, &asked).await);
+        serve!($request, |req, cx| lists::serve(cx, &req).await);
     };
 }
 
@@ -45,7 +46,7 @@ macro_rules! dispatch {
         pub(super) async fn dispatch(cx: &Cx<'_>, method: &Method, body: Body) -> Result<EncodedResponse, Fault> {
             match method.path {
                 $(v1::$request::PATH => Ok(answer(&Box::pin(read::<v1::$request>(body)?.serve(cx)).await?)),)*
-                _ => unreachable!("a method is a row of the table"),
+                _ => unreachable!("every method has a row in the table"),
             }
         }
     };
@@ -53,13 +54,14 @@ macro_rules! dispatch {
 
 with_methods!(dispatch);
 
-/// A handler returns the response; or, where the response is named, the proposal whose commit is the response.
+/// Maps request types to handlers. A handler normally returns the response. With `as Response`, it returns a proposal
+/// instead, and the response holds that proposal's commit.
 macro_rules! handlers {
     (@ $request:ident => $handler:path) => {
-        serve!($request, |asked, cx| $handler(cx, asked).await);
+        serve!($request, |req, cx| $handler(cx, req).await);
     };
     (@ $request:ident => $change:path as $response:ident) => {
-        serve!($request, |asked, cx| Ok(v1::$response { commit: cx.commit($change(asked)?).await? }));
+        serve!($request, |req, cx| Ok(v1::$response { commit: cx.commit($change(req)?).await? }));
     };
     ($($request:ident => $handler:path $(as $response:ident)?,)*) => {
         $(handlers!(@ $request => $handler $(as $response)?);)*

@@ -1,4 +1,5 @@
-//! `AuditService.ErasePerson`: erases all that a person has said, room by room and shard by shard, and last their picture.
+//! `AuditService.ErasePerson`: erases all of a user's messages, room by room and shard by shard, and finally their
+//! avatar.
 
 use hansard_domain::meta::accounts::social::SocialAction;
 use hansard_domain::{PersonId, Refusal, RequestId, RoomId, stored_text};
@@ -34,7 +35,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
         let face_held = match social::change(cx, request, erase).await {
             Ok(_) => false,
             Err(fault) if fault.has_reason(Refusal::Held.reason()) => true,
-            // Before their feature level there are no faces.
+            // Avatars do not exist at this feature level, so there is none to erase.
             Err(fault) if fault.has_reason(Refusal::LevelTooLow.reason()) => false,
             Err(fault) => return Err(fault),
         };
@@ -77,7 +78,7 @@ pub(super) async fn erase_messages(
     Ok(done)
 }
 
-/// The next room to erase in, and the place just before it. For the profile history of a bot, also returns the bot.
+/// Returns the next room to erase in, and the cursor just before it. For a bot's profile history, also returns the bot.
 async fn next_room(
     cx: &Cx<'_>,
     person: PersonId,

@@ -1,5 +1,5 @@
-//! `OpenGroupTalk`: a room without a name, and an invitation for each of its people. So the rule book judges each as it
-//! does in any room, and a call that is repeated goes on where the first one ended.
+//! `OpenGroupTalk`: opens a group DM, which is an unnamed room with an invitation for each member. The policy therefore
+//! checks each invitation as in any room, and a retry resumes where the first attempt stopped.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use hansard_router_base::requests::proposal::Proposal;
 
 use super::{Cx, Serve, rooms};
 
-/// Pages of the caller's rooms in which a talk with the same people is looked for.
+/// The maximum number of pages of the caller's rooms that are searched for a group DM with the same members.
 const PAGES: usize = 10;
 
 pub(super) async fn open(cx: &Cx<'_>, asked: v1::OpenGroupTalkRequest) -> Result<v1::OpenGroupTalkResponse, Fault> {
@@ -63,7 +63,7 @@ async fn reuse_or_create(
         refused.extend(invite(cx, request, room, person).await?.map(|why| (person, why)));
     }
     if !people.is_empty() && refused.len() == ids.len() {
-        // A talk with nobody would only stand in the caller's list.
+        // All invitations were refused. Leave the room, so that an empty group DM does not stay in the caller's list.
         cx.commit(step(request, cx.who.person, room, Action::Leave { room })).await?;
         return Err(Fault::There(refused.swap_remove(0).1));
     }
@@ -93,7 +93,7 @@ async fn reused_room(
     }
 }
 
-/// A caller who has left since the first attempt gets only the room's id.
+/// Reads the room. A caller who has left since the first attempt gets only the room's id.
 async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
     match rooms::view(cx, room).await {
         Err(fault) if fault.has_reason(Refusal::RoomUnknown.reason()) => {
@@ -103,7 +103,7 @@ async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
     }
 }
 
-/// The caller's talk with just these people, whose ids ascend.
+/// Finds the caller's group DM with exactly these other members. `people` must be sorted.
 async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault> {
     let mut page_token = String::new();
     for _ in 0..PAGES {
@@ -118,7 +118,7 @@ async fn find(cx: &Cx<'_>, people: &[String]) -> Result<Option<v1::Room>, Fault>
     Ok(None)
 }
 
-/// Adds a person; says why not if that is refused for good.
+/// Invites a user. Returns the refusal if it is final, or `None` if the user is now a member.
 async fn invite(cx: &Cx<'_>, request: RequestId, room: RoomId, person: PersonId) -> Result<Option<Status>, Fault> {
     let is_final =
         |refusal: Refusal| refusal.is_final() && refusal != Refusal::RateLimited || refusal == Refusal::TooManyToday;
@@ -131,7 +131,8 @@ async fn invite(cx: &Cx<'_>, request: RequestId, room: RoomId, person: PersonId)
     Ok(None)
 }
 
-/// The part of a request that is about one person. Its id keeps the request's time, so that later ids are above it.
+/// Builds the proposal for one user's part of the request. Its id keeps the request id's timestamp, so that later
+/// request ids sort after it.
 fn step(request: RequestId, person: PersonId, room: RoomId, action: Action) -> Proposal {
     let mut id =
         *RequestId::derive_answer(&[stored_text::GROUP_DM_DOMAIN, request.as_bytes(), person.as_bytes()]).as_bytes();

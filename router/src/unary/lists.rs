@@ -25,10 +25,10 @@ const CONCURRENT_SHARDS: usize = 16;
 /// A node's smallest share of a page, in items. Pages of the default size never need a second call.
 const MIN_SHARE: usize = 128;
 
-/// Shards, each with its encoded request.
+/// Target shards, each with its encoded request.
 type Requests = Vec<(Target, Bytes)>;
 
-/// The nodes, as a list sees them.
+/// The cluster access that list reads need. Tests replace it with a fake.
 trait Source: Sync {
     /// The leader of each shard, by ordinal.
     fn leaders(&self) -> Vec<Option<NodeId>>;
@@ -121,7 +121,7 @@ fn decode_all<T: Message + Default>(responses: Vec<Bytes>) -> Result<Vec<T>, Fau
     responses.into_iter().map(decode).collect()
 }
 
-/// The requests whose replies match.
+/// Returns the requests whose corresponding replies satisfy `wanted`.
 fn select(requests: Requests, replies: &[ShardReply], wanted: fn(&ShardReply) -> bool) -> Requests {
     requests.into_iter().zip(replies).filter_map(|(request, reply)| wanted(reply).then_some(request)).collect()
 }
@@ -162,8 +162,8 @@ fn requests_from<M: List>(request: &M, size: usize, shards: &[usize], token: &st
 
 /// Lists one shard after the other. A page token is a shard's ordinal and that shard's token.
 ///
-/// If every node returned a full page, most items would be discarded. So each is asked for a quarter more than an even
-/// share, and a node that has more than that is asked once more for the rest.
+/// If every node returned a full page, most items would be discarded. So each node is asked for a quarter more than an
+/// even share, and a node that has more items is asked once more for the rest.
 async fn shard_by_shard<M: List>(
     source: &dyn Source,
     request: &M,
@@ -175,7 +175,7 @@ async fn shard_by_shard<M: List>(
     let (mut shard, mut after) =
         if token.is_empty() { (0, String::new()) } else { start.ok_or_else(fields::bad_page_token)? };
     let nodes = leaders.iter().skip(shard).collect::<BTreeSet<_>>().len().max(1);
-    // One item more than the page shows that there is another page.
+    // Request one item more than the page size, to detect whether there is another page.
     let share = (size + 1).min(MIN_SHARE.max(5 * size / (4 * nodes)));
     let shards: Vec<usize> = (shard..leaders.len()).collect();
     let requests = requests_from(request, size, &shards, &after);
@@ -301,7 +301,7 @@ mod tests {
             M::response((rest.into_iter().take(size).map(M::item).collect(), next), false)
         }
 
-        /// Reads all pages, and returns their items and their number.
+        /// Reads all pages. Returns all items, and the number of pages.
         async fn list(&self, size: usize) -> (Vec<i64>, usize) {
             let (mut all, mut pages, mut token) = (Vec::new(), 0, String::new());
             loop {

@@ -123,7 +123,7 @@ pub(super) async fn mark_mention_read(
     Ok(v1::MarkMentionReadResponse {})
 }
 
-/// Changes what is unread for the caller, and tells their other devices.
+/// Changes the caller's unread state, and notifies their other devices.
 async fn change_unread(
     cx: &Cx<'_>,
     request_id: &str,
@@ -171,7 +171,7 @@ pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Re
     unread_of(cx, fields::rooms(&asked.rooms)?).await
 }
 
-/// Returns the counts of these rooms, in this order.
+/// Returns the unread counts of these rooms, in the given order.
 async fn unread_of(cx: &Cx<'_>, rooms: Vec<RoomId>) -> Result<v1::ListUnreadResponse, Fault> {
     let mut by_shard: BTreeMap<_, Vec<RoomId>> = BTreeMap::new();
     for room in &rooms {

@@ -1,4 +1,4 @@
-//! Every unary call, by whatever way it comes: as a `call` frame of a session, over plain gRPC, or over plain HTTP.
+//! Handles all unary calls, whether they arrive as a session's `call` frame, over plain gRPC, or over plain HTTP.
 
 mod account;
 mod as_of;
@@ -68,37 +68,37 @@ pub(crate) const STATUS: &str = v1::GetClusterStatusRequest::PATH;
 struct Cx<'a> {
     edge: &'a Edge,
     who: &'a Principal,
-    /// The session that calls; 0 without one.
+    /// The calling session's number, or 0 for a call outside a session.
     session: u64,
-    /// Present if the caller accepts old answers for rooms that can't be reached.
+    /// Present if the caller accepts stale data for unreachable rooms.
     as_of: Option<&'a as_of::Oldest>,
 }
 
-/// A request that the router can serve; `dispatch` implements it for every row of the table of methods.
+/// A request that the router can serve. `dispatch` implements this for every row of the method table.
 trait Serve: Unary {
     fn serve(self, cx: &Cx<'_>) -> impl Future<Output = Result<Self::Response, Fault>> + Send;
 }
 
 /// A request's body.
 enum Body {
-    /// Of a call frame: says what it holds.
+    /// The body of a `call` frame, which includes its type name.
     Any(Any),
-    /// Of plain gRPC.
+    /// The protobuf body of a plain gRPC call.
     Bytes(Bytes),
-    /// Of plain HTTP: ProtoJSON.
+    /// The ProtoJSON body of a plain HTTP call.
     Json(Vec<u8>),
 }
 
-/// A response's bytes, and its type's name.
+/// An encoded response, and the name of its type.
 struct EncodedResponse {
     bytes: Vec<u8>,
     full_name: fn() -> String,
 }
 
-/// Answers a `call` frame. `method`: such as `hansard.v1.RoomService/CreateRoom`.
+/// Handles a `call` frame. `method` is a path such as `hansard.v1.RoomService/CreateRoom`.
 ///
 /// # Errors
-/// The status of the call.
+/// Returns the call's error status.
 pub(crate) async fn call_any(
     edge: &Edge,
     who: &Principal,
@@ -106,32 +106,32 @@ pub(crate) async fn call_any(
     method: &str,
     body: Option<Any>,
 ) -> Result<Any, Status> {
-    let answer = call(Cx { edge, who, session, as_of: None }, method, Body::Any(body.unwrap_or_default())).await?;
-    Ok(Any { type_url: type_url(&(answer.full_name)()), value: answer.bytes })
+    let response = call(Cx { edge, who, session, as_of: None }, method, Body::Any(body.unwrap_or_default())).await?;
+    Ok(Any { type_url: type_url(&(response.full_name)()), value: response.bytes })
 }
 
-/// Answers a plain gRPC call.
+/// Handles a plain gRPC call.
 ///
 /// # Errors
-/// The status of the call.
+/// Returns the call's error status.
 pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body: Bytes) -> Result<Bytes, Status> {
-    let answer = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Bytes(body)).await?;
-    Ok(answer.bytes.into())
+    let response = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Bytes(body)).await?;
+    Ok(response.bytes.into())
 }
 
-/// Answers a plain HTTP call, whose request and answer are ProtoJSON.
+/// Handles a plain HTTP call, whose request and response are ProtoJSON.
 ///
 /// # Errors
-/// The status of the call.
+/// Returns the call's error status.
 pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
-    let answer = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Json(body)).await?;
-    json::encode_dynamic(&(answer.full_name)(), &answer.bytes).map_err(|error| {
+    let response = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Json(body)).await?;
+    json::encode_dynamic(&(response.full_name)(), &response.bytes).map_err(|error| {
         tracing::error!(%error, method, "failed to encode a response as JSON");
         status::new(Code::Internal, reason::INTERNAL, "this router cannot encode the response as JSON")
     })
 }
 
-/// How many bytes a request of this method may have.
+/// Returns the maximum size of a request for this method, in bytes.
 pub(crate) fn request_bytes(path: &str) -> usize {
     Method::find(path).map_or(MAX_FRAME_BYTES, Method::request_bytes)
 }
@@ -165,7 +165,8 @@ async fn call(cx: Cx<'_>, path: &str, body: Body) -> Result<EncodedResponse, Sta
     })
 }
 
-/// The method, if it exists, the token's scopes allow it, and the notice does not stand in its way.
+/// Returns the method if it exists, the token's scopes allow it, and the caller has accepted any notice that it
+/// requires.
 async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
     let Some(method) = Method::find(path) else {
         let known = "see docs/integrate/protocol-reference.md for the available methods";
@@ -184,7 +185,7 @@ async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
 }
 
 impl Cx<'_> {
-    /// Has a node answer a public request.
+    /// Forwards a public read request to a node.
     async fn read<M: Unary>(&self, target: Target, request: &M) -> Result<M::Response, Fault> {
         let response = self.read_encoded(target, M::PATH, request.encode_to_vec()).await?;
         M::Response::decode(response).map_err(|_| wrong_answer())
@@ -198,18 +199,18 @@ impl Cx<'_> {
             Ok(Outcome::Response(response)) => Ok(response),
             Ok(_) => Err(wrong_answer()),
             Err(fault) if fault.has_reason(reason::METHOD_UNKNOWN) => Box::pin(legacy::read(self, target, read)).await,
-            // Nodes record no refusals of reads, and a list asks many of them: it is counted here, once.
+            // Nodes do not record refused reads, and a list queries many nodes, so the router records the refusal once.
             Err(Fault::There(status)) if fields::is_invalid_field(&status) => Err(Fault::Here(status)),
             Err(fault) => Err(fault),
         }
     }
 
-    /// Tells the caller's other devices to read something of their own anew.
+    /// Notifies the caller's other devices that they should reload part of the user's own state.
     fn changed(&self, state: v1::OwnState, room: Option<RoomId>) {
         self.edge.tell_own(self.who.person, Some(self.session), OwnNews::Changed { state, room });
     }
 
-    /// Asks a node.
+    /// Makes an internal call to the node that serves `target`.
     async fn ask(&self, target: Target, call: Call) -> Result<Outcome, Fault> {
         match self.as_of {
             Some(oldest) => Box::pin(oldest.ask(self, target, call)).await,
@@ -217,7 +218,7 @@ impl Cx<'_> {
         }
     }
 
-    /// Has a proposal committed.
+    /// Commits a proposal, after waiting for the caller's message rate limit if necessary.
     async fn commit(&self, proposal: Proposal) -> Result<Option<v1::Commit>, Fault> {
         if let Some(wait) = self.edge.paced(self.who, &self.edge.sessions.rate(self.who.person), &proposal.action) {
             tokio::time::sleep(wait).await;
@@ -242,7 +243,7 @@ fn read<M: Message + Name + Default>(body: Body) -> Result<M, Fault> {
 fn encoded(body: Body, full_name: fn() -> String) -> Result<Bytes, Fault> {
     match body {
         Body::Bytes(bytes) => Ok(bytes),
-        // A call without a body asks with all fields at their defaults.
+        // A call without a body is a request with all fields at their defaults.
         Body::Any(any) if any == Any::default() => Ok(Bytes::new()),
         Body::Json(json) if json.is_empty() => Ok(Bytes::new()),
         Body::Json(json) => {
@@ -271,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bodies_must_be_of_their_type() {
+    fn body_of_wrong_type_is_refused() {
         let right = hansard_proto::any::pack(&v1::GetRoomRequest { room: "r".into() });
         assert_eq!(read::<v1::GetRoomRequest>(Body::Any(right.clone())).unwrap().room, "r");
         let wrong = read::<v1::JoinRoomRequest>(Body::Any(right)).unwrap_err().into_status();

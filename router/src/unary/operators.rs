@@ -1,4 +1,4 @@
-//! `OperatorService`: what operators do about accounts that do harm.
+//! `OperatorService`: the methods with which operators deal with abusive accounts.
 
 use std::collections::HashMap;
 
@@ -20,13 +20,13 @@ use hansard_router_base::{convert, reason};
 use super::page::PageCursor;
 use super::{Cx, lists};
 
-/// Rooms that one call looks at.
+/// The maximum number of rooms that one call scans.
 const LOOKED_AT: u32 = 200;
 /// The default time window for finding the most active senders.
 const BUSY_US: i64 = 3_600 * 1_000_000;
 /// How many of the most active senders are returned.
 const BUSIEST: usize = 10;
-/// The widest reach that can be set: a large company's staff.
+/// The highest spam throttle limit that can be set, in conversations. It is about a large company's headcount.
 const MOST_TALKS: u32 = 100_000;
 
 pub(super) async fn cut(cx: &Cx<'_>, asked: v1::CutPersonRequest) -> Result<v1::CutPersonResponse, Fault> {
@@ -75,7 +75,7 @@ fn look(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::Loo
     Ok(wire::LookAtSent { person, since_us, limit: LOOKED_AT, ..wire::LookAtSent::default() })
 }
 
-/// What was sent in some rooms, shard by shard, and where to go on.
+/// Returns one page of the rooms that a user has sent messages to, shard by shard, and the next page token.
 async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
     cx.only_operators()?;
     let place = PageCursor::read(page_token)?;
@@ -132,12 +132,12 @@ pub(super) async fn list_busiest(cx: &Cx<'_>, asked: v1::ListBusiestRequest) -> 
         limit if limit <= MAX_PAGE => limit,
         _ => return Err(field(reason::INVALID_ARGUMENT, "limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
     };
-    // Every shard gets the same query, so that it is recorded as a single look.
+    // Every shard gets the same query, so that it is recorded as a single audited access.
     let since_us = match time_us("since", asked.since)? {
         0 => cx.edge.clock.now_us() - BUSY_US,
         since_us => since_us,
     };
-    // Somebody may be among the busiest of all without being so in any one shard.
+    // Request full pages: a user may be among the busiest overall without being so in any single shard.
     let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
     let targets = (0..cx.edge.directory.shards()).map(Target::Ordinal).collect();
     let found = lists::read_all(cx, targets, &request).await?;

@@ -1,4 +1,4 @@
-//! The page token of a call that walks the rooms of one shard after the other: the shard's ordinal and the last room.
+//! The page token of a call that iterates over rooms shard by shard. It holds the shard's ordinal and the last room.
 
 use bytes::Bytes;
 use hansard_domain::RoomId;
@@ -13,7 +13,7 @@ pub(crate) struct PageCursor {
 }
 
 impl PageCursor {
-    /// Reads a page token; the empty one is the beginning.
+    /// Parses a page token. An empty token means the first page.
     pub(crate) fn read(token: &str) -> Result<Self, Fault> {
         if token.is_empty() {
             return Ok(Self::default());
@@ -26,12 +26,12 @@ impl PageCursor {
         parsed().ok_or_else(|| Fault::from(fields::bad_page_token()))
     }
 
-    /// The page token.
+    /// Formats the cursor as a page token.
     pub(crate) fn write(self) -> String {
         format!("{}.{}", self.shard, self.after.map(|after| after.to_string()).unwrap_or_default())
     }
 
-    /// The id for the wire.
+    /// Returns the last room's id in wire format, or empty bytes at the start of a shard.
     pub(super) fn after_bytes(self) -> Bytes {
         self.after.map_or_else(Bytes::new, hansard_proto::convert::bytes)
     }
@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn tokens_are_read_or_refused() {
+    fn page_tokens_round_trip_and_malformed_ones_are_refused() {
         let place = PageCursor { shard: 7, after: Some(room(1)) };
         assert_eq!(PageCursor::read(&place.write()).unwrap(), place);
         for bad in ["x", "1", "1.zz", "-1.", "."] {

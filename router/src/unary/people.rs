@@ -19,12 +19,12 @@ pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Res
     // The subject makes this call idempotent: it gets one permanent id, whatever the request id.
     fields::request(&asked.request_id)?;
     let subject = fields::subject(&asked.subject)?.to_owned();
-    // An existing person is found even if their subject would not be valid for a new one.
+    // An existing user is found even if their subject would not be valid for a new user.
     let new = if asked.only_known { None } else { Some(fields::new_subject(&asked.subject)) };
     let (issuer, only_known) = (cx.who.issuer.to_string(), !matches!(new, Some(Ok(_))));
     let call = Call::ResolvePerson(ResolvePerson { issuer, subject, only_known, ..ResolvePerson::default() });
     let mut answer = cx.ask(Target::Meta, call).await.map_err(unknown);
-    // Invited people have no known subject, so try the user name. With a rule book, no new id is assigned here.
+    // Invited users have no known subject, so try the user name. If a policy is active, no new id is assigned here.
     if matches!(&answer, Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN)) {
         let named = FindAccounts { user_name: asked.subject.clone(), ..FindAccounts::default() };
         let Outcome::People(named) = cx.ask(Target::Meta, Call::FindAccounts(named)).await? else {
@@ -42,7 +42,7 @@ pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Res
     Ok(v1::ResolvePersonResponse { person: Some(people::person(&views::person(&person), cx.edge.clock.now_us())) })
 }
 
-/// The person of this subject or user name, if the caller finds anybody by it.
+/// Finds the user with this subject or user name, among the users that the caller may look up.
 pub(super) async fn found(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault> {
     let (issuer, subject) = (cx.who.issuer.to_string(), name.to_owned());
     let call = ResolvePerson { issuer, subject, only_known: true, ..ResolvePerson::default() };
@@ -59,7 +59,7 @@ pub(super) async fn found(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, F
     Ok(page.people.first().and_then(|person| convert::person(&person.person)))
 }
 
-/// Turns a node's unknown-person refusal into a local one. Nodes do not record these refusals, but this router does.
+/// Turns a node's `PERSON_UNKNOWN` refusal into a local one. Nodes do not record these refusals, but this router does.
 fn unknown(fault: Fault) -> Fault {
     match fault {
         Fault::There(refused) if status::has_reason(&refused, reason::PERSON_UNKNOWN) => {

@@ -33,17 +33,17 @@ pub(super) async fn ask_policy(cx: &Cx<'_>, about: About) -> Result<wire::Policy
     }
 }
 
-/// The rules that apply to a person, if the node is recent enough to report them.
+/// Returns the rules that apply to a user, if the node is recent enough to report them.
 pub(super) async fn rules_of(cx: &Cx<'_>, person: PersonId) -> Vec<String> {
     ask_policy(cx, About::RulesOf(bytes(person))).await.map(|view| view.rules).unwrap_or_default()
 }
 
-/// Decodes a rule book. Empty bytes decode to an empty book.
+/// Decodes a policy. Empty bytes decode to an empty policy.
 pub(super) fn read_book(bytes: &Bytes) -> Result<Book, Fault> {
     if bytes.is_empty() { Ok(Book::default()) } else { Book::decode(bytes).map_err(|_| wrong_answer()) }
 }
 
-/// Groups with their names, and where the next page begins.
+/// Reads a page of groups with their names. Also returns the position of the next page, if there is one.
 pub(super) async fn groups_of(
     cx: &Cx<'_>,
     wanted: wire::ReadGroups,
@@ -59,7 +59,7 @@ pub(super) async fn groups_of(
     Ok((named.collect::<Result<_, Fault>>()?, last))
 }
 
-/// Parses a rule book's text and resolves its names to the current groups and people.
+/// Parses a policy's text and resolves its names to the current groups and users.
 pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Book, Fault> {
     let draft = Draft::read(text).map_err(invalid)?;
     let mut groups = HashMap::new();
@@ -86,7 +86,7 @@ fn invalid(error: TextError) -> Fault {
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason::BOOK_INVALID, error.to_string(), metadata))
 }
 
-/// Finds a person by id, user name or subject, regardless of who the caller is.
+/// Finds a user by id, user name or subject, regardless of who the caller is.
 async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault> {
     let upstream = &cx.edge.upstream;
     if let Ok(id) = name.parse::<PersonId>() {
@@ -133,7 +133,8 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
     let draft = if asked.page_token.is_empty() {
         let draft = if asked.text.is_empty() { Vec::new() } else { book.encode() };
         match ask_policy(cx, About::Draft(draft.into())).await {
-            // A node of an earlier release does not know this question. Any other failure must not read as "no rule has ended".
+            // A node of an earlier release does not know this query. Any other failure must be returned, since an empty
+            // view would mean that no rule ends.
             Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => wire::PolicyView::default(),
             answer => answer?,
         }
@@ -192,7 +193,7 @@ pub(super) async fn ask_contact(cx: &Cx<'_>, asked: v1::AskContactRequest) -> Re
     let request = fields::request(&asked.request_id)?;
     let name = fields::line("name", &asked.name, MAX_SUBJECT_BYTES)?;
     let reason = fields::paragraph("reason", &asked.reason, MAX_REASON_BYTES)?;
-    // The response is the same whether or not the name matches a person.
+    // The response is the same whether or not the name matches a user.
     let person = find_person(cx, name).await?.unwrap_or(PersonId::SYSTEM);
     let ask = BookAction::AskContact { person, name: name.to_owned(), reason: reason.to_owned() };
     cx.change_book(request, &ask).await?;
@@ -230,7 +231,7 @@ pub(super) async fn allow_contact(
     Ok(v1::AllowContactResponse {})
 }
 
-/// Refuses an invented room id, which would carry text to the approved user.
+/// Refuses a room id that does not exist. An invented id could otherwise smuggle text to the approved user.
 async fn check_room(cx: &Cx<'_>, room: RoomId) -> Result<(), Fault> {
     match cx.ask(Target::Room(room), Call::FindRoom(wire::ReadRoom { room: bytes(room) })).await {
         Ok(Outcome::NextRoom(found)) if found.room.is_empty() => {

@@ -1,4 +1,4 @@
-//! What proofs of single entries need besides the entries, for clients without a worker's certificate.
+//! Serves the Merkle tree hashes that proofs of single entries need, to clients without a worker's certificate.
 
 use hansard_proto::{audit_fields, v1};
 use hansard_router_base::directory::Target;

@@ -1,4 +1,4 @@
-//! The changes of subscriptions to Web Push.
+//! The methods that manage Web Push subscriptions.
 
 use hansard_domain::Refusal;
 use hansard_domain::limits::MAX_PUSH_ENDPOINT_BYTES;

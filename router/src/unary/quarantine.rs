@@ -1,4 +1,4 @@
-//! Quarantined files, for records officers.
+//! The methods with which records officers list and release quarantined files.
 
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -13,7 +13,7 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use super::Cx;
 use super::walk::Walk;
 
-/// Bytes of the reason why a file is released: it stands where a scanner says what it found.
+/// The maximum length of the reason for releasing a file, in bytes. It is stored in place of the scanner's finding.
 const REASON: usize = 500;
 
 pub(super) async fn ask(cx: &Cx<'_>, target: Target, wanted: wire::Quarantine) -> Result<wire::QuarantinePage, Fault> {
@@ -23,7 +23,7 @@ pub(super) async fn ask(cx: &Cx<'_>, target: Target, wanted: wire::Quarantine) -
     }
 }
 
-/// The reads of all shards share one entry of the record, so their number needs no bound.
+/// Lists quarantined files. All shard reads share one audit log entry, so their number needs no limit.
 pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListQuarantineRequest) -> Result<v1::ListQuarantineResponse, Fault> {
     let read = |shard, page_size, page_token| {
         let request = v1::ListQuarantineRequest { page_size, page_token };

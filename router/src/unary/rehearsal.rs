@@ -1,4 +1,4 @@
-//! `PolicyService.RehearsePolicy`: tries a rule book on recent messages, shard by shard.
+//! `PolicyService.RehearsePolicy`: a dry run of a policy against recent messages, shard by shard.
 
 use std::ops::RangeInclusive;
 

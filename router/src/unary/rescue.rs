@@ -1,4 +1,4 @@
-//! The rescue of an office that is lost.
+//! The forced failover of a destroyed office.
 
 use hansard_domain::meta::SiteName;
 use hansard_domain::meta::accounts::{AccountAction, Deed};
@@ -24,7 +24,7 @@ pub(super) async fn ask(cx: &Cx<'_>, asked: v1::RescueOfficeRequest) -> Result<v
     Ok(v1::RescueOfficeResponse { act: account::act(cx, request, &AccountAction::AskAct(deed)).await? })
 }
 
-/// A rescue that is under way, as clients get it.
+/// Converts the status of a failover in progress to the form that clients receive.
 pub(super) fn shown(status: wire::RescueStatus) -> v1::RescueStatus {
     let wire::RescueStatus { office, gone, shards, waits_for, left_ms } = status;
     let left = std::time::Duration::from_millis(left_ms).try_into().ok();

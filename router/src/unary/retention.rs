@@ -1,4 +1,4 @@
-//! `AuditService`: for how long contents may and must be kept.
+//! `AuditService`: the methods that set maximum and minimum retention periods.
 
 use hansard_domain::GroupId;
 use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, RetentionTarget};

@@ -1,5 +1,5 @@
-//! Creates rooms under derived ids. A room that a restore or a rescue has lost is made again under another id, because
-//! clients may still hold seqs of the old one; a room that was kept is met under the id that it has.
+//! Creates rooms with derived ids. A room that was lost in a restore or a forced failover is re-created with a
+//! different id, because clients may still hold seqs of the old room. A room that survived keeps its id.
 
 use hansard_domain::{ClusterId, Refusal, RoomId};
 use hansard_proto::{reason, v1};
@@ -9,7 +9,8 @@ use hansard_router_base::requests::proposal::Proposal;
 
 use super::Cx;
 
-/// Commits the `creation` of the room whose id `derive` makes of the cluster's, and returns the id that it has.
+/// Commits the `creation` proposal for the room whose id `derive` computes from the cluster id. Returns the room's
+/// actual id.
 pub(super) async fn create(
     cx: &Cx<'_>,
     derive: impl Fn(ClusterId) -> RoomId,
@@ -21,7 +22,8 @@ pub(super) async fn create(
             return cx.commit(creation(room)).await.map(|_| room);
         }
     }
-    // The shard takes an id of before its newest rescue only if it has the room, or has answered the request.
+    // The shard accepts an id from before its latest failover only if it has the room, or has already handled the
+    // request.
     let (first, mut rescues) = (derive(cluster), 0);
     while rescues <= cx.edge.directory.rescues(Target::Room(first)) {
         let room = first.after_rescues(rescues);
@@ -34,7 +36,7 @@ pub(super) async fn create(
     Err(Fault::There(refuse::unavailable(reason::DIRECTORY_STALE, text)))
 }
 
-/// The room of before a restore that has this id, or one that rescues have made of it.
+/// Finds a room that survived a restore, under the id `first` or under an id derived from it after a failover.
 async fn find_restored(cx: &Cx<'_>, first: RoomId) -> Result<Option<RoomId>, Fault> {
     for rescues in 0..=cx.edge.directory.rescues(Target::Room(first)) {
         let room = first.after_rescues(rescues);

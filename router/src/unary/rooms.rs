@@ -19,7 +19,7 @@ use tonic::Code;
 
 use super::{Cx, room_ids};
 
-/// What a claimed request id is used for, besides kinds of entries: a direct room.
+/// The `method` number in the claim for opening a DM. Other claims use the number of their entry kind.
 const CLAIM_DIRECT: u32 = 1_001;
 
 pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<v1::CreateRoomResponse, Fault> {
@@ -43,7 +43,7 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
     Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
 }
 
-/// Creates the room of a request, or meets it again. `claimed` is what must be the same when the request is repeated.
+/// Creates the room for a request, or finds it again on a retry. A retry must have the same `claimed` content.
 pub(super) async fn claim_and_create(
     cx: &Cx<'_>,
     request: RequestId,
@@ -91,7 +91,7 @@ pub(super) async fn open_direct(
 
 pub(super) async fn leave(cx: &Cx<'_>, asked: v1::LeaveRoomRequest) -> Result<v1::LeaveRoomResponse, Fault> {
     let commit = change(cx, &asked.request_id, &asked.room, |room| Action::Leave { room }, Bytes::new()).await?;
-    // If the person keeps access to the room, no entry ends their follows, so end them explicitly.
+    // If the user keeps access to the room, no entry ends their follows, so end them explicitly.
     if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&asked.room)?).await)
         && view.hidden
     {
@@ -130,7 +130,7 @@ async fn change(
     cx.commit(Proposal { request, room, action: action(room), content }).await
 }
 
-/// The slot in which a new room should begin, picked by a random id; `None` if no shard has a home.
+/// Picks the slot for a new room, based on a random id. Returns `None` if no shard has a home office.
 fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
     let births = cx.edge.directory.births();
     let site = match home {
@@ -142,7 +142,7 @@ fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, F
 }
 
 /// Claims the request id in the caller's own scope, which binds it to this request on every router. Returns the slot
-/// that the request's first try has chosen, if it has.
+/// that the request's first attempt chose, if any.
 async fn claim(
     cx: &Cx<'_>,
     request: RequestId,

@@ -1,4 +1,4 @@
-//! The changes of faces, custom groups and custom emoji.
+//! The methods that change avatars, custom groups and custom emoji.
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_PICTURE_BYTES;
@@ -71,18 +71,17 @@ pub(super) async fn remove_emoji(cx: &Cx<'_>, asked: v1::RemoveEmojiRequest) -> 
     Ok(v1::RemoveEmojiResponse {})
 }
 
-/// Commits an action, and returns the person whom it is about, if there is one.
+/// Commits an action, and returns the user that it affects, if any.
 async fn commit(cx: &Cx<'_>, request_id: &str, action: SocialAction) -> Result<Option<v1::Person>, Fault> {
     let done = change(cx, fields::request(request_id)?, action).await?;
     Ok(done.person.map(|person| people::seen_by(cx.who.person, &views::person(&person), cx.edge.clock.now_us())))
 }
 
-/// Commits an action.
 pub(super) async fn change(cx: &Cx<'_>, request: RequestId, action: SocialAction) -> Result<MetaChanged, Fault> {
     cx.change(request, &AccountAction::Social(action)).await.map_err(level_too_low)
 }
 
-/// A node of an earlier release does not know a newer kind, which means that the level is too low.
+/// Converts an older node's "no such kind" error to `LevelTooLow`: such a node means that the feature level is too low.
 pub(super) fn level_too_low(fault: Fault) -> Fault {
     match fault {
         Fault::There(refused) if refused.message == "no such kind" => {

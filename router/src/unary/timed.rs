@@ -1,4 +1,4 @@
-//! Messages with a time: those that are sent later, and those that are to be confirmed until then.
+//! Scheduled messages, and read confirmations with a deadline.
 
 use bytes::Bytes;
 use hansard_domain::limits::MAX_DAYS_AHEAD;
@@ -56,7 +56,7 @@ pub(super) async fn ask_acknowledgement(
 pub(super) async fn acknowledge(cx: &Cx<'_>, asked: v1::AcknowledgeRequest) -> Result<v1::AcknowledgeResponse, Fault> {
     let target = fields::seq("seq", asked.seq)?;
     let proposal = change(&asked.request_id, &asked.room, |room| Action::Acknowledge { room, target }, Bytes::new())?;
-    // A reminder to confirm it leaves the saved messages.
+    // Confirming removes any reminder for this message from the user's saved messages.
     Ok(v1::AcknowledgeResponse { commit: commit(cx, proposal, v1::OwnState::Saved).await? })
 }
 
@@ -69,7 +69,7 @@ pub(super) async fn remind(
     Ok(v1::RemindUnacknowledgedResponse {})
 }
 
-/// Commits what also changes something of the caller's own, and tells their other devices.
+/// Commits a proposal that also changes the caller's own state, and notifies their other devices.
 async fn commit(cx: &Cx<'_>, proposal: Proposal, state: v1::OwnState) -> Result<Option<v1::Commit>, Fault> {
     let room = proposal.room;
     let commit = cx.commit(proposal).await?;
@@ -77,7 +77,8 @@ async fn commit(cx: &Cx<'_>, proposal: Proposal, state: v1::OwnState) -> Result<
     Ok(commit)
 }
 
-/// A time as contents have it. One that has passed is taken, or a late retry could be refused what was committed.
+/// Validates a due time and formats it for the entry's content. A past time is accepted, since otherwise a late retry
+/// of a committed request could be refused.
 fn due(cx: &Cx<'_>, name: &str, due_us: i64) -> Result<String, Fault> {
     if (1..=cx.edge.clock.now_us() + MAX_DAYS_AHEAD * 86_400 * 1_000_000).contains(&due_us) {
         return Ok(due_us.to_string());

@@ -1,4 +1,4 @@
-//! Decodes the rows of meta that the cluster's own calls return.
+//! Decodes the `meta` rows that internal cluster calls return.
 
 use hansard_domain::meta::accounts::{Account, Act, Credential, Group};
 use hansard_domain::meta::{PersonEpoch, PersonView};
@@ -9,7 +9,7 @@ use hansard_proto::v1;
 use hansard_router_base::convert;
 use hansard_router_base::refuse::{Fault, wrong_answer};
 
-/// A person. An account that cannot be decoded is treated as having no attributes.
+/// Decodes a user. An account that cannot be decoded is treated as having no attributes.
 pub(super) fn person(view: &wire::PersonView) -> PersonView {
     PersonView {
         person: convert::person(&view.person).unwrap_or(PersonId::SYSTEM),
@@ -21,18 +21,17 @@ pub(super) fn person(view: &wire::PersonView) -> PersonView {
     }
 }
 
-/// A group.
 pub(super) fn group(view: &wire::GroupView) -> Result<Group, Fault> {
     GroupId::from_slice(&view.group).ok().zip(Account::decode(&view.row).ok()).ok_or_else(wrong_answer)
 }
 
-/// A credential, as clients see it.
+/// Decodes a credential into the form that clients receive.
 pub(super) fn credential(view: &wire::CredentialView) -> Result<v1::Credential, Fault> {
     let id = CredentialId::from_slice(&view.id).map_err(|_| wrong_answer())?;
     Ok(people::credential(id, &Credential::decode(&view.row).map_err(|_| wrong_answer())?))
 }
 
-/// An act of two people, as clients see it.
+/// Decodes an approval request into the form that clients receive.
 pub(super) fn act(number: u64, row: &[u8]) -> Result<v1::Act, Fault> {
     Ok(people::act(number, Act::decode(row).map_err(|_| wrong_answer())?))
 }

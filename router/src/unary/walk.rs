@@ -1,25 +1,25 @@
-//! Lists the shards one at a time. It is for reads that are recorded as looks: no shard is asked whose answer the page
-//! has no room for.
+//! Lists the shards one at a time, for reads that are recorded as audited accesses. A shard is queried only if the page
+//! has space for its items.
 
 use hansard_proto::fields;
 use hansard_proto::lists::Page;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 
-/// The most reads for one page, where each of them adds an entry to the record.
+/// The maximum number of shard reads per page, for reads that each add an entry to the audit log.
 pub(super) const RECORDED_READS: usize = 16;
 
-/// How a list is walked. A page token is a shard's ordinal and that shard's own token.
+/// The parameters for paging through all shards. A page token is a shard's ordinal and that shard's own token.
 pub(super) struct Walk {
     pub(super) shards: usize,
-    /// The most reads for one page.
+    /// The maximum number of shard reads per page.
     pub(super) reads: usize,
     /// A shard's own token for its first page.
     pub(super) first_token: &'static str,
 }
 
 impl Walk {
-    /// `read` asks one shard for at most so many items, with that shard's own page token.
+    /// Returns one page. `read` queries one shard, given a maximum number of items and that shard's own page token.
     pub(super) async fn page<T, F: Future<Output = Result<Page<T>, Fault>>>(
         self,
         page_size: i32,
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn every_item_is_read_once_and_a_page_makes_a_bounded_number_of_reads() {
+    async fn each_item_is_read_once_with_bounded_reads_per_page() {
         let shards: [&[u8]; 5] = [&[1, 2, 3], &[], &[], &[4, 5], &[6]];
         for (size, reads) in (1..=7).flat_map(|size| (1..=6).map(move |reads| (size, reads))) {
             let (made, given) = (&Cell::new(0), &Cell::new(0));

@@ -18,30 +18,30 @@ use super::reader::{Message, Reader, Violation};
 use super::writer::Writer;
 use crate::connection::{Disconnected, Transport};
 
-/// Longest reason in a close frame, bytes (RFC 6455: 125 with the code).
+/// The maximum length of a close frame's reason, in bytes. RFC 6455 allows 125, including the code.
 const MAX_CLOSE_REASON: usize = 120;
-/// What one read takes from the socket, bytes: a record of TLS. The buffer is on the stack.
+/// The size of the stack buffer for one socket read, in bytes. It fits one TLS record.
 const READ_BYTES: usize = 16 << 10;
 
-/// The server's end of a WebSocket. While nothing moves it holds no buffer.
+/// The server's end of a WebSocket. It holds no buffer while idle.
 pub(super) struct WebSocket {
     socket: BoxIo,
     codec: Codec,
     reader: Reader,
     writer: Writer,
-    /// A pong is not written yet. The session knows nothing of it, and so would not flush it.
+    /// Whether a pong still needs flushing. The session is unaware of pongs, and so would not flush it.
     owes_pong: bool,
 }
 
 impl WebSocket {
-    /// Takes over a connection after its handshake. `early` is what was read beyond the request.
+    /// Takes over a connection after its handshake. `early` holds the bytes already read after the HTTP request.
     pub(super) fn new(socket: BoxIo, early: &[u8], codec: Codec) -> Self {
         let mut reader = Reader::default();
         reader.add(early);
         Self { socket, codec, reader, writer: Writer::default(), owes_pong: false }
     }
 
-    /// The next message; `None` if the connection has ended or broken.
+    /// Polls for the next message. Returns `None` if the connection has ended or failed.
     fn poll_message(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Message, Violation>>> {
         loop {
             if let Some(message) = self.reader.take().transpose() {
@@ -57,7 +57,7 @@ impl WebSocket {
         }
     }
 
-    /// What a message means to the session; `None` if the client closes.
+    /// Converts a WebSocket message to a session frame. Returns `None` if the client closes the connection.
     fn frame_of(&mut self, message: Message) -> Option<Result<ClientFrame, FrameFault>> {
         Some(match (message, self.codec) {
             (Message::Text(_), Codec::Proto) => Err(wrong_kind("binary messages")),
@@ -93,7 +93,7 @@ impl WebSocket {
     }
 
     fn flush_pong(&mut self, cx: &mut Context<'_>) {
-        // A broken connection shows in the next read.
+        // Write errors are ignored, because the next read reports a broken connection.
         self.owes_pong = self.owes_pong && self.poll_flush(cx).is_pending();
     }
 }
@@ -133,7 +133,7 @@ impl Transport for WebSocket {
 
     fn close(&mut self, end: &End) {
         if let Some(frame) = end.farewell() {
-            // A client that has closed needs no farewell.
+            // An error only means that the client has already closed the connection.
             let _ = self.push(self.codec.encode(frame));
         }
         let reason = end.status.as_ref().and_then(status::reason_of).unwrap_or_default();
@@ -151,7 +151,7 @@ fn wrong_kind(wanted: &str) -> FrameFault {
     FrameFault::Malformed(format!("this subprotocol accepts {wanted} only"), FrameIds::default())
 }
 
-/// The fault that ends the session for a violation. A client that does not speak WebSocket is told nothing.
+/// Converts a violation to the fault that ends the session. A protocol violation closes it without any response.
 fn fault_of(violation: Violation) -> Option<FrameFault> {
     match violation {
         Violation::TooLarge => Some(FrameFault::TooLarge),
@@ -174,14 +174,14 @@ mod tests {
     use crate::websocket::reader::tests::frame;
     use crate::websocket::writer::BATCH_BYTES;
 
-    /// The server's end, to which `early` has come, and the client's. Between them there is room for 100 bytes.
+    /// Returns the server's end, which has already received `early`, and the client's end. The pipe buffers 100 bytes.
     fn pair(early: &[u8]) -> (WebSocket, DuplexStream) {
         let (near, far) = tokio::io::duplex(100);
         (WebSocket::new(Box::new(near), early, Codec::Proto), far)
     }
 
     #[tokio::test]
-    async fn a_slow_client_gets_every_frame_and_then_nothing_is_held() {
+    async fn slow_client_gets_every_frame_and_buffer_is_freed() {
         let (mut server, far) = pair(&[]);
         let sent = [0, 125, 126, 65_535, 65_536, 1].map(|length| Bytes::from(vec![length as u8; length]));
         let writing = async {
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn pings_of_a_client_that_does_not_read_fill_one_batch_and_the_last_is_answered() {
+    async fn ping_flood_is_bounded_and_last_ping_is_answered() {
         let mut pings = frame(0x89, &[1; 125]).repeat(4 * BATCH_BYTES / 125);
         pings.extend(frame(0x89, b"last"));
         let (mut server, far) = pair(&pings);
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_close_is_answered_and_nothing_follows() {
+    async fn close_is_echoed_and_nothing_is_sent_afterwards() {
         let cases: [(&[u8], &[u8]); 3] = [
             (b"", b"\x88\x00"),
             (b"\x03\xe9bye", b"\x88\x05\x03\xe9bye"),

@@ -1,7 +1,7 @@
 //! The WebSocket adapter: `/v1/connect`, one frame per message.
 //!
-//! Libraries check the handshake and read and write the headers of frames. Their streams are not used, as they keep
-//! buffers for as long as a connection lasts, and most connections are idle.
+//! Libraries validate the handshake, and parse and write frame headers. Their stream types are not used, because those
+//! keep buffers for a connection's whole lifetime, and most connections are idle.
 
 mod carrier;
 pub(crate) mod reader;
@@ -23,18 +23,19 @@ use crate::connection::{self, Connection};
 use crate::edge::Edge;
 use carrier::WebSocket;
 
-/// Where sessions are.
+/// The path of the WebSocket endpoint.
 pub(crate) const PATH: &str = "/v1/connect";
 /// The subprotocol of ProtoJSON text.
 pub(crate) const JSON: &str = "hansard.v1.json";
 /// The subprotocol of binary protobuf.
 pub(crate) const PROTO: &str = "hansard.v1.proto";
 
-/// An extension of the response to a handshake: once that is sent, the server calls [`Accepted::begin`].
+/// A response extension that marks an accepted handshake. After sending the response, the server calls
+/// [`Accepted::begin`].
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Accepted(Codec);
 
-/// Answers a handshake.
+/// Handles a WebSocket handshake.
 pub(crate) async fn connect(
     headers: HeaderMap,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
@@ -65,9 +66,9 @@ pub(crate) async fn connect(
 }
 
 impl Accepted {
-    /// Begins the session on the bare connection. `early` is what was read beyond the request.
+    /// Starts the session on the raw connection. `early` holds the bytes already read after the HTTP request.
     ///
-    /// The session gets a task of its own, so that the larger one that spoke HTTP is freed with all its buffers.
+    /// The session gets its own task, so that the larger HTTP task is freed with all its buffers.
     pub(crate) fn begin(self, edge: Arc<Edge>, io: PeerIo, early: &[u8]) {
         let (Self(codec), (socket, peer)) = (self, io.into_parts());
         let transport = match codec {

@@ -1,4 +1,4 @@
-//! Puts a client's bytes together to WebSocket messages (RFC 6455, section 5), and keeps only what is incomplete.
+//! Reassembles a client's bytes into WebSocket messages (RFC 6455, section 5). Only incomplete data is buffered.
 
 use std::io::Cursor;
 
@@ -9,22 +9,22 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::{Control, Data, OpC
 /// Maximum message size that is read, in bytes. Smaller messages that exceed the frame limit get an error that states
 /// that limit.
 pub(super) const READ_BOUND: usize = 1 << 20;
-/// Largest payload of a control frame, bytes.
+/// The maximum payload of a control frame, in bytes.
 const CONTROL_BYTES: usize = 125;
 
-/// A whole message.
+/// A complete WebSocket message.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Message {
-    /// It is UTF-8.
+    /// The payload is valid UTF-8.
     Text(Bytes),
     Binary(Bytes),
     Ping(Bytes),
     Pong,
-    /// Empty, or a code of two bytes and a reason in UTF-8.
+    /// The payload is either empty, or a two-byte code followed by a UTF-8 reason.
     Close(Bytes),
 }
 
-/// Why nothing more can be read.
+/// An error in the client's bytes, after which nothing more can be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Violation {
     TooLarge,
@@ -33,7 +33,7 @@ pub(crate) enum Violation {
     Protocol,
 }
 
-/// What has come of a client and was not taken yet. It holds no memory while that is nothing.
+/// Buffers a client's bytes until they form a complete message. It holds no memory while empty.
 #[derive(Debug, Default)]
 pub(crate) struct Reader {
     unread: BytesMut,
@@ -42,12 +42,12 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Adds bytes from the socket. The caller first takes all messages, which bounds what is kept.
+    /// Appends bytes from the socket. The caller must take all complete messages first, which bounds the buffer.
     pub(crate) fn add(&mut self, bytes: &[u8]) {
         self.unread.extend_from_slice(bytes);
     }
 
-    /// The next message, if all of it has come.
+    /// Returns the next message, if it has arrived completely.
     pub(crate) fn take(&mut self) -> Result<Option<Message>, Violation> {
         while let Some((header, payload)) = self.frame()? {
             let message = match header.opcode {
@@ -62,7 +62,7 @@ impl Reader {
         Ok(None)
     }
 
-    /// The next frame with its payload unmasked, if all of it has come.
+    /// Returns the next frame with its payload unmasked, if it has arrived completely.
     fn frame(&mut self) -> Result<Option<(FrameHeader, Bytes)>, Violation> {
         if self.unread.is_empty() {
             return Ok(None);
@@ -72,7 +72,7 @@ impl Reader {
             return Ok(None);
         };
         let length = usize::try_from(length).ok().filter(|length| *length <= READ_BOUND).ok_or(Violation::TooLarge)?;
-        // No extension is ever agreed on that would give the reserved bits a meaning.
+        // The reserved bits must be zero, because no extension is ever negotiated.
         let mask = header.mask.filter(|_| !(header.rsv1 || header.rsv2 || header.rsv3)).ok_or(Violation::Protocol)?;
         let header_bytes = cursor.position() as usize;
         if self.unread.len() < header_bytes + length {
@@ -128,7 +128,7 @@ fn check_utf8(text: &[u8]) -> Result<(), Violation> {
     str::from_utf8(text).map(drop).map_err(|_| Violation::NotUtf8)
 }
 
-/// Works on whole words, which the compiler turns into vector instructions.
+/// Unmasks a payload in four-byte words, which the compiler turns into vector instructions.
 fn unmask(payload: &mut [u8], mask: [u8; 4]) {
     let (words, rest) = payload.as_chunks_mut::<4>();
     for word in words {
@@ -141,7 +141,7 @@ fn unmask(payload: &mut [u8], mask: [u8; 4]) {
 pub(super) mod tests {
     use super::*;
 
-    /// A client's frame whose first byte is `first`: the final bit, the reserved bits and the opcode.
+    /// Builds a masked client frame. `first` is its first byte: the final bit, the reserved bits and the opcode.
     pub(in crate::websocket) fn frame(first: u8, payload: &[u8]) -> Vec<u8> {
         let (mask, mut bytes) = ([0x37, 0xfa, 0x21, 0x3d], Vec::new());
         FrameHeader { mask: Some(mask), ..FrameHeader::default() }.format(payload.len() as u64, &mut bytes).unwrap();
@@ -163,12 +163,12 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn messages_are_the_same_however_their_bytes_come() {
+    fn messages_do_not_depend_on_chunk_size() {
         let (middle, long) = (vec![7; 126], vec![9; 65_537]);
         let frames = [
             // The example of the RFC's section 5.7.
             vec![0x81, 0x85, 0x37, 0xfa, 0x21, 0x3d, 0x7f, 0x9f, 0x4d, 0x51, 0x58],
-            // A character may be cut in two, and control frames may stand between fragments.
+            // A character may be split across fragments, and control frames may appear between fragments.
             frame(0x01, b"gr\xc3"),
             frame(0x89, b"there?"),
             frame(0x00, b""),
@@ -195,7 +195,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn what_the_rfc_forbids_ends_the_reading() {
+    fn frames_that_violate_the_rfc_are_rejected() {
         use Violation::{NotUtf8, Protocol, TooLarge};
         let half = vec![0; READ_BOUND / 2 + 1];
         for (what, bytes, expected) in [

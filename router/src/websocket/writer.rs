@@ -1,4 +1,4 @@
-//! Gathers WebSocket frames for one write, and keeps only what the socket has not taken.
+//! Batches WebSocket frames into one write. Only data that the socket has not accepted stays buffered.
 
 use std::cell::Cell;
 use std::io;
@@ -9,7 +9,7 @@ use tokio::io::AsyncWrite;
 use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::{Control, OpCode};
 
-/// Bytes that are gathered before they have to be written; one frame may cross it.
+/// The batch size at which the buffer must be written, in bytes. The last frame may exceed it.
 pub(super) const BATCH_BYTES: usize = 32 << 10;
 /// The largest buffer that is reused, in bytes. A stalled client keeps its buffer, however little of it is filled.
 const SPARE_BYTES: usize = 8 << 10;
@@ -19,17 +19,18 @@ thread_local! {
     static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// Frames on their way to a client. It holds no memory while there are none.
+/// Buffers frames for a client. It holds no memory while empty.
 ///
 /// Frames are copied: most have a few hundred bytes, for which a plain write is cheaper than a vectored one.
 #[derive(Debug, Default)]
 pub(super) struct Writer {
     bytes: Vec<u8>,
-    /// How many of them the socket has taken.
+    /// The number of buffered bytes that the socket has accepted.
     written: usize,
-    /// The answer to the last ping that came while the batch was full. The RFC lets earlier ones go unanswered.
+    /// The payload of the last ping that arrived while the batch was full. The RFC allows earlier pings to go
+    /// unanswered.
     pong: Option<Box<[u8]>>,
-    /// A close frame was added, which nothing may follow.
+    /// Whether a close frame was added. No frame may follow it.
     is_closed: bool,
 }
 
@@ -39,7 +40,7 @@ impl Writer {
         self.bytes.len() >= BATCH_BYTES
     }
 
-    /// Adds a whole message, unless a close frame was added before. Returns whether it did.
+    /// Adds a message as a single frame. Returns false, and adds nothing, if a close frame was added before.
     pub(super) fn add(&mut self, opcode: OpCode, payload: &[u8]) -> bool {
         if self.is_closed {
             return false;
@@ -55,7 +56,7 @@ impl Writer {
         true
     }
 
-    /// Answers a ping. A client that pings and never reads fills one batch, and no more.
+    /// Queues the reply to a ping. A client that pings but never reads can fill at most one batch.
     pub(super) fn pong(&mut self, payload: &[u8]) {
         if self.is_full() {
             self.pong = Some(payload.into());
@@ -64,7 +65,7 @@ impl Writer {
         }
     }
 
-    /// Writes all that was added.
+    /// Writes all buffered frames to the socket.
     pub(super) fn poll_flush(
         &mut self,
         cx: &mut Context<'_>,
@@ -94,7 +95,7 @@ impl Writer {
         }
     }
 
-    /// The memory that it holds, bytes.
+    /// Returns the buffer's allocated size, in bytes.
     #[cfg(test)]
     pub(super) fn capacity(&self) -> usize {
         self.bytes.capacity()

@@ -1,4 +1,5 @@
-//! What strangers and clumsy clients send: each gets a typed error, and harms nobody else.
+//! Tests of invalid input from unauthenticated or buggy clients. Each gets a typed error, and no other client is
+//! harmed.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -8,18 +9,18 @@ use crate::support::{Carrier, Client, Stage, person};
 use hansard_patience::within;
 use hansard_proto::cluster::v1::{Directory, OfficeNews, Revocation};
 use hansard_proto::status;
-use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
 use hansard_router::Rates;
 use tokio_tungstenite::tungstenite::Message;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sessions_begin_with_hello_and_a_good_token() {
+async fn session_requires_hello_with_valid_token() {
     let stage = Stage::new().await;
     for carrier in Carrier::ALL {
         let mut client = Client::connect(carrier, &stage.router).await;
-        client.say(Ask::Ping(Ping { nonce: 1 })).await;
+        client.say(RequestFrame::Ping(Ping { nonce: 1 })).await;
         assert_eq!(client.end().await, "HELLO_EXPECTED", "{carrier:?}");
         for (token, reason) in [
             (stage.token_with("alice", "a", -1), "TOKEN_EXPIRED"),
@@ -27,14 +28,14 @@ async fn sessions_begin_with_hello_and_a_good_token() {
             (String::new(), "TOKEN_MISSING"),
         ] {
             let mut client = Client::connect(carrier, &stage.router).await;
-            client.say(Ask::Hello(Hello { token, ..Hello::default() })).await;
+            client.say(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
             assert_eq!(client.end().await, reason, "{carrier:?}");
         }
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn tokens_expire_and_are_revoked_in_mid_session() {
+async fn expired_or_revoked_token_ends_open_session() {
     let stage = Stage::new().await;
     for carrier in Carrier::ALL {
         let mut brief = Client::connect(carrier, &stage.router).await;
@@ -49,7 +50,7 @@ async fn tokens_expire_and_are_revoked_in_mid_session() {
         assert_eq!(revoked.end().await, "TOKEN_REVOKED", "{carrier:?}");
         assert!(at.elapsed() < within(Duration::from_secs(1)));
         let mut again = Client::connect(carrier, &stage.router).await;
-        again.say(Ask::Hello(Hello { token, ..Hello::default() })).await;
+        again.say(RequestFrame::Hello(Hello { token, ..Hello::default() })).await;
         assert_eq!(again.end().await, "TOKEN_REVOKED");
         assert_eq!(brief.end().await, "TOKEN_EXPIRED");
     }
@@ -62,7 +63,7 @@ async fn tokens_expire_and_are_revoked_in_mid_session() {
 
 // Promise bad-input-is-refused.
 #[tokio::test(flavor = "multi_thread")]
-async fn malformed_and_oversized_frames() {
+async fn malformed_and_oversized_frames_are_refused() {
     let stage = Stage::new().await;
     let mut witness = stage.client(Carrier::Grpc, "witness").await;
     let mut json = stage.client(Carrier::Json, "alice").await;
@@ -81,19 +82,19 @@ async fn malformed_and_oversized_frames() {
         let mut json = stage.client(Carrier::Json, "alice").await;
         json.raw(Message::text(" ".repeat(bytes))).await;
         let end = json.end().await;
-        // What is still on its way when the router closes makes the kernel reset the connection, at times before its last
-        // words are read.
+        // If data is still in transit when the router closes, the kernel resets the connection, sometimes before the
+        // client has read the close reason.
         assert!(end == "FRAME_TOO_LARGE" || end.contains("reset") || end.contains("Broken pipe"), "{bytes}: {end}");
         let mut grpc = stage.client(Carrier::Grpc, "alice").await;
         grpc.send(&"00".repeat(16), &"x".repeat(bytes)).await;
         assert_eq!(grpc.end().await, "FRAME_TOO_LARGE", "{bytes}");
     }
-    witness.say(Ask::Ping(Ping { nonce: 7 })).await;
+    witness.say(RequestFrame::Ping(Ping { nonce: 7 })).await;
     assert!(matches!(witness.frame().await, Frame::Pong(Pong { nonce: 7, .. })), "others are not harmed");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_websocket_endpoint_says_what_to_do() {
+async fn wrong_subprotocol_error_lists_supported_ones() {
     let stage = Stage::new().await;
     for subprotocol in [None, Some("chat"), Some("hansard.v2.json")] {
         let (status, text) = websocket(&stage.router, subprotocol).await.unwrap_err();
@@ -103,7 +104,7 @@ async fn the_websocket_endpoint_says_what_to_do() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refusals_are_typed_and_reported() {
+async fn router_refusals_have_reasons_and_are_reported_to_nodes() {
     let stage = Stage::with(Rates { session_per_second: 20, session_burst: 60, ..Rates::default() }).await;
     stage.node.world.lock().unwrap().lost_reports = 3;
     for carrier in Carrier::ALL {
@@ -115,7 +116,7 @@ async fn refusals_are_typed_and_reported() {
         assert_eq!(client.refusal().await, "BAD_ID");
         client.send(&unknown, "x").await;
         assert_eq!(client.refusal().await, "ROOM_UNKNOWN");
-        client.say(Ask::Follow(Follow { room: unknown.clone(), ..Follow::default() })).await;
+        client.say(RequestFrame::Follow(Follow { room: unknown.clone(), ..Follow::default() })).await;
         assert_eq!(client.refusal().await, "ROOM_UNKNOWN");
         let operate = JoinNodeRequest { request_id: request_id(), node: 1 };
         let refused =
@@ -124,7 +125,7 @@ async fn refusals_are_typed_and_reported() {
         let refused = client.call::<_, JoinNodeResponse>("hansard.v1.Nothing/Here", &operate).await.unwrap_err();
         assert!(status::has_reason(&refused, "METHOD_UNKNOWN"));
         for _ in 0..80 {
-            client.say(Ask::Typing(SetTyping { room: unknown.clone() })).await;
+            client.say(RequestFrame::Typing(SetTyping { room: unknown.clone() })).await;
         }
         assert_eq!(client.refusal().await, "RATE_LIMITED");
     }
@@ -134,7 +135,7 @@ async fn refusals_are_typed_and_reported() {
         let of =
             |reason: &str| reported.iter().filter(|(found, _)| found == reason).map(|(_, count)| count).sum::<u64>();
         if of("TEXT_TOO_LONG") == 3 && of("BAD_ID") == 3 && of("NOT_OPERATOR") == 3 {
-            assert_eq!(of("ROOM_UNKNOWN"), 0, "the node's own refusals are the node's to record");
+            assert_eq!(of("ROOM_UNKNOWN"), 0, "the router does not report a node's refusals");
             assert_eq!(stage.node.world.lock().unwrap().lost_reports, 0, "failed reports were retried");
             break;
         }
@@ -144,7 +145,7 @@ async fn refusals_are_typed_and_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_slow_reader_holds_nobody_up_and_misses_nothing() {
+async fn slow_reader_delays_no_others_and_misses_no_events() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let room = alice.room("r").await;
@@ -161,24 +162,24 @@ async fn a_slow_reader_holds_nobody_up_and_misses_nothing() {
         }
         for number in 0..100 {
             alice.ack().await;
-            assert_eq!(quick.event().await.seq, 2 + batch * 100 + number, "the quick one keeps up");
+            assert_eq!(quick.event().await.seq, 2 + batch * 100 + number, "the fast reader keeps up");
         }
     }
     for seq in 1..=total + 1 {
-        assert_eq!(slow.event().await.seq, seq, "the slow one gets each once, in order");
+        assert_eq!(slow.event().await.seq, seq, "the slow reader gets each event once, in order");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stale_directory_admits_nobody() {
+async fn stale_directory_refuses_new_sessions() {
     let stage = Stage::new().await;
     stage.node.silent.store(true, Ordering::SeqCst);
     stage.node.break_links();
     let deadline = Instant::now() + Duration::from_secs(30);
-    // The link is made again, and its first directory is fresh once more: after that there is silence.
+    // The router reconnects and gets one fresh directory, but no more heartbeats. Wait until that directory is stale.
     loop {
         let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
-        client.say(Ask::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
+        client.say(RequestFrame::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
         match client.next().await {
             crate::support::client::Came::End(reason) => {
                 assert_eq!(reason, "DIRECTORY_STALE");
@@ -194,7 +195,7 @@ async fn a_stale_directory_admits_nobody() {
 
 // Promise alone-gives-nothing.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_office_that_is_alone_takes_no_token_that_was_issued_after_its_time_for_signing_in() {
+async fn isolated_office_refuses_tokens_issued_after_sign_in_deadline() {
     let stage = Stage::new().await;
     stage.node.silent.store(true, Ordering::SeqCst);
     let deadline = Instant::now() + Duration::from_secs(60);
@@ -203,7 +204,7 @@ async fn an_office_that_is_alone_takes_no_token_that_was_issued_after_its_time_f
             let news = OfficeNews { shard: vec![1; 16].into(), since_us: 1, left_ms: 3_600_000, sign_in_until_us };
             stage.node.tell(Directory { revision: 1, office: Some(news), ..Directory::default() });
             let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
-            client.say(Ask::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
+            client.say(RequestFrame::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
             let came = match client.next().await {
                 crate::support::client::Came::End(reason) => reason,
                 crate::support::client::Came::Frame(Frame::Welcome(welcome)) if welcome.alone.is_some() => {
@@ -221,7 +222,7 @@ async fn an_office_that_is_alone_takes_no_token_that_was_issued_after_its_time_f
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_drain_sends_sessions_elsewhere() {
+async fn drain_asks_sessions_to_reconnect() {
     let stage = Stage::new().await;
     let mut clients = Vec::new();
     for carrier in Carrier::ALL {
@@ -234,7 +235,7 @@ async fn a_drain_sends_sessions_elsewhere() {
             client.wait(|frame| if let Frame::Reconnect(reconnect) = frame { Some(reconnect) } else { None });
         let reconnect = reconnect.await;
         assert!(status::has_reason(&reconnect.status.unwrap(), "DRAINING"));
-        // So few are no storm, and nobody says anything while waiting.
+        // With so few sessions the reconnect delay must be short, since clients cannot send while they wait.
         let after = Duration::try_from(reconnect.after.unwrap()).unwrap();
         assert!(after < Duration::from_millis(10), "{after:?}");
     }

@@ -1,4 +1,4 @@
-//! People talk through a router, over gRPC, over WebSocket with JSON, and over WebSocket with protobuf.
+//! Tests of messaging through a router: over gRPC, over WebSocket with JSON, and over WebSocket with protobuf.
 
 use std::time::Duration;
 
@@ -6,14 +6,14 @@ use crate::support::client::request_id;
 use crate::support::{Carrier, Client, FakeNode, Stage, node, person};
 use hansard_proto::cluster::v1::Directory;
 use hansard_proto::status;
-use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, frame::coding::CloseCode};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn two_people_talk() {
+async fn follower_receives_sent_messages_in_order() {
     let stage = Stage::new().await;
     for carrier in Carrier::ALL {
         let mut alice = stage.client(carrier, "alice").await;
@@ -42,11 +42,11 @@ async fn two_people_talk() {
     }
 }
 
-// Promise protocol-is-enough: Clients are told of other routers by addresses that they can dial, and a listener agrees
-// only to the protocol that it speaks.
-/// A browser cannot dial gRPC.
+// Promise protocol-is-enough: Clients learn of other routers by addresses that they can connect to, and a listener
+// negotiates only the protocol that it speaks.
+/// A browser cannot connect over gRPC, so WebSocket clients must get WebSocket URLs.
 #[tokio::test(flavor = "multi_thread")]
-async fn alternates_are_of_the_carrier_that_asks() {
+async fn alternate_routers_match_the_clients_transport() {
     let stage = Stage::new().await;
     let own = format!("ws://{}/v1/connect", stage.router.ws_addr);
     let (grpc, ws) = ("https://b.example:443".to_owned(), "wss://b.example/v1/connect".to_owned());
@@ -54,7 +54,7 @@ async fn alternates_are_of_the_carrier_that_asks() {
     stage.node.tell(Directory { revision: 1, routers, ws_routers, ..Directory::default() });
     for carrier in Carrier::ALL {
         let wanted = if carrier == Carrier::Grpc { &grpc } else { &ws };
-        // The news are on their way.
+        // Retry until the directory update has reached the router.
         let deadline = tokio::time::Instant::now() + crate::support::client::PATIENCE;
         while Client::connect(carrier, &stage.router).await.hello(&stage.token("alice")).await.alternates
             != [wanted.clone()]
@@ -65,9 +65,9 @@ async fn alternates_are_of_the_carrier_that_asks() {
 }
 
 // Promise protocol-is-enough.
-/// As `JSON.stringify()` writes a text that was cut by its length, and a call with a misspelt value.
+/// Sends text truncated inside a surrogate pair, as `JSON.stringify()` encodes it, and a call with a misspelt value.
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_sent_something_malformed_learns_which() {
+async fn malformed_request_is_refused_with_its_id() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
@@ -83,7 +83,7 @@ async fn whoever_sent_something_malformed_learns_which() {
 
 // Promise one-person-one-account.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_is_only_looked_up_gets_no_id() {
+async fn lookup_of_unknown_user_assigns_no_id() {
     let stage = Stage::new().await;
     let method = "hansard.v1.PersonService/ResolvePerson";
     let named = |subject: &str, only_known| ResolvePersonRequest {
@@ -106,7 +106,7 @@ async fn who_is_only_looked_up_gets_no_id() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cursors_resume_without_loss_or_doubles() {
+async fn cursors_resume_without_loss_or_duplicates() {
     let stage = Stage::new().await;
     let other = stage.another_router().await;
     stage.admitted_by(&other).await;
@@ -201,7 +201,7 @@ async fn broken_links_and_moved_leaders_lose_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_turned_away_after_a_try_in_doubt_is_unknown_not_refused() {
+async fn refusal_after_unanswered_attempt_is_unknown_outcome() {
     use std::sync::atomic::Ordering;
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
@@ -209,7 +209,7 @@ async fn what_was_turned_away_after_a_try_in_doubt_is_unknown_not_refused() {
     stage.node.turn_away.store(1, Ordering::SeqCst);
     alice.send(&room, "never done").await;
     assert_eq!(alice.refusal().await, "OVERLOADED");
-    // Carried out, but the answer is lost; the next try is turned away.
+    // The first attempt is committed but its response is lost, and the retry is refused as overloaded.
     stage.node.swallow.store(1, Ordering::SeqCst);
     stage.node.turn_away.store(1, Ordering::SeqCst);
     alice.send(&room, "done").await;
@@ -227,15 +227,15 @@ async fn typing_presence_and_read_marks_reach_others() {
     let _: JoinRoomResponse = bob.call("hansard.v1.RoomService/JoinRoom", &join).await.unwrap();
     alice.follow(&room, 2).await;
     bob.follow(&room, 2).await;
-    alice.say(Ask::Typing(SetTyping { room: room.clone() })).await;
+    alice.say(RequestFrame::Typing(SetTyping { room: room.clone() })).await;
     let typing = bob.wait(|frame| if let Frame::Typing(typing) = frame { Some(typing) } else { None }).await;
     assert_eq!(typing, Typing { room: room.clone(), person: person("alice").to_string() });
     let availability = Availability::Busy.into();
-    alice.say(Ask::Presence(SetPresence { availability, answer_at: None })).await;
+    alice.say(RequestFrame::Presence(SetPresence { availability, answer_at: None })).await;
     let presence = |frame| if let Frame::Presence(presence) = frame { Some(presence) } else { None };
     let busy = bob.wait(presence).await;
     assert_eq!((busy.person.clone(), busy.availability()), (person("alice").to_string(), Availability::Busy));
-    alice.say(Ask::ReadMark(SetReadMark { request_id: request_id(), room: room.clone(), seq: 2 })).await;
+    alice.say(RequestFrame::ReadMark(SetReadMark { request_id: request_id(), room: room.clone(), seq: 2 })).await;
     assert_eq!(alice.ack().await.seq, 2);
     let mark = phone.wait(|frame| if let Frame::ReadMark(mark) = frame { Some(mark) } else { None }).await;
     assert_eq!(mark, ReadMark { room, seq: 2 });
@@ -245,9 +245,10 @@ async fn typing_presence_and_read_marks_reach_others() {
 }
 
 // Promise presence-is-current.
-/// Presence is told when it changes: who is seen in a room only later, on a page or live, is told of then.
+/// Presence is normally sent only when it changes. A user first observed in a room later, in a page or live, has their
+/// presence sent at that point.
 #[tokio::test(flavor = "multi_thread")]
-async fn presence_from_before_somebody_was_seen_in_the_room_is_told() {
+async fn earlier_presence_is_sent_when_member_is_first_observed() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let mut bob = stage.client(Carrier::Grpc, "bob").await;
@@ -256,7 +257,7 @@ async fn presence_from_before_somebody_was_seen_in_the_room_is_told() {
         Frame::Presence(presence) if presence.person == person("bob").to_string() => Some(presence.availability()),
         _ => None,
     };
-    bob.say(Ask::Presence(SetPresence { availability: Availability::Busy.into(), answer_at: None })).await;
+    bob.say(RequestFrame::Presence(SetPresence { availability: Availability::Busy.into(), answer_at: None })).await;
     let room = alice.room("r").await;
     alice.follow(&room, 0).await;
     for client in [&mut bob, &mut carol] {
@@ -271,7 +272,7 @@ async fn presence_from_before_somebody_was_seen_in_the_room_is_told() {
 
 // Promise presence-is-current.
 #[tokio::test(flavor = "multi_thread")]
-async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
+async fn rapid_presence_changes_are_forwarded_once_a_second() {
     let stage = Stage::new().await;
     let other = stage.another_router().await;
     stage.admitted_by(&other).await;
@@ -286,13 +287,13 @@ async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
         client.follow(&room, 0).await;
     }
     for client in [&mut near, &mut far] {
-        // The creator is seen with this event, and changes of presence are told from then on.
+        // This event shows the router that the creator is a member, so her presence changes are forwarded from now on.
         assert_eq!(client.event().await.sender, person("alice").to_string());
     }
     let began = std::time::Instant::now();
     for seconds in 1..=100 {
         let answer_at = Some(prost_types::Timestamp { seconds, nanos: 0 });
-        alice.say(Ask::Presence(SetPresence { availability: Availability::Busy.into(), answer_at })).await;
+        alice.say(RequestFrame::Presence(SetPresence { availability: Availability::Busy.into(), answer_at })).await;
     }
     for client in [&mut near, &mut far] {
         let mut told = 0;
@@ -310,9 +311,9 @@ async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
 }
 
 // Promise resources-are-bounded.
-/// Whoever calls for 60 MiB and reads nothing makes the router hold a few of them.
+/// A client that requests 60 MiB and reads nothing makes the router buffer only a few MiB.
 #[tokio::test(flavor = "multi_thread")]
-async fn calls_whose_answers_are_not_read_wait_and_are_answered_later() {
+async fn calls_pause_until_client_reads_earlier_responses() {
     use std::sync::atomic::Ordering;
     const CALLS: u64 = 64;
     let stage = Stage::new().await;
@@ -330,14 +331,14 @@ async fn calls_whose_answers_are_not_read_wait_and_are_answered_later() {
         let body = Some(hansard_proto::any::pack(&request));
         for id in 0..CALLS {
             let method = "hansard.v1.MessageService/ListHistory".into();
-            reader.say(Ask::Call(Call { id, method, body: body.clone() })).await;
+            reader.say(RequestFrame::Call(Call { id, method, body: body.clone() })).await;
         }
         let mut last = u64::MAX;
         while last == 0 || asked() != last {
             last = asked();
             tokio::time::sleep(Duration::from_secs(2)).await;
         }
-        // What the router holds, and what the buffers of sockets do.
+        // Only enough pages to fill the router's queue and the socket buffers are read.
         assert!((1..CALLS / 2).contains(&last), "{carrier:?}: {last} pages were asked for");
         let mut answered = Vec::new();
         while answered.len() < CALLS as usize {
@@ -350,10 +351,11 @@ async fn calls_whose_answers_are_not_read_wait_and_are_answered_later() {
     }
 }
 
-// Promise bad-input-is-refused: A page that is large in JSON is read, and one that is too large is refused by name.
-/// JSON writes each control character in six bytes.
+// Promise bad-input-is-refused: A page that is large in JSON can be read, and an oversized page is refused with a
+// reason.
+/// JSON escapes each control character as six bytes.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_page_of_control_characters_is_read_over_every_carrier() {
+async fn page_of_control_characters_is_readable_on_every_transport() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let room = alice.room("r").await;
@@ -380,7 +382,7 @@ async fn a_websocket_close_is_answered() {
     for carrier in [Carrier::Json, Carrier::Proto] {
         let mut client = stage.client(carrier, "alice").await;
         client.raw(Message::Close(Some(CloseFrame { code: CloseCode::Normal, reason: "bye".into() }))).await;
-        assert_eq!(client.end().await, "bye", "the answer repeats what the client said");
+        assert_eq!(client.end().await, "bye", "the router echoes the client's close reason");
     }
 }
 
@@ -425,7 +427,7 @@ async fn unary_calls_work_over_plain_grpc() {
 
 // Promise status-is-true.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_status_is_confirmed_by_metas_leader_or_says_that_it_is_not() {
+async fn status_is_marked_unconfirmed_without_meta_quorum() {
     use hansard_proto::v1::cluster_service_client::ClusterServiceClient;
     let stage = Stage::new().await;
     let (informed, address) = FakeNode::start_as(2).await;
@@ -449,9 +451,9 @@ async fn a_status_is_confirmed_by_metas_leader_or_says_that_it_is_not() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert!(informed.is_linked());
-    assert_eq!(status().await, (5, false), "whatever others have heard");
+    assert_eq!(status().await, (5, false), "the confirmed status wins over newer unconfirmed ones");
     stage.node.world.lock().unwrap().unconfirmed = true;
-    assert_eq!(status().await, (7, true), "the most that any node knows");
+    assert_eq!(status().await, (7, true), "the newest status of any node is used");
     stage.node.world.lock().unwrap().unconfirmed = false;
     assert_eq!(status().await, (5, false));
 }

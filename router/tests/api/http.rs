@@ -1,4 +1,4 @@
-//! Calls as JSON over plain HTTP, the web client's files, and those who misuse them.
+//! Tests of JSON calls over plain HTTP, of the web client's files, and of their misuse.
 
 use std::time::Instant;
 
@@ -16,7 +16,7 @@ async fn call(stage: &Stage, who: &str, method: &str, body: &str) -> Answer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_call_can_be_made_as_json_and_a_repeated_one_gets_the_first_answer() {
+async fn json_calls_work_and_retry_returns_first_response() {
     let stage = Stage::new().await;
     let create = r#"{"requestId":"00000000-0000-0000-0000-0000000000aB","name":"by hand"}"#;
     let created = call(&stage, "alice", "RoomService/CreateRoom", create).await;
@@ -29,11 +29,11 @@ async fn every_call_can_be_made_as_json_and_a_repeated_one_gets_the_first_answer
     let sent = call(&stage, "alice", "MessageService/SendMessage", &send).await;
     assert_eq!(sent.json()["commit"]["seq"], "2", "{sent:?}");
     let all = call(&stage, "alice", "RoomService/ListRooms", "").await;
-    assert_eq!(all.json()["rooms"].as_array().map(Vec::len), Some(1), "no body asks with all fields at their defaults");
+    assert_eq!(all.json()["rooms"].as_array().map(Vec::len), Some(1), "an empty body is a request with default fields");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refusals_have_the_code_that_fits_and_say_why() {
+async fn refusals_have_matching_http_status_and_reason() {
     let stage = Stage::new().await;
     let address = &stage.router.ws_addr;
     let missing = ask(address, "POST /v1/call/RoomService/ListRooms", &[], "{}").await;
@@ -61,12 +61,13 @@ async fn refusals_have_the_code_that_fits_and_say_why() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn slow_calls_over_http_have_the_same_places_as_those_over_grpc_and_keep_out_only_their_sender() {
+async fn slow_http_calls_exhaust_only_their_senders_slots() {
     let stage = Stage::new().await;
     let (address, bearer) = (&stage.router.ws_addr, format!("Bearer {}", stage.token("mallory")));
     let begun = Instant::now();
     loop {
-        // One more than there are places. Whichever comes last is refused, unless the machine is so slow that the first have ended by then.
+        // Make one call more than there are slots. The last one is refused, unless the machine is so slow that the
+        // first calls have already timed out.
         let slow = (0..=UNARY_CALLS_PER_PERSON).map(|_| async {
             let mut slow =
                 begin(address, "POST /v1/call/RoomService/ListRooms", &[("authorization", &bearer)], 2).await;
@@ -87,15 +88,15 @@ async fn slow_calls_over_http_have_the_same_places_as_those_over_grpc_and_keep_o
         if refused.len() == 1 {
             break;
         }
-        assert!(begun.elapsed() < PATIENCE, "their sender is refused for having too many, and only then");
+        assert!(begun.elapsed() < PATIENCE, "exactly the call over the limit is refused");
     }
     while call(&stage, "mallory", "RoomService/ListRooms", "").await.code != 200 {
-        assert!(begun.elapsed() < PATIENCE, "the places come back");
+        assert!(begun.elapsed() < PATIENCE, "the slots are released");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pages_are_guarded_and_there_is_one_for_every_place_within_the_client() {
+async fn client_routes_serve_the_page_with_security_headers() {
     let stage = Stage::new().await;
     let browser = [("accept", "text/html,*/*;q=0.8")];
     let page = ask(&stage.router.ws_addr, "GET /", &browser, "").await;

@@ -1,11 +1,11 @@
-//! Pages of history that one person asks for in excess.
+//! Tests of the limits on history pages that one user requests.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crate::support::client::PATIENCE;
 use crate::support::{Carrier, Client, Stage, person};
-use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Cursor, Follow};
 use hansard_router::Rates;
@@ -25,7 +25,7 @@ async fn followed(client: &mut Client) -> String {
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_person_has_only_a_part_of_a_shards_pages_under_way() {
+async fn pages_in_flight_are_limited_per_user() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let hers = alice.room("hers").await;
@@ -41,12 +41,12 @@ async fn a_person_has_only_a_part_of_a_shards_pages_under_way() {
     *stage.node.holds_pages_of.lock().unwrap() = Some(person("mallory"));
     for session in &mut sessions {
         for room in &rooms {
-            session.say(Ask::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
+            session.say(RequestFrame::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
         }
     }
-    eventually("as many pages as may be are under way", || stage.node.held() >= PAGES_PER_PERSON).await;
+    eventually("the user's page limit is reached", || stage.node.held() >= PAGES_PER_PERSON).await;
     tokio::time::sleep(Duration::from_millis(300)).await;
-    assert_eq!(stage.node.held(), PAGES_PER_PERSON, "and no more");
+    assert_eq!(stage.node.held(), PAGES_PER_PERSON, "the limit is not exceeded");
     alice.follow(&hers, 0).await;
     stage.node.release_pages();
     for session in &mut sessions {
@@ -57,18 +57,18 @@ async fn a_person_has_only_a_part_of_a_shards_pages_under_way() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn following_a_room_over_and_over_asks_a_node_for_one_page_at_a_time() {
+async fn repeated_follows_request_one_page_at_a_time() {
     let stage = Stage::new().await;
     let mut mallory = stage.client(Carrier::Grpc, "mallory").await;
     let room = mallory.room("r").await;
     *stage.node.holds_pages_of.lock().unwrap() = Some(person("mallory"));
     for _ in 0..500 {
-        mallory.say(Ask::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
+        mallory.say(RequestFrame::Follow(Follow { room: room.clone(), ..Follow::default() })).await;
     }
-    // Frames are taken in order: with the pong all of them were.
-    mallory.say(Ask::Ping(hansard_proto::v1::Ping { nonce: 1 })).await;
+    // Frames are handled in order, so the pong shows that all follows were handled.
+    mallory.say(RequestFrame::Ping(hansard_proto::v1::Ping { nonce: 1 })).await;
     mallory.wait(|frame| matches!(frame, Frame::Pong(_)).then_some(())).await;
-    eventually("a page is under way", || stage.node.held() > 0).await;
+    eventually("a page request is in flight", || stage.node.held() > 0).await;
     assert_eq!(stage.node.held(), 1);
     stage.node.release_pages();
     followed(&mut mallory).await;
@@ -78,7 +78,7 @@ async fn following_a_room_over_and_over_asks_a_node_for_one_page_at_a_time() {
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
-async fn who_comes_back_with_more_rooms_than_the_rate_allows_gets_them_all() {
+async fn hello_cursors_over_rate_limit_are_all_followed() {
     let stage = Stage::with(Rates { session_per_second: 200, session_burst: 50, ..Rates::default() }).await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let mut rooms = Vec::new();
@@ -103,8 +103,8 @@ async fn who_comes_back_with_more_rooms_than_the_rate_allows_gets_them_all() {
 
 // Promise resources-are-bounded.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_follower_that_the_rings_have_no_room_for_misses_nothing() {
-    // Whatever is pushed is dropped again at once: all of it comes by pages.
+async fn follower_misses_nothing_when_ring_budget_is_exhausted() {
+    // With a one-byte ring budget, every entry is evicted immediately, so all entries are delivered from pages.
     let stage = Stage::with_rings(Rates::default(), 1).await;
     let mut alice = stage.client(Carrier::Grpc, "alice").await;
     let rooms = [alice.room("r").await, alice.room("s").await];

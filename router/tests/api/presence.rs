@@ -1,4 +1,4 @@
-//! Presence reaches those whom it concerns, at every router, and nobody else.
+//! Tests that presence reaches the members of a user's rooms on every router, and no other users.
 
 use std::time::Duration;
 
@@ -7,11 +7,11 @@ use crate::support::{Carrier, Client, Stage, person};
 use hansard_domain::RoomId;
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
-use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::*;
 
-/// Whose presence a frame tells, and what it is.
+/// Returns the user and availability of a presence frame, or `None` for any other frame.
 fn told(frame: Frame) -> Option<(String, Availability)> {
     match frame {
         Frame::Presence(presence) => Some((presence.person.clone(), presence.availability())),
@@ -20,7 +20,7 @@ fn told(frame: Frame) -> Option<(String, Availability)> {
 }
 
 async fn is(client: &mut Client, availability: Availability) {
-    client.say(Ask::Presence(SetPresence { availability: availability.into(), answer_at: None })).await;
+    client.say(RequestFrame::Presence(SetPresence { availability: availability.into(), answer_at: None })).await;
 }
 
 async fn invite(owner: &mut Client, room: &str, subject: &str) -> u64 {
@@ -32,10 +32,9 @@ async fn invite(owner: &mut Client, room: &str, subject: &str) -> u64 {
     invited.commit.unwrap().seq
 }
 
-// Promise presence-is-current: Presence reaches the members at every router, whether the person has ever said anything
-// or not.
+// Promise presence-is-current: Presence reaches the members at every router, even if the user has never sent a message.
 #[tokio::test(flavor = "multi_thread")]
-async fn members_at_other_routers_hear_of_people_who_have_never_said_anything() {
+async fn presence_of_silent_member_reaches_other_routers() {
     let stage = Stage::new().await;
     let denver = stage.another_router().await;
     stage.admitted_by(&denver).await;
@@ -46,7 +45,7 @@ async fn members_at_other_routers_hear_of_people_who_have_never_said_anything() 
     let mut carol = Client::connect(Carrier::Json, &denver).await;
     carol.hello(&stage.token("carol")).await;
     carol.follow(&room, head).await;
-    // Whether he follows the room first or says first that he is there.
+    // Bob sets his presence before he follows the room. The order must not matter.
     let mut bob = stage.client(Carrier::Grpc, "bob").await;
     is(&mut bob, Availability::Available).await;
     bob.follow(&room, head).await;
@@ -54,7 +53,7 @@ async fn members_at_other_routers_hear_of_people_who_have_never_said_anything() 
     assert_eq!(carol.wait(told).await, of_bob(Availability::Available));
     is(&mut bob, Availability::Busy).await;
     assert_eq!(carol.wait(told).await, of_bob(Availability::Busy));
-    // Who comes to Denver now has missed all that, and is told at once.
+    // A client that connects to Denver now has missed those changes, and receives the current presence immediately.
     let mut later = Client::connect(Carrier::Proto, &denver).await;
     later.hello(&stage.token("alice")).await;
     later.follow(&room, head).await;
@@ -64,10 +63,10 @@ async fn members_at_other_routers_hear_of_people_who_have_never_said_anything() 
     denver.shutdown().await;
 }
 
-// Promise presence-is-current: A person whose router is gone does not stay present for ever.
-/// As after the crash of a router of which no node knew any more.
+// Promise presence-is-current: A user whose router is gone does not stay present for ever.
+/// Simulates the crash of a router that no node knew about any more, so that no node reports its users as offline.
 #[tokio::test(flavor = "multi_thread")]
-async fn presence_that_is_not_said_again_ends() {
+async fn presence_expires_unless_repeated() {
     let stage = Stage::new().await;
     let mut alice = stage.client(Carrier::Json, "alice").await;
     let room = alice.room("r").await;
@@ -90,12 +89,12 @@ async fn presence_that_is_not_said_again_ends() {
     let of_bob = |availability| (person("bob").to_string(), availability);
     assert_eq!(alice.wait(told).await, of_bob(Availability::Available));
     assert_eq!(alice.wait(told).await, of_bob(Availability::Offline));
-    assert!(began.elapsed() > Duration::from_secs(2), "it was said again until then");
+    assert!(began.elapsed() > Duration::from_secs(2), "the repetitions kept the presence alive");
 }
 
 // Promise presence-is-current.
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_that_may_know_nothing_are_told_again() {
+async fn presence_reaches_router_that_starts_later() {
     let stage = Stage::new().await;
     let denver = stage.another_router().await;
     stage.admitted_by(&denver).await;
@@ -103,7 +102,7 @@ async fn nodes_that_may_know_nothing_are_told_again() {
     let room = alice.room("r").await;
     alice.follow(&room, 0).await;
     is(&mut alice, Availability::Away).await;
-    // Nothing that was said before reaches a router that comes only now.
+    // A router that starts now has missed the original announcement.
     tokio::time::sleep(Duration::from_secs(2)).await;
     let late = stage.another_router().await;
     stage.admitted_by(&late).await;
@@ -115,10 +114,10 @@ async fn nodes_that_may_know_nothing_are_told_again() {
     denver.shutdown().await;
 }
 
-// Promise presence-is-current: Once a person has left a room or was removed, neither those who stay nor those who come
-// later hear of their presence.
+// Promise presence-is-current: Once a user has left a room or was removed, neither current nor future members receive
+// their presence.
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_hears_of_who_was_removed_or_has_left() {
+async fn removed_members_presence_is_not_forwarded() {
     let stage = Stage::new().await;
     let denver = stage.another_router().await;
     stage.admitted_by(&denver).await;
@@ -145,21 +144,21 @@ async fn nobody_hears_of_who_was_removed_or_has_left() {
         person: bob_id.clone(),
         reason: String::new(),
     };
-    // By a session that follows nothing: who waits for an answer passes over the events that come before it.
+    // Use a session without follows, because a test client discards events while it waits for a response.
     let mut owner = stage.client(Carrier::Json, "alice").await;
     let _: RemoveMemberResponse = owner.call("hansard.v1.RoomService/RemoveMember", &remove).await.unwrap();
     for client in [&mut alice, &mut far] {
         client.wait(|frame| matches!(frame, Frame::Event(event) if event.kind == "removed").then_some(())).await;
     }
     is(&mut bob, Availability::Away).await;
-    // A stranger who comes into the public room later, and reads all that was said there.
+    // A new user joins the public room later, and reads its whole history.
     let _: JoinRoomResponse = eve.call("hansard.v1.RoomService/JoinRoom", &join(&room)).await.unwrap();
     eve.follow(&room, 0).await;
-    // Longer than changes are held back, and than it takes until they are told again.
+    // Wait longer than both the presence rate limit and the repetition interval.
     tokio::time::sleep(Duration::from_secs(6)).await;
     is(&mut alice, Availability::Busy).await;
     for client in [&mut alice, &mut far, &mut eve] {
-        assert_eq!(client.wait(told).await, (person("alice").to_string(), Availability::Busy), "and not of bob");
+        assert_eq!(client.wait(told).await, (person("alice").to_string(), Availability::Busy), "Bob's presence is not forwarded");
     }
     denver.shutdown().await;
 }
@@ -181,9 +180,9 @@ async fn disable_presence_ignores_presence_and_typing() {
         client.follow(&room, head).await;
     }
     is(&mut bob, Availability::Busy).await;
-    bob.say(Ask::Typing(SetTyping { room: room.clone() })).await;
+    bob.say(RequestFrame::Typing(SetTyping { room: room.clone() })).await;
     // The ack shows that the router has handled both frames.
-    bob.say(Ask::ReadMark(SetReadMark { request_id: request_id(), room, seq: head })).await;
+    bob.say(RequestFrame::ReadMark(SetReadMark { request_id: request_id(), room, seq: head })).await;
     bob.ack().await;
     is(&mut alice, Availability::Busy).await;
     let sender = |frame| match frame {

@@ -1,4 +1,4 @@
-//! Tools learn the protocol from a router that is set to tell it.
+//! Tests of gRPC reflection, which a router serves only if it is enabled.
 
 use crate::support::Stage;
 use tonic::transport::Channel;
@@ -16,13 +16,13 @@ async fn ask(address: &str, message: MessageRequest) -> Result<MessageResponse, 
 
 // Promise protocol-is-enough.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_router_tells_its_services_where_it_is_asked_to_and_nothing_of_the_clusters() {
+async fn reflection_is_opt_in_and_hides_internal_services() {
     let stage = Stage::new().await;
     let list = || MessageRequest::ListServices(String::new());
-    assert!(ask(&stage.router.grpc_addr, list()).await.is_err(), "not by default");
+    assert!(ask(&stage.router.grpc_addr, list()).await.is_err(), "reflection is off by default");
     let telling = stage.router_with(|config| config.grpc_reflection = true).await;
     let MessageResponse::ListServicesResponse(services) = ask(&telling.grpc_addr, list()).await.unwrap() else {
-        panic!("a list was asked for")
+        panic!("expected a list of services")
     };
     let services: Vec<_> = services.service.into_iter().map(|service| service.name).collect();
     assert!(services.contains(&"hansard.v1.SessionService".to_owned()), "{services:?}");

@@ -1,4 +1,4 @@
-//! The bounds of a trunk, as a client meets them that speaks the protocol by hand.
+//! Tests of a trunk's limits, with a client that speaks the raw trunk protocol.
 
 use std::collections::VecDeque;
 
@@ -6,7 +6,7 @@ use crate::support::Stage;
 use crate::support::client::PATIENCE;
 use hansard_proto::cluster::v1::Directory;
 use hansard_proto::status::reason_of;
-use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::trunk_input::Input;
 use hansard_proto::v1::trunk_output::Output;
@@ -39,7 +39,7 @@ impl Trunk {
             request.metadata_mut().insert("authorization", format!("Bearer {}", stage.trunk_token()).parse().unwrap());
             match client.open_trunk(request).await {
                 Ok(response) => return Self { sender, stream: response.into_inner(), came: VecDeque::new() },
-                // The router may not have heard yet what the cluster is for.
+                // The router may not have learned yet that this is a load-test cluster.
                 Err(refused) => assert!(Instant::now() < deadline, "{refused}"),
             }
         }
@@ -51,11 +51,11 @@ impl Trunk {
     }
 
     async fn hello(&mut self, session: u32, token: String) {
-        self.say(session, [Input::Open(encoded(Ask::Hello(Hello { token, ..Hello::default() })))]).await;
+        self.say(session, [Input::Open(encoded(RequestFrame::Hello(Hello { token, ..Hello::default() })))]).await;
         assert!(matches!(self.frame(session).await, Frame::Welcome(Welcome { for_load_tests: true, .. })));
     }
 
-    /// What comes next, which must be for this session.
+    /// Returns the next output, asserting that it belongs to `session`.
     async fn next(&mut self, session: u32) -> Output {
         while self.came.is_empty() {
             self.came.extend(timeout(PATIENCE, self.stream.message()).await.unwrap().unwrap().unwrap().outputs);
@@ -86,24 +86,24 @@ impl Trunk {
     }
 }
 
-fn encoded(frame: Ask) -> Bytes {
+fn encoded(frame: RequestFrame) -> Bytes {
     ConnectRequest { frame: Some(frame) }.encode_to_vec().into()
 }
 
 fn ping(nonce: u64) -> Input {
-    Input::Frame(encoded(Ask::Ping(Ping { nonce })))
+    Input::Frame(encoded(RequestFrame::Ping(Ping { nonce })))
 }
 
-// Promise clients-are-isolated: A session on a trunk that gets no credit falls behind alone.
+// Promise clients-are-isolated: A trunk session without credit falls behind, but does not delay other sessions.
 #[tokio::test]
-async fn a_session_is_sent_no_more_than_its_credit_and_holds_up_no_other() {
+async fn session_without_credit_waits_without_blocking_others() {
     let stage = Stage::new().await;
     let mut trunk = Trunk::open(&stage).await;
     trunk.hello(1, stage.token("alice")).await;
     trunk.hello(2, stage.token("bob")).await;
     let credit = u64::from(CHANNEL_CREDIT);
     trunk.say(1, (1..credit + 10).map(ping)).await;
-    // The welcome took one.
+    // The `welcome` frame used one credit.
     trunk.pongs(1, 1..credit).await;
     trunk.say(2, [ping(7)]).await;
     trunk.pongs(2, [7]).await;
@@ -113,7 +113,7 @@ async fn a_session_is_sent_no_more_than_its_credit_and_holds_up_no_other() {
 
 // Promise resources-are-bounded.
 #[tokio::test]
-async fn a_session_that_ends_ends_alone_and_frees_its_number() {
+async fn ended_session_frees_its_number_and_leaves_others_open() {
     let stage = Stage::new().await;
     let mut trunk = Trunk::open(&stage).await;
     trunk.hello(1, stage.token("alice")).await;
@@ -122,7 +122,7 @@ async fn a_session_that_ends_ends_alone_and_frees_its_number() {
     assert!(matches!(trunk.frame(2).await, Frame::Reconnect(_)));
     assert_eq!(trunk.closed(2).await.as_deref(), Some("OVERLOADED"));
 
-    let forged = encoded(Ask::Hello(Hello { token: "forged".into(), ..Hello::default() }));
+    let forged = encoded(RequestFrame::Hello(Hello { token: "forged".into(), ..Hello::default() }));
     trunk.say(2, [ping(1), Input::Open(forged)]).await;
     assert!(trunk.closed(2).await.is_some_and(|reason| reason.starts_with("TOKEN_")));
 

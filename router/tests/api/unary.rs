@@ -1,4 +1,4 @@
-//! Unary calls over plain gRPC, and those who misuse them.
+//! Tests of unary calls over plain gRPC, and of their misuse.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -24,7 +24,7 @@ async fn channel(stage: &Stage) -> Channel {
     Channel::from_shared(format!("http://{}", stage.router.grpc_addr)).unwrap().connect().await.unwrap()
 }
 
-/// Lists rooms; the request is whatever `messages` says.
+/// Calls `ListRooms` with `messages` as the request body.
 async fn list<S>(channel: &Channel, token: &str, messages: S) -> Result<Bytes, Status>
 where
     S: Stream<Item = Bytes> + Send + 'static,
@@ -37,7 +37,7 @@ where
     answer.map(tonic::Response::into_inner).map_err(|status| status::from_tonic(&status))
 }
 
-/// A request without fields.
+/// Returns a complete request body with all fields at their defaults.
 fn whole() -> impl Stream<Item = Bytes> {
     stream::iter([Bytes::new()])
 }
@@ -54,9 +54,9 @@ async fn a_body_that_never_ends_is_refused_in_time() {
     list(&channel, &token, whole()).await.unwrap();
 }
 
-// Promise clients-are-isolated: Calls whose bodies never end keep out nobody but their sender, and not for long.
+// Promise clients-are-isolated: Calls whose bodies never end block only their sender, and only briefly.
 #[tokio::test(flavor = "multi_thread")]
-async fn bodies_that_never_end_keep_out_nobody_but_their_sender() {
+async fn endless_bodies_block_only_their_sender() {
     let stage = Stage::new().await;
     let (slow, token, too_slow) = (channel(&stage).await, stage.token("mallory"), Arc::new(AtomicUsize::new(0)));
     let mut slow_ones = JoinSet::new();
@@ -76,24 +76,24 @@ async fn bodies_that_never_end_keep_out_nobody_but_their_sender() {
     }
     let deadline = Instant::now() + PATIENCE;
     let refused = loop {
-        assert!(Instant::now() < deadline, "their sender is refused for having too many");
+        assert!(Instant::now() < deadline, "the sender is refused for having too many calls");
         if let Err(refused) = list(&slow, &token, whole()).await {
             break refused;
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     };
     assert!(status::has_reason(&refused, "OVERLOADED") && status::retry_after(&refused).is_some(), "{refused:?}");
-    list(&channel(&stage).await, &stage.token("alice"), whole()).await.expect("others have places of their own");
+    list(&channel(&stage).await, &stage.token("alice"), whole()).await.expect("other users have their own slots");
     stage.client(Carrier::Grpc, "mallory").await;
     while too_slow.load(Ordering::Relaxed) == 0 {
         assert!(Instant::now() < deadline, "the slow clients get an error");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    assert!(slow_ones.try_join_next().is_none(), "none of them heard anything else");
+    assert!(slow_ones.try_join_next().is_none(), "no slow client got an unexpected error");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn links_that_a_node_could_not_serve_yet_are_closed() {
+async fn links_to_node_without_cluster_are_closed() {
     let stage = Stage::new().await;
     stage.node.unjoined.store(3, Ordering::SeqCst);
     stage.node.break_links();

@@ -1,4 +1,4 @@
-//! The lists of those who are responsible for the record, and what proofs need.
+//! Legacy reads of the records officers' lists, and of the data that proofs need.
 
 use hansard_domain::ShardId;
 use hansard_domain::limits::MAX_PAGE;
@@ -79,7 +79,7 @@ pub(super) async fn retention(
 ) -> Result<v1::ListRetentionResponse, Fault> {
     let wanted = page_of(asked.page_size)?;
     let (retention, next_page_token) = scan(cx, Listed::Retention, wanted, &asked.page_token, shown::retention).await?;
-    // These releases have no least times.
+    // These releases have no minimum retention periods.
     Ok(v1::ListRetentionResponse { retention, next_page_token, least: Vec::new() })
 }
 

@@ -1,4 +1,4 @@
-//! The reads that are recorded as looks.
+//! Legacy reads that are recorded as audited accesses.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;

@@ -1,5 +1,6 @@
-//! Asks nodes of the releases up to 0.2, which answer no public requests: each is translated into the call that they
-//! know, and their view into the public response. This folder goes with the release after 0.3.
+//! Compatibility with nodes of releases up to 0.2, which do not accept public requests. Each request is translated to
+//! the internal call that they know, and their reply to the public response. Remove this module in the release after
+//! 0.3.
 
 mod audit;
 mod looks;
@@ -18,7 +19,8 @@ use prost::Message;
 
 use super::Cx;
 
-/// A look names `[request_id]`: a newer node may have recorded it under that id before it lost the lead.
+/// Maps request types to their translations. An audited read is marked `[request_id]` and reuses that id, because a
+/// newer node may have recorded the access under it before losing leadership.
 macro_rules! translated {
     ($($request:ident => $translate:path $([$more:ident])?,)*) => {
         /// Returns the public response of one shard.
@@ -28,7 +30,7 @@ macro_rules! translated {
                     let request = v1::$request::decode(read.request).map_err(|_| wrong_answer())?;
                     Ok($translate(cx, target, request $(, read.$more)?).await?.encode_to_vec().into())
                 })*
-                // What these releases did not have begins with a later feature level.
+                // Methods that these releases lack require a later feature level.
                 _ => Err(Fault::There(status::from_refusal(Refusal::LevelTooLow))),
             }
         }

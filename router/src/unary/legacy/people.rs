@@ -1,4 +1,4 @@
-//! The reads of people, groups, credentials and acts.
+//! Legacy reads of users, groups, credentials and approval requests.
 
 use bytes::Bytes;
 use hansard_domain::PersonId;
@@ -13,7 +13,7 @@ use hansard_router_base::refuse::{Fault, wrong_answer};
 
 use crate::unary::{Cx, views};
 
-/// A page token that is the id of the last person or group.
+/// Parses a page token that holds the id of the last user or group.
 pub(super) fn after(token: &str) -> Result<Bytes, Fault> {
     Ok(fields::page_token::<PersonId>(token)?.map(bytes).unwrap_or_default())
 }
@@ -22,7 +22,7 @@ fn after_word(token: &str) -> Result<Bytes, Fault> {
     Ok(token.parse::<WordPosition>()?.0.into())
 }
 
-/// The people of a page, and where the next one begins if there is one.
+/// Reads a page of users. Also returns the position of the next page, if there is one.
 pub(super) async fn ask(cx: &Cx<'_>, target: Target, call: Call) -> Result<(Vec<PersonView>, Option<Bytes>), Fault> {
     let Outcome::People(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
     let next = if page.next.is_empty() { page.people.last().map(|last| last.person.clone()) } else { Some(page.next) };

@@ -1,4 +1,4 @@
-//! The reads of the rule book and of contacts.
+//! Legacy reads of the policy and of contacts.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! The reads of rooms and messages.
+//! Legacy reads of rooms and messages.
 
 use bytes::Bytes;
 use hansard_domain::RoomId;
@@ -41,7 +41,7 @@ pub(super) async fn list(
     loop {
         let call = Call::ScanRooms(wire::ScanRooms { public, invited, after, limit });
         let Outcome::Rooms(page) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
-        // A node of the first feature level, where nobody is invited, does not know this filter.
+        // A node at the first feature level has no pending invitations, and ignores this filter.
         if invited && page.rooms.iter().any(|room| room.invited == 0) {
             return Ok(v1::ListRoomsResponse::default());
         }

@@ -19,26 +19,26 @@ use tonic::Code;
 use self::text::{Now, Typed};
 use super::{Cx, Serve, people};
 
-/// Maximum number of people that one name may match.
+/// The maximum number of users that one name may match.
 const NAMESAKES: u32 = 20;
 
-/// People that one search may name.
+/// The maximum number of senders in one search.
 const SENDERS: usize = 100;
 
-/// The most that a clock is ahead of or behind UTC, minutes.
+/// The maximum time zone offset from UTC, in minutes.
 const OFFSET: i32 = 18 * 60;
 
-/// Bytes of a page's token: more than any has.
+/// The maximum size of a page token, in bytes. Valid tokens are shorter.
 const TOKEN: usize = 64;
 
-/// Builds a search of the record, or `None` if nothing can match. `in:` accepts only ids, because the auditor's own
+/// Builds a search of the audit log, or `None` if nothing can match. `in:` accepts only ids, because the auditor's own
 /// rooms are irrelevant here.
 pub(super) async fn in_record(cx: &Cx<'_>, asked: v1::SearchMessagesRequest) -> Result<Option<Search>, Fault> {
     let (search, is_possible) = search(cx, asked, false).await?;
     Ok(is_possible.then_some(search))
 }
 
-/// The part of a text around what was found.
+/// Converts the excerpt around a match to the form that clients receive.
 pub(super) fn excerpt(pieces: Vec<hansard_proto::cluster::v1::Piece>) -> Vec<v1::SearchPiece> {
     pieces.into_iter().map(|piece| v1::SearchPiece { text: piece.text, r#match: piece.r#match }).collect()
 }
@@ -143,7 +143,7 @@ fn nowhere(refusal: Refusal, why: String) -> Fault {
     Fault::Here(status::with_metadata(Code::NotFound, refusal.reason(), why, [("field", "text".to_owned())]))
 }
 
-/// Resolves `from:` by id, subject or user name, or else to everyone whose name starts with the text.
+/// Resolves `from:` by id, subject or user name, or else to all users whose name starts with the text.
 async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault> {
     let mut found = Vec::new();
     for name in &typed.from {
@@ -171,7 +171,7 @@ async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault
     Ok(found)
 }
 
-/// The caller's rooms that `in:` names: by id, or by name; else all whose names begin so.
+/// Resolves `in:` by id or by the exact name of one of the caller's rooms, or else to all their rooms with that prefix.
 async fn named_rooms(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<RoomId>, Fault> {
     let (mut found, mut own) = (Vec::new(), None);
     for name in &typed.rooms {
@@ -198,7 +198,7 @@ async fn named_rooms(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<RoomId>, Fault> {
     Ok(found)
 }
 
-/// The rooms that `in:` names by their ids.
+/// Resolves `in:`, accepting only room ids.
 fn rooms_by_id(typed: &Typed) -> Result<Vec<RoomId>, Fault> {
     let id = |name: &String| {
         let why = format!("in an audit search, `in:` requires a room id from ListScopedRooms, not {name:?}");
@@ -220,7 +220,7 @@ async fn own_rooms(cx: &Cx<'_>) -> Result<Vec<(String, RoomId)>, Fault> {
     }
 }
 
-/// The ids by which a message can mention the caller: their own, that for everybody, and those of their groups.
+/// Returns the ids by which a message can mention the caller: their own, the id for everyone, and their groups' ids.
 async fn mentions(cx: &Cx<'_>) -> Result<Vec<PersonId>, Fault> {
     let (own, limit) = (bytes(cx.who.person), MAX_PAGE as u32);
     let groups = ScanMemberships { of: own, groups: true, limit, ..ScanMemberships::default() };

@@ -7,41 +7,40 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field};
 use prost_types::Timestamp;
 
-/// Microseconds of a minute, and of a day.
 const MINUTE_US: i64 = 60_000_000;
 const DAY_US: i64 = 24 * 60 * MINUTE_US;
 
 /// Quotation marks, including the typographic ones that phones and word processors substitute.
 const QUOTES: [char; 7] = ['"', '“', '”', '„', '‟', '«', '»'];
 
-/// What was typed.
+/// A parsed search query.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Typed {
     /// Single words, and quoted phrases whose words must be adjacent.
     pub(super) phrases: Vec<String>,
-    /// Names or ids of people, and `me`.
+    /// The senders given with `from:`, as user names, ids or `me`.
     pub(super) from: Vec<String>,
-    /// Names or ids of rooms.
+    /// The rooms given with `in:`, as names or ids.
     pub(super) rooms: Vec<String>,
-    /// Said at this time or later, microseconds UTC.
+    /// Matches messages sent at or after this time, in microseconds since 1970.
     pub(super) from_us: Option<i64>,
-    /// Said before this time.
+    /// Matches messages sent before this time.
     pub(super) until_us: Option<i64>,
-    /// Mentions the caller.
+    /// Matches only messages that mention the caller.
     pub(super) mentions_me: bool,
-    /// Comes with a file.
+    /// Matches only messages with an attachment.
     pub(super) has_file: bool,
 }
 
-/// The caller's clock.
+/// The current time and the caller's time zone.
 #[derive(Clone, Copy)]
 pub(super) struct Now {
     pub(super) now_us: i64,
-    /// By how much it is ahead of UTC.
+    /// How far the caller's time zone is ahead of UTC.
     pub(super) offset_minutes: i32,
 }
 
-/// Reads what was typed.
+/// Parses a search query.
 pub(super) fn read(text: &str, now: Now) -> Result<Typed, Fault> {
     let (mut typed, mut rest) = (Typed::default(), text);
     loop {
@@ -67,7 +66,8 @@ fn is_field(name: &str) -> bool {
     ["from", "in", "after", "before", "on", "has", "mentions"].iter().any(|field| field.eq_ignore_ascii_case(name))
 }
 
-/// What is in quotes, or up to the next blank or quote; and what follows. A quote that is not closed goes to the end.
+/// Splits off a quoted phrase, or else a word up to the next space or quote. Returns it and the remaining text. An
+/// unclosed quote extends to the end.
 fn word(text: &str) -> (&str, &str) {
     match text.strip_prefix(QUOTES) {
         Some(quoted) => match quoted.split_once(QUOTES) {
@@ -120,7 +120,7 @@ fn wrong(text: String) -> Fault {
     field(reason::INVALID_ARGUMENT, "text", text)
 }
 
-/// The day, month or year of a date, where the caller is.
+/// Parses a day, month or year into its time range in the caller's time zone, in microseconds since 1970.
 fn date(name: &str, word: &str, now: Now) -> Result<Range<i64>, Fault> {
     let offset_us = i64::from(now.offset_minutes) * MINUTE_US;
     let today = (now.now_us + offset_us).div_euclid(DAY_US);
@@ -135,7 +135,7 @@ fn date(name: &str, word: &str, now: Now) -> Result<Range<i64>, Fault> {
     Ok(days.start * DAY_US - offset_us..days.end * DAY_US - offset_us)
 }
 
-/// Days since 1970 of `2026`, `2026-03` or `2026-03-17`.
+/// Parses `2026`, `2026-03` or `2026-03-17` into a range of days since 1970.
 fn days(word: &str) -> Option<Range<i64>> {
     let number = |digits: &str, most: usize| {
         let is_one = (1..=most).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
@@ -162,7 +162,7 @@ fn days(word: &str) -> Option<Range<i64>> {
 mod tests {
     use super::*;
 
-    /// 2026-03-17, 23:30 UTC: in Berlin it is the next day already.
+    /// 2026-03-17, 23:30 UTC, which is already the next day in Berlin.
     const BERLIN: Now = Now { now_us: 1_773_790_200_000_000, offset_minutes: 60 };
 
     fn phrases(text: &str) -> Vec<String> {
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_type_and_paste_is_words() {
+    fn text_without_fields_is_split_into_words_and_phrases() {
         for (text, wanted) in [
             ("  deploy   failed ", &["deploy", "failed"][..]),
             (r#"the "root cause" is"#, &["the", "root cause", "is"]),
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_say_who_where_and_when() {
+    fn fields_set_sender_room_and_date_filters() {
         let typed =
             read(r#"From:ann from:"Bob Lee" in:#ops has:mentions has:File on:2026-03 before:2026-03-17 x"#, BERLIN)
                 .unwrap();

@@ -1,4 +1,4 @@
-//! Clients over gRPC and both WebSocket subprotocols, as raw as a stranger's.
+//! Minimal test clients for gRPC and both WebSocket subprotocols, which do not use the SDK.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use hansard_domain::RequestId;
 use hansard_proto::any::{pack, unpack};
 use hansard_proto::json;
 use hansard_proto::rpc::Status;
-use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::session_service_client::SessionServiceClient;
 use hansard_proto::v1::*;
@@ -22,10 +22,10 @@ use tokio_tungstenite::{WebSocketStream, client_async};
 use tonic::Streaming;
 use tonic::transport::Channel;
 
-/// How long anything may take; generous, as machines are slow.
+/// The timeout for any step of a test. It is generous, as test machines can be slow.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
-/// What carries a client's frames.
+/// The transport of a test client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Carrier {
     Grpc,
@@ -42,18 +42,17 @@ enum Wire {
     Ws(Box<WebSocketStream<TcpStream>>, Carrier),
 }
 
-/// A client.
 pub(crate) struct Client {
     wire: Wire,
     next: u64,
 }
 
-/// What came.
+/// The next item received from the router.
 #[allow(clippy::large_enum_variant, reason = "few are alive at a time")]
 #[derive(Debug)]
 pub(crate) enum Came {
     Frame(Frame),
-    /// The stream ended, over gRPC with this status, over WebSocket with this close reason.
+    /// The stream ended. Holds the gRPC status reason or the WebSocket close reason.
     End(String),
 }
 
@@ -73,7 +72,7 @@ impl Client {
         Self { wire, next: 0 }
     }
 
-    pub(crate) async fn say(&mut self, frame: Ask) {
+    pub(crate) async fn say(&mut self, frame: RequestFrame) {
         let request = ConnectRequest { frame: Some(frame) };
         match &mut self.wire {
             Wire::Grpc(sender, _) => sender.send(request).await.unwrap(),
@@ -91,7 +90,7 @@ impl Client {
     }
 
     pub(crate) async fn next(&mut self) -> Came {
-        tokio::time::timeout(PATIENCE, self.next_of_wire()).await.expect("nothing came in time")
+        tokio::time::timeout(PATIENCE, self.next_of_wire()).await.expect("timed out waiting for a frame")
     }
 
     async fn next_of_wire(&mut self) -> Came {
@@ -127,7 +126,7 @@ impl Client {
         }
     }
 
-    /// The next frame that `pick` wants; others are passed over.
+    /// Returns the first result of `pick`, discarding the frames for which it returns `None`.
     pub(crate) async fn wait<T>(&mut self, pick: impl Fn(Frame) -> Option<T>) -> T {
         loop {
             if let Some(found) = pick(self.frame().await) {
@@ -136,7 +135,7 @@ impl Client {
         }
     }
 
-    /// The reason by which the session ends, whatever comes before.
+    /// Waits for the session to end, discarding other frames, and returns the reason.
     pub(crate) async fn end(&mut self) -> String {
         let mut told = None;
         loop {
@@ -156,7 +155,7 @@ impl Client {
     }
 
     pub(crate) async fn hello_with(&mut self, token: &str, cursors: Vec<Cursor>) -> Welcome {
-        self.say(Ask::Hello(Hello { token: token.into(), cursors, agent: "test".into() })).await;
+        self.say(RequestFrame::Hello(Hello { token: token.into(), cursors, agent: "test".into() })).await;
         match self.frame().await {
             Frame::Welcome(welcome) => welcome,
             other => panic!("{other:?}"),
@@ -164,7 +163,7 @@ impl Client {
     }
 
     pub(crate) async fn try_hello(&mut self, token: &str) -> bool {
-        self.say(Ask::Hello(Hello { token: token.into(), ..Hello::default() })).await;
+        self.say(RequestFrame::Hello(Hello { token: token.into(), ..Hello::default() })).await;
         matches!(self.next().await, Came::Frame(Frame::Welcome(_)))
     }
 
@@ -175,7 +174,7 @@ impl Client {
     ) -> Result<A, Status> {
         self.next += 1;
         let id = self.next;
-        self.say(Ask::Call(Call { id, method: method.into(), body: Some(pack(request)) })).await;
+        self.say(RequestFrame::Call(Call { id, method: method.into(), body: Some(pack(request)) })).await;
         let outcome = self.wait(|frame| match frame {
             Frame::Reply(reply) if reply.id == id => reply.outcome,
             _ => None,
@@ -196,7 +195,7 @@ impl Client {
     }
 
     pub(crate) async fn follow(&mut self, room: &str, after_seq: u64) -> Followed {
-        self.say(Ask::Follow(Follow { room: room.into(), after_seq, from_now: false })).await;
+        self.say(RequestFrame::Follow(Follow { room: room.into(), after_seq, from_now: false })).await;
         self.wait(|frame| match frame {
             Frame::Followed(followed) => Some(followed),
             Frame::Refusal(refusal) => panic!("{refusal:?}"),
@@ -206,7 +205,7 @@ impl Client {
     }
 
     pub(crate) async fn send(&mut self, room: &str, text: &str) {
-        self.say(Ask::Send(Send { request_id: request_id(), room: room.into(), text: text.into(), ..Send::default() }))
+        self.say(RequestFrame::Send(Send { request_id: request_id(), room: room.into(), text: text.into(), ..Send::default() }))
             .await;
     }
 
@@ -229,14 +228,14 @@ impl Client {
     }
 }
 
-/// A new request id.
+/// Generates a random request id.
 pub(crate) fn request_id() -> String {
     let mut id = [0; 16];
     hansard_runtime::Entropy::fill(&hansard_runtime::OsEntropy, &mut id);
     RequestId::from_bytes(id).to_string()
 }
 
-/// A bare WebSocket; the error is the HTTP answer's status and text.
+/// Opens a raw WebSocket. On failure, returns the HTTP response's status and body.
 pub(crate) async fn websocket(
     router: &RouterHandle,
     subprotocol: Option<&str>,

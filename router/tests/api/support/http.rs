@@ -1,4 +1,4 @@
-//! Plain HTTP, as raw as a stranger's.
+//! A minimal HTTP client over a raw TCP socket.
 
 use std::collections::BTreeMap;
 
@@ -8,39 +8,38 @@ use tokio::net::TcpStream;
 
 use super::client::PATIENCE;
 
-/// What came back.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) code: u16,
-    /// By lower-case name; several of one name are joined by line ends.
+    /// The headers by lower-case name. Repeated headers are joined with newlines.
     pub(crate) headers: BTreeMap<String, String>,
     pub(crate) body: String,
 }
 
 impl Answer {
-    /// The body as JSON; null if it is none.
+    /// Parses the body as JSON. Returns null if it is not valid JSON.
     pub(crate) fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_default()
     }
 
-    /// Why it was refused.
+    /// Returns the error reason in the body.
     pub(crate) fn reason(&self) -> String {
         self.json()["details"][0]["reason"].as_str().unwrap_or_default().to_owned()
     }
 }
 
-/// Asks and hears everything. `start`: such as `GET /`.
+/// Sends a request and reads the whole response. `start` is the method and path, such as `GET /`.
 pub(crate) async fn ask(address: &str, start: &str, headers: &[(&str, &str)], body: &str) -> Answer {
     let mut stream = begin(address, start, headers, body.len()).await;
-    // A server may answer before it has read all.
+    // Ignore write errors: a server may respond before it has read the whole body.
     let _ = stream.write_all(body.as_bytes()).await;
     let mut bytes = Vec::new();
     tokio::time::timeout(PATIENCE, stream.read_to_end(&mut bytes))
         .await
-        .expect("an answer in time")
-        .expect("an answer");
+        .expect("the response arrives in time")
+        .expect("the response can be read");
     let text = String::from_utf8(bytes).unwrap();
-    let (head, body) = text.split_once("\r\n\r\n").expect("a head");
+    let (head, body) = text.split_once("\r\n\r\n").expect("the response has a head");
     let mut lines = head.lines();
     let code = lines.next().unwrap().split(' ').nth(1).unwrap().parse().unwrap();
     let mut headers = BTreeMap::<String, String>::new();
@@ -54,7 +53,7 @@ pub(crate) async fn ask(address: &str, start: &str, headers: &[(&str, &str)], bo
     Answer { code, headers, body: body.to_owned() }
 }
 
-/// Sends a request's head, which promises a body of so many bytes.
+/// Sends only a request's head, with a `content-length` of `length`.
 pub(crate) async fn begin(address: &str, start: &str, headers: &[(&str, &str)], length: usize) -> TcpStream {
     let mut stream = TcpStream::connect(address).await.unwrap();
     let more: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();

@@ -1,4 +1,4 @@
-//! A router between a fake node and clients of every kind.
+//! The test fixture: a real router between a fake node and clients for every transport.
 
 pub(crate) mod client;
 pub(crate) mod http;
@@ -32,17 +32,17 @@ pub(crate) struct Stage {
 }
 
 impl Stage {
-    /// Starts both and waits until people are admitted.
+    /// Starts a fake node and a router, and waits until the router admits users.
     pub(crate) async fn new() -> Self {
         Self::with(Rates::default()).await
     }
 
-    /// The same with other rates.
+    /// Like [`Self::new`], with custom rate limits.
     pub(crate) async fn with(rates: Rates) -> Self {
         Self::with_rings(rates, RINGS_BYTES).await
     }
 
-    /// The same with so much room for recent entries.
+    /// Like [`Self::with`], with a custom memory budget for the rings of recent entries.
     pub(crate) async fn with_rings(rates: Rates, rings_bytes: usize) -> Self {
         let (node, node_address) = FakeNode::start().await;
         let pkcs8 = Ed25519KeyPair::generate_pkcs8(&SystemRandom::new()).unwrap();
@@ -59,27 +59,27 @@ impl Stage {
         stage
     }
 
-    /// A second router to the same node.
+    /// Starts a second router linked to the same node.
     pub(crate) async fn another_router(&self) -> RouterHandle {
         self.router_with(|_| {}).await
     }
 
-    /// The same with other settings.
+    /// Starts another router linked to the same node, with settings changed by `set`.
     pub(crate) async fn router_with(&self, set: impl FnOnce(&mut RouterConfig)) -> RouterHandle {
         start_router(&self.jwks, &self.node_address, set).await
     }
 
-    /// A token for a subject.
+    /// Signs a token for a subject.
     pub(crate) fn token(&self, subject: &str) -> String {
         self.token_with(subject, subject, 600)
     }
 
-    /// A token with an id and a lifetime, seconds.
+    /// Signs a token with the given id and lifetime in seconds.
     pub(crate) fn token_with(&self, subject: &str, id: &str, lives_s: i64) -> String {
         self.sign(subject, lives_s, json!({"jti": id}))
     }
 
-    /// A credential for trunks.
+    /// Signs a token that may open trunks.
     pub(crate) fn trunk_token(&self) -> String {
         self.sign("generator", 600, json!({"scope": "trunk", "roles": ["operator"]}))
     }
@@ -93,14 +93,14 @@ impl Stage {
         jsonwebtoken::encode(&header, &claims, &self.key).unwrap()
     }
 
-    /// A client of a person that has been welcomed.
+    /// Connects a client for `subject`, and waits for its `welcome`.
     pub(crate) async fn client(&self, carrier: Carrier, subject: &str) -> Client {
         let mut client = Client::connect(carrier, &self.router).await;
         client.hello(&self.token(subject)).await;
         client
     }
 
-    /// Waits until a router admits people.
+    /// Waits until a router admits users.
     pub(crate) async fn admitted_by(&self, router: &RouterHandle) {
         for _ in 0..200 {
             let mut probe = Client::connect(Carrier::Grpc, router).await;

@@ -1,4 +1,4 @@
-//! A node that a router can link to: `EdgeService` over loopback.
+//! A fake node that routers can link to. It serves `EdgeService` over loopback.
 
 #![expect(clippy::disallowed_methods, reason = "the fake node is no part of the router")]
 
@@ -28,38 +28,37 @@ struct LinkTo {
     rooms: Vec<RoomId>,
 }
 
-/// The fake node.
 #[derive(Default)]
 pub(crate) struct FakeNode {
     pub(crate) world: Mutex<World>,
     id: u64,
     links: Mutex<HashMap<u64, LinkTo>>,
     next: AtomicU64,
-    /// Whether it says that it is fresh.
+    /// Whether to stop sending the heartbeats that mark the directory as fresh.
     pub(crate) silent: AtomicBool,
-    /// How many links are welcomed first as by a node that does not know its cluster yet.
+    /// The number of upcoming links that are welcomed as if the node had not joined a cluster yet.
     pub(crate) unjoined: AtomicU64,
-    /// How many proposals are answered with NOT_LEADER first.
+    /// The number of upcoming proposals that are refused with `NOT_LEADER`.
     pub(crate) not_leader: AtomicU64,
-    /// How many proposals are carried out, but their link breaks instead of an answer.
+    /// The number of upcoming proposals that are applied, but whose link breaks before the response.
     pub(crate) swallow: AtomicU64,
-    /// How many proposals are turned away for want of space, once none is swallowed.
+    /// The number of upcoming proposals that are refused with `OVERLOADED`, once `lost_responses` is zero.
     pub(crate) turn_away: AtomicU64,
-    /// Whose pages of history are not answered for now.
+    /// The user whose history requests are held without a response until `release_pages`.
     pub(crate) holds_pages_of: Mutex<Option<PersonId>>,
-    /// Those pages, with their links.
+    /// The held history requests, each with its link.
     held: Mutex<Vec<(u64, NodeCall)>>,
-    /// Pages of history that were answered.
+    /// The number of history requests that were answered.
     pub(crate) pages: AtomicU64,
 }
 
 impl FakeNode {
-    /// Starts it; returns its address.
+    /// Starts node 1, and returns it with its address.
     pub(crate) async fn start() -> (Arc<Self>, String) {
         Self::start_as(1).await
     }
 
-    /// The same with another id than 1, which leads everything.
+    /// Starts a node with the given id. Node 1 is always the leader of all shards.
     pub(crate) async fn start_as(id: u64) -> (Arc<Self>, String) {
         let node = Arc::new(Self { id, ..Self::default() });
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -80,17 +79,17 @@ impl FakeNode {
         (node, address)
     }
 
-    /// How many links are open.
+    /// Returns the number of open links.
     pub(crate) fn links(&self) -> usize {
         self.links.lock().unwrap().len()
     }
 
-    /// Tells all routers.
+    /// Sends a directory update to all routers.
     pub(crate) fn tell(&self, directory: Directory) {
         self.to_all(|_| Some(LinkResponse { directory: Some(directory.clone()), ..LinkResponse::default() }));
     }
 
-    /// Passes a signal on to all routers, as if another one had sent it.
+    /// Sends a signal to all routers, as if another router had sent it.
     pub(crate) fn signal(&self, signal: &Signal) {
         self.to_all(|_| Some(LinkResponse { signals: vec![signal.clone()], ..LinkResponse::default() }));
     }
@@ -100,7 +99,6 @@ impl FakeNode {
         !self.links.lock().unwrap().is_empty()
     }
 
-    /// Breaks all links.
     pub(crate) fn break_links(&self) {
         self.links.lock().unwrap().clear();
     }
@@ -113,19 +111,19 @@ impl FakeNode {
         }
     }
 
-    /// How many pages are held.
+    /// Returns the number of held history requests.
     pub(crate) fn held(&self) -> usize {
         self.held.lock().unwrap().len()
     }
 
-    /// Answers all pages that are held, and holds no more.
+    /// Answers all held history requests, and stops holding new ones.
     pub(crate) fn release_pages(&self) {
         *self.holds_pages_of.lock().unwrap() = None;
         let held = std::mem::take(&mut *self.held.lock().unwrap());
         held.iter().for_each(|(link, call)| self.call(*link, call));
     }
 
-    /// Whether the call is one that is held.
+    /// Holds the call if it is a history request of the user in `holds_pages_of`. Returns whether it was held.
     fn hold(&self, link: u64, call: &NodeCall) -> bool {
         if !matches!(call.call, Some(node_call::Call::ReadHistory(_))) {
             return false;
@@ -213,7 +211,7 @@ impl FakeNode {
     }
 }
 
-/// One shard on the first node, among these.
+/// Builds a placement of these nodes, with a single shard on node 1.
 pub(crate) fn placement(nodes: &[(u64, &str)]) -> Placement {
     let info =
         |&(id, address): &(u64, &str)| NodeInfo { id, name: "n".into(), site: "s".into(), address: address.into() };

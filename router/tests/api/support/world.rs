@@ -1,4 +1,4 @@
-//! Rooms in memory, as a node of one shard would keep them: enough of the rules to talk to a router.
+//! The fake node's in-memory rooms. It implements just enough of a shard's rules to serve a router.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -12,18 +12,17 @@ use hansard_proto::status;
 use prost::bytes::Bytes;
 use tonic::Code;
 
-/// A room.
 #[derive(Default)]
 pub(crate) struct Room {
     pub(crate) entries: Vec<Entry>,
-    /// For each member, the first seq that the person sees.
+    /// The members, each with the first seq that they may see.
     pub(crate) members: BTreeMap<PersonId, u64>,
-    /// Those who are out, and the last seq that they see.
+    /// The former members, each with the last seq that they may see.
     pub(crate) out: BTreeMap<PersonId, u64>,
     pub(crate) public: bool,
 }
 
-/// Everything that the fake node knows.
+/// The fake node's state.
 #[derive(Default)]
 pub(crate) struct World {
     pub(crate) rooms: HashMap<RoomId, Room>,
@@ -31,14 +30,14 @@ pub(crate) struct World {
     pub(crate) done: HashMap<(PersonId, Bytes, Bytes), Proposed>,
     /// Refusals that routers reported: reason and count.
     pub(crate) reported: Vec<(String, u64)>,
-    /// Their requests.
+    /// The request ids of the refusal reports, for deduplication.
     pub(crate) report_requests: HashSet<Bytes>,
-    /// Whether so many reports were recorded is not told.
+    /// The number of upcoming refusal reports that are recorded, but answered with an unknown outcome.
     pub(crate) lost_reports: u32,
     pub(crate) clock_us: i64,
-    /// The revision of the cluster's state that it knows.
+    /// The revision of the cluster state that this node knows.
     pub(crate) revision: u64,
-    /// No quorum of meta confirms anything.
+    /// Whether confirmed status reads fail, as if `meta` had no quorum.
     pub(crate) unconfirmed: bool,
 }
 
@@ -51,7 +50,7 @@ pub(crate) fn person(subject: &str) -> PersonId {
 }
 
 impl World {
-    /// Answers a call; a new entry comes with its room.
+    /// Handles a call. Returns its outcome, and the new entry with its room if the call created one.
     pub(crate) fn answer(&mut self, call: &NodeCall) -> (Outcome, Option<(RoomId, Entry)>) {
         let who = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok()).unwrap_or_default();
         match call.call.as_ref().unwrap() {
@@ -167,7 +166,7 @@ impl World {
                 let people = self.people.keys().filter_map(|id| self.person(*id)).collect();
                 Outcome::People(PersonPage { people, ..PersonPage::default() })
             }
-            // Nobody here has a name to sign in with.
+            // The fake node's users have no user names.
             Call::FindAccounts(_) => Outcome::People(PersonPage::default()),
             Call::Operate(_) | Call::Ping(_) => Outcome::Done(Done::default()),
             Call::ReadStatus(wanted) if wanted.confirmed && self.unconfirmed => {
@@ -177,7 +176,7 @@ impl World {
                 let shards = vec![ShardStatus { epoch: self.revision, ..ShardStatus::default() }];
                 Outcome::StatusView(Status { shards, revision: self.revision, ..Status::default() })
             }
-            other => unreachable!("this world has no answer to {other:?}"),
+            other => unreachable!("the fake node does not implement {other:?}"),
         })
     }
 
@@ -229,7 +228,7 @@ fn unknown() -> rpc::Status {
     status::new(Code::NotFound, "ROOM_UNKNOWN", "there is no such room")
 }
 
-/// The kind of an entry, for those who look inside.
+/// Returns an entry's kind.
 #[allow(dead_code, reason = "each test file uses its part of the support")]
 pub(crate) fn kind(entry: &Entry) -> Option<Kind> {
     u16::try_from(entry.kind).ok().and_then(Kind::from_number)
