@@ -1,4 +1,4 @@
-//! What `RecordService` does for workers that answer searches.
+//! The `RecordService` handlers for search workers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,17 +24,17 @@ use crate::{
     state::Node,
 };
 
-/// How often a worker is told that the node lives.
+/// The interval between heartbeats to a search worker.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
-/// A worker that is silent for this long gets no more queries. A live one reports every second.
+/// A worker that is silent for this long gets no more queries. A healthy worker reports every second.
 const SILENCE: Duration = Duration::from_secs(5);
 
-/// Rooms of one answer: some 40 bytes each.
+/// The maximum number of rooms in one response. Each takes about 40 bytes.
 const ROOMS: usize = 10_000;
 
-/// Lists a person's rooms from the local replica. Stale rows are safe here because [`messages`] decides which hits are
-/// shown.
+/// Lists a user's rooms and their visible seq ranges from the local replica. Stale rows are safe here because
+/// [`messages`] decides which hits are shown.
 pub(super) async fn sights(
     node: &Arc<Node>,
     asked: wire::ReadSightsRequest,
@@ -63,7 +63,8 @@ pub(super) async fn sights(
     Ok(wire::ReadSightsResponse { rooms: rooms.collect(), more: listed.more, next: Bytes::new() })
 }
 
-/// Lists the rooms that an auditor's scopes touch. Each message is checked against the scopes when it is read.
+/// Lists the rooms that an auditor's scopes cover at least in part. Each message is checked against the scopes when it
+/// is read.
 async fn in_scope(
     node: &Arc<Node>,
     replica: &Replica,
@@ -96,7 +97,7 @@ async fn in_scope(
     })
 }
 
-/// Messages as a person sees them, or as an auditor's scopes show them.
+/// Returns those of the requested messages that the user may see, or that the auditor's scopes cover.
 pub(super) async fn messages(
     node: &Arc<Node>,
     asked: wire::ReadMessagesRequest,

@@ -1,4 +1,4 @@
-//! The listener for nodes, routers and workers.
+//! The gRPC server for nodes, routers and workers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,36 +16,37 @@ use tonic::{Request, service::InterceptorLayer, transport::Server};
 use super::{Backup, Edge, Peer, Record, drain_io::break_on_drain, relay::Relay};
 use crate::state::Node;
 
-/// Largest message either way, bytes: an append or a snapshot chunk of 1 MiB and what wraps them, or a batch of calls.
+/// The maximum message size in either direction, in bytes. It fits a 1 MiB append or snapshot chunk with its envelope,
+/// or a batch of calls.
 const MESSAGE: usize = 4 << 20;
 
-/// Largest message to a router, bytes: what routers take. The placement is told as a whole, and has up to a million
-/// moved rooms.
+/// The maximum size of a message to a router, in bytes, which matches the routers' own limit. The placement is sent in
+/// one message, and can list up to a million moved rooms.
 pub(crate) const LINK_MESSAGE: usize = 64 << 20;
 
 /// The interval of keepalive pings on an idle connection.
 const KEEPALIVE: Duration = Duration::from_secs(2);
 
-/// How long a keepalive ping may go unanswered.
+/// How long to wait for the reply to a keepalive ping.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Streams of one connection: a peer has one for consensus, one for snapshots and a few calls; a router has one.
+/// The maximum number of streams per connection. A peer uses one for Raft, one for snapshots and a few for calls. A
+/// router uses one.
 const STREAMS: u32 = 64;
 
-/// Header bytes of one request.
+/// The maximum size of a request's headers, in bytes.
 const HEADERS: u32 = 16 << 10;
 
-/// Streams that a peer may have reset before we have looked at them.
+/// The maximum number of streams that a peer may reset before the server has accepted them.
 const RESETS: usize = 32;
 
-/// The flow control window of one stream, in bytes: enough for a consensus stream to fill a link between sites at 240
-/// ms.
+/// The flow-control window of one stream, in bytes. It lets a Raft stream saturate a WAN link with a latency of 240 ms.
 const STREAM_WINDOW: u32 = 4 << 20;
 
-/// Window of a connection, bytes.
+/// The flow-control window of a connection, in bytes.
 const CONNECTION_WINDOW: u32 = 16 << 20;
 
-/// Serves until the drain begins, which breaks every connection.
+/// Serves until the drain begins, which aborts every connection.
 #[expect(clippy::disallowed_methods, reason = "the job `listener`")]
 pub(crate) fn serve(
     node: &Arc<Node>,

@@ -1,4 +1,4 @@
-//! A shard's size on disk and its growth, from which forecasts are made.
+//! Measures a shard's size on disk and its growth, for capacity forecasts.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use hansard_storage::{ShardRows, StoreError};
 use super::reply;
 use crate::{metrics::shard_bytes, state::Node};
 
-/// How far back growth is looked at: a month has holidays and busy weeks.
+/// The period over which growth is measured. A month includes both holidays and busy weeks.
 const RECENT_US: i64 = 30 * 86_400 * 1_000_000;
 
-/// Measures each of these shards that is here.
+/// Adds measurements to the status of each shard that has a replica on this node.
 pub(super) async fn all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<(), Status> {
     let bytes = shard_bytes(node);
     for status in shards {
@@ -31,7 +31,8 @@ pub(super) async fn all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<
     Ok(())
 }
 
-/// Counts a shard's rooms, or meta's people, and the entries of the last month. Reads keys, and a few entries.
+/// Counts a shard's rooms, or the users in `meta`, and the entries of the last month. Reads only keys and a few
+/// entries.
 fn measure(rows: &ShardRows, shard: ShardId, size: u64, now_us: i64) -> Result<ShardMeasures, StoreError> {
     let (first_us, since_us) = (time_of(rows, shard, 0)?.unwrap_or(now_us), now_us.saturating_sub(RECENT_US));
     let before = if first_us >= since_us { 0 } else { entries_before(rows, shard, size, since_us)? };
@@ -48,7 +49,8 @@ fn measure(rows: &ShardRows, shard: ShardId, size: u64, now_us: i64) -> Result<S
     })
 }
 
-/// How many entries of a record are older. Times increase with the index.
+/// Counts the audit log entries that are older than `since_us`. Entry times increase with the index, so a binary search
+/// works.
 fn entries_before(rows: &ShardRows, shard: ShardId, size: u64, since_us: i64) -> Result<u64, StoreError> {
     let (mut older, mut newer) = (0, size);
     while older < newer {

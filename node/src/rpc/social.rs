@@ -15,7 +15,7 @@ use hansard_storage::{ShardRows, StoreError};
 use super::{calls::Principal, people::read_as, refusals, visibility::Visibility};
 use crate::{shard::Rules, state::Node};
 
-/// Refuses what the rule book does not let the caller do, and records the refusal.
+/// Refuses an action that the policy forbids for the caller, and records the refusal.
 pub(super) async fn check(node: &Arc<Node>, who: Principal, action: &SocialAction) -> Result<(), Status> {
     let (action, rules) = (action.clone(), node.member.host.rules().clone());
     let now_us = node.member.seams.clock.now_us();
@@ -43,7 +43,7 @@ impl Guard<'_> {
             | SocialAction::RemoveFace { .. }
             | SocialAction::EraseFace { .. }
             | SocialAction::EraseProfile { .. } => None,
-            // Anybody may leave, wherever the rule book has put them since.
+            // A user may always leave a group, whatever zone or segment the policy now puts them in.
             SocialAction::ChangeMembers { add, remove, .. } if add.is_empty() && *remove == [self.actor] => None,
             _ if self.sight.is_from_outside()? => Some(Refusal::InsideOnly),
             SocialAction::CreateGroup { name, .. } | SocialAction::RenameGroup { name, .. }
@@ -64,9 +64,10 @@ impl Guard<'_> {
         })
     }
 
-    /// Why one of these people can't be added to a group of this creator.
+    /// Returns the refusal, if any, for adding `people` to a group that `creator` created.
     fn adding(&self, creator: PersonId, people: &[PersonId]) -> Result<Option<Refusal>, StoreError> {
-        // Without a book nobody keeps the cache of standings fresh.
+        // Without an active policy, the cache of users' segments and zones is not kept up to date, so it must not be
+        // used.
         if self.rules.version() == 0 {
             return Ok(None);
         }

@@ -1,4 +1,4 @@
-//! The cluster's status, either confirmed by a quorum of meta or as this node knows it.
+//! Builds the cluster status, either confirmed by a quorum of `meta` or from this node's local state.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::{
     state::Node,
 };
 
-/// Answers `ReadStatus`.
+/// Handles `ReadStatus`.
 pub(super) async fn status(node: &Arc<Node>, wanted: &wire::ReadStatus) -> Result<wire::Status, Status> {
     let meta = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     if wanted.confirmed {
@@ -44,8 +44,8 @@ pub(crate) fn known_status(node: &Arc<Node>) -> Option<wire::Status> {
 
 fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
     let clocks = node.member.clocks.all(node.member.local.id);
-    // Each start with an empty disk leaves a node row behind. Such rows are hidden once the node has been declared
-    // gone.
+    // Each start with an empty disk leaves a node row behind. Such a row is hidden once the node is decommissioned and
+    // unreachable.
     let is_shown = |row: &&NodeRow| {
         !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.member.reachable(row.info.id)
     };
@@ -86,7 +86,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
     }
 }
 
-/// A node's release and levels, as far as they are known.
+/// Returns a node's release and newest supported feature level, if they are known.
 fn serves(node: &Node, id: NodeId) -> wire::NodeStatus {
     let (release, newest) = match node.member.registry.level_support(id) {
         _ if id == node.member.local.id => (levels::RELEASE.to_owned(), node.member.config.newest_level),
@@ -96,7 +96,7 @@ fn serves(node: &Node, id: NodeId) -> wire::NodeStatus {
     wire::NodeStatus { release, newest_level: levels::number(newest), ..wire::NodeStatus::default() }
 }
 
-/// Builds a shard's status. `led` is the term and the leader, or zeros if they are unknown.
+/// Builds a shard's status. `leadership` is the term and the leader's id, or zeros if they are unknown.
 fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> wire::ShardStatus {
     let id = place.shard;
     let mut status = wire::ShardStatus {
@@ -124,7 +124,7 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         status.term = now.leadership.term;
         held.insert(node.member.local.id, replica_reports::local_report(&replica));
     }
-    // Report the most advanced replica: this node may have none, or one that lags.
+    // Report the most advanced replica, because this node may have no replica, or a replica that lags.
     if let Some(furthest) = held.values().max_by_key(|held| held.applied) {
         (status.applied_index, status.record_size) = (furthest.applied, furthest.size);
         status.record_root = furthest.root.clone();

@@ -1,10 +1,10 @@
-//! Converts domain's views into wire messages.
+//! Converts the domain crate's views into wire messages.
 
 use bytes::Bytes;
 use hansard_domain::{Interval, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
-/// Converts a room to its wire form. `outside` says that it has an external member.
+/// Converts a room to its wire form. `outside` is whether the room has an external member.
 pub(super) fn room(view: read::RoomView, outside: bool) -> wire::RoomView {
     wire::RoomView {
         room: bytes(view.room),
@@ -24,12 +24,11 @@ pub(super) fn room(view: read::RoomView, outside: bool) -> wire::RoomView {
     }
 }
 
-/// Converts a range of seqs that a person may see.
+/// Converts a range of seqs that a user may see.
 pub(super) fn range(interval: &Interval) -> wire::SeqRange {
     wire::SeqRange { from_seq: interval.from, to_seq: interval.to.unwrap_or(0) }
 }
 
-/// A thread.
 pub(super) fn thread(of: read::ThreadView) -> wire::ThreadView {
     wire::ThreadView {
         seq: of.seq,
@@ -41,7 +40,6 @@ pub(super) fn thread(of: read::ThreadView) -> wire::ThreadView {
     }
 }
 
-/// The reactions to a message.
 pub(super) fn reactions(of: read::Reactions) -> wire::MessageReactions {
     let counts = of.kinds.into_iter().map(|read::Reaction { reaction, count, own }| wire::ReactionCount {
         reaction,

@@ -1,4 +1,4 @@
-//! Which people a caller may see: the rule book hides those whom it keeps apart.
+//! Decides which users a caller may see. The policy hides the users that the caller may not communicate with.
 
 use std::sync::Arc;
 
@@ -18,11 +18,11 @@ use hansard_storage::StoreError;
 use super::calls::Principal;
 use crate::{shard::Rules, state::Node};
 
-/// The attributes still shown of a person whom the caller knows but may no longer contact, so that history stays
+/// The attributes that stay visible for a user whom the caller knows but may no longer contact, so that history stays
 /// readable.
 const KNOWN: &[Attribute] = &[Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
-/// Filters people for one caller.
+/// Filters users for one caller.
 pub(super) struct Visibility {
     /// The rules and the caller to filter by. `None` means that everyone is visible.
     by: Option<(Arc<Rules>, PersonId)>,
@@ -38,12 +38,12 @@ impl Visibility {
         Visibility { by: who.map(|who| (rules.clone(), who.person)), now_us: node.member.seams.clock.now_us() }
     }
 
-    /// Whether the rule book limits it.
+    /// Returns whether the policy restricts what the caller may see.
     pub(super) fn is_limited(&self) -> bool {
         self.by.is_some()
     }
 
-    /// Whether the caller may find this person.
+    /// Returns whether the caller may see this user.
     pub(super) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
         match &self.by {
             Some((rules, who)) => Ok(!rules.may_meet([*who, person], self.now_us)?.bars()),
@@ -57,7 +57,7 @@ impl Visibility {
         Ok(rules.may_meet([*who, person], self.now_us)? == Meeting::Never)
     }
 
-    /// Keeps the people that the caller may find.
+    /// Keeps only the users that the caller may see.
     pub(super) fn found(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
         let mut found = Vec::with_capacity(people.len());
         for person in people {
@@ -68,17 +68,18 @@ impl Visibility {
         Ok(found)
     }
 
-    /// Filters a person whom the caller knows by id, and so has met. If they may no longer meet, only the `KNOWN`
-    /// attributes remain.
+    /// Filters the profile of a user whose id the caller knows from earlier contact. If the two may no longer
+    /// communicate, only `RESTRICTED_ATTRIBUTES` and an assigned name remain.
     pub(super) fn known(&self, person: PersonView) -> Result<PersonView, StoreError> {
         if self.sees(person.person)? {
             return Ok(person);
         }
-        // A name that a user chose, for themselves or for a bot, could carry a message.
+        // Hide a name that a user chose, for themselves or for a bot, because it could carry a message across the
+        // barrier.
         let all = &person.account.attributes;
         let name = if all.has(Attribute::Owner) { "" } else { all.assigned_name() };
         let mut changes = Attributes::default().with(Attribute::Name, name);
-        // Invited users choose their own user name.
+        // Invited users choose their own user name, so hide that as well.
         if person.issuer == OWN_ISSUER && !all.has(Attribute::Managed) && self.is_across_barrier(person.person)? {
             changes.set(Attribute::UserName, "");
         }
@@ -109,7 +110,8 @@ impl Visibility {
     }
 }
 
-/// The file rules that apply to an avatar or emoji. The types `profile/avatar` and `profile/emoji` select only these.
+/// Returns the file rules that apply to an avatar or emoji. Rules can target only these pictures with the pseudo media
+/// types `profile/avatar` and `profile/emoji`.
 pub(super) fn picture_rules<'a>(
     book: &'a Book,
     author: Segments,
