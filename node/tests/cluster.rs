@@ -1,4 +1,5 @@
-//! Nodes over real TCP on loopback, in one process: founding, proposals, feeds, revocations, joining and leaving.
+//! Cluster tests that run nodes in one process over loopback TCP: bootstrap, proposals, feeds, revocations, joining and
+//! leaving.
 
 #![allow(clippy::disallowed_methods, reason = "the tasks of a test end with it")]
 

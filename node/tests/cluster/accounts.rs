@@ -1,4 +1,4 @@
-//! Accounts, from the first operator on.
+//! Tests for accounts, starting with the first operator.
 
 use hansard_domain::{
     PersonId, RequestId, ShardId,
@@ -25,12 +25,12 @@ pub(crate) async fn change(
     let call = Call::ChangeMeta(wire::ChangeMeta { request_id, kind, content: action.content() });
     match router.call(ShardId::META, who, call).await? {
         Outcome::MetaChanged(done) => Ok(done),
-        other => panic!("it is another answer: {other:?}"),
+        other => panic!("unexpected response: {other:?}"),
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn the_first_operator_comes_by_an_invitation_of_the_nodes_own_and_nobody_comes_by_it_twice() {
+async fn node_invitation_creates_the_first_operator_only_once() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     cluster.nodes[0].as_ref().unwrap().invite_operator([7; 32]).await.unwrap();

@@ -1,4 +1,4 @@
-//! Nodes that come back somewhere else.
+//! Tests for nodes that restart at a different address.
 
 use hansard_domain::PersonId;
 
@@ -9,10 +9,11 @@ use crate::{
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
-// Promise heals-itself: A cluster comes back though all its addresses have changed, and so does a node that has moved.
-/// Nothing but the configuration knows where anybody is: memberships and meta's rows all have old addresses.
+// Promise heals-itself: A cluster recovers even if all its addresses have changed, and so does a single node that has
+// moved.
+/// Only the configuration has the new addresses. The Raft memberships and the rows in `meta` still have the old ones.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_cluster_whose_addresses_have_all_changed_comes_back() {
+async fn cluster_recovers_after_all_addresses_change() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
@@ -34,9 +35,9 @@ async fn a_cluster_whose_addresses_have_all_changed_comes_back() {
 }
 
 // Promise heals-itself.
-/// The others know it by its own word, before meta has taken its new address.
+/// The other nodes learn the new address from the node's own greeting, before `meta` has recorded it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_has_moved_is_found_by_those_who_never_heard_of_its_new_address() {
+async fn peers_discover_the_new_address_of_a_moved_node() {
     let mut cluster = Cluster::start(3).await;
     cluster.kill(2).await;
     cluster.configs[2].listen = free_address();
@@ -46,8 +47,8 @@ async fn a_node_that_has_moved_is_found_by_those_who_never_heard_of_its_new_addr
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
     assert_eq!(router.say(ALICE, room, "after").await, 2);
-    let status = router.status(&cluster.address(0)).await.expect("what it knows");
+    let status = router.status(&cluster.address(0)).await.expect("the node returns its status");
     let moved = status.nodes.into_iter().filter_map(|node| node.node).find(|node| node.id == id);
-    assert_eq!(moved.expect("it is listed").address, address);
+    assert_eq!(moved.expect("the moved node is listed").address, address);
     cluster.shutdown().await;
 }

@@ -1,4 +1,4 @@
-//! A node whose clock is set wrong.
+//! Tests for a node whose clock is wrong.
 
 use std::sync::{
     Arc,
@@ -17,7 +17,7 @@ use crate::{
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 const HOUR_US: i64 = 3_600_000_000;
 
-/// The system's clock, set forward.
+/// The system clock, set forward by an adjustable number of microseconds.
 #[derive(Default)]
 pub(crate) struct Ahead(pub(crate) AtomicI64);
 
@@ -31,7 +31,7 @@ impl Clock for Ahead {
     }
 }
 
-/// Waits until what a node's metrics say is as wanted.
+/// Waits until the value of a node's metric satisfies `condition`.
 async fn metric(cluster: &Cluster, at: usize, name: &str, wanted: impl Fn(f64) -> bool) {
     let mut last = String::new();
     for _ in 0..600 {
@@ -42,12 +42,12 @@ async fn metric(cluster: &Cluster, at: usize, name: &str, wanted: impl Fn(f64) -
         }
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
-    panic!("{name} is not as wanted in a minute:\n{last}");
+    panic!("{name} did not reach the expected value within a minute:\n{last}");
 }
 
 // Promise time-goes-forward.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_whose_clock_is_wrong_leads_nothing_until_it_is_right_and_says_so() {
+async fn node_with_wrong_clock_leads_no_shards_until_corrected() {
     let mut cluster = Cluster::start(3).await;
     let clock = Arc::new(Ahead::default());
     cluster.kill(0).await;
@@ -63,9 +63,9 @@ async fn a_node_whose_clock_is_wrong_leads_nothing_until_it_is_right_and_says_so
     metric(&cluster, 0, "hansard_node_leaders", |leads| leads == 0.0).await;
     metric(&cluster, 0, "hansard_node_clock_ahead_seconds", |ahead| (ahead - 3_600.0).abs() < 5.0).await;
     metric(&cluster, 1, "hansard_node_clock_ahead_seconds", |ahead| ahead.abs() < 5.0).await;
-    let status = router.status(&cluster.address(1)).await.expect("what it knows");
+    let status = router.status(&cluster.address(1)).await.expect("the node returns its status");
     let node = status.nodes.iter().find(|node| node.node.as_ref().is_some_and(|node| node.id == cluster.id(0)));
-    let ahead_us = node.and_then(|node| node.clock_ahead_us).expect("it reported its time");
+    let ahead_us = node.and_then(|node| node.clock_ahead_us).expect("the node reported its clock");
     assert!((ahead_us - HOUR_US).abs() < 5_000_000, "{ahead_us}");
 
     clock.0.store(0, Ordering::SeqCst);

@@ -1,4 +1,4 @@
-//! An office is cut off: its acks, its lease, and what its record says.
+//! Tests for an isolated office: its acks, its lease, and its audit log entries.
 
 #[path = "cut_off/branches.rs"]
 mod branches;
@@ -39,11 +39,11 @@ use crate::{
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
-/// Boston's nodes.
+/// The indexes of Boston's nodes.
 const HOME: [usize; 2] = [0, 3];
 const LEASE_S: i64 = 3_600;
 
-/// Four nodes, of which Boston's two are the home of a room.
+/// A cluster of four nodes, with a room in a shard whose home office is Boston. Boston has two of the nodes.
 struct Company {
     cluster: Cluster,
     router: Arc<Router>,
@@ -86,7 +86,7 @@ impl Company {
             shard.home == "boston" && has_come && shard.learners.is_empty()
         };
         let at_home = |at| it.status(at).shards.into_iter().find(is_home);
-        eventually("a shard is at home", || HOME.into_iter().all(|at| at_home(at).is_some())).await;
+        eventually("a shard has moved to its home office", || HOME.into_iter().all(|at| at_home(at).is_some())).await;
         let place = it.status(0).shards.into_iter().find(|shard| shard.home == "boston").unwrap();
         it.shard = ShardId::from_slice(&place.shard).unwrap();
         while it.room == RoomId::default() || it.router.shard_of(it.room).await != it.shard {
@@ -122,7 +122,7 @@ impl Company {
         self.cluster.nodes[at].as_ref().unwrap().inspector().report().unwrap().cluster.unwrap()
     }
 
-    /// Sends the message with this number until its outcome is known, and returns its seq.
+    /// Sends a message until its outcome is known, and returns its seq. The same `number` gives the same request id.
     fn say(&self, number: u8) -> impl Future<Output = Result<u64, Status>> + use<> {
         let (router, send) = (self.router.clone(), Action::SendMessage { room: self.room });
         async move { Ok(router.propose(ALICE, RequestId::from_bytes([number; 16]), send, text("hello")).await?.seq) }
@@ -150,7 +150,7 @@ impl Company {
         }
     }
 
-    /// The newest seq that a colleague reads.
+    /// Returns the room's newest seq that a member can read.
     async fn head(&self) -> u64 {
         let read = wire::ReadHistory { room: bytes(self.room), ..Default::default() };
         match self.router.call(self.shard, principal(ALICE), Call::ReadHistory(read)).await.unwrap() {
@@ -166,7 +166,7 @@ async fn until<T>(what: &str, mut there: impl AsyncFnMut() -> Option<T>) -> T {
         if let Some(found) = there().await {
             return found;
         }
-        assert!(Instant::now() < late, "it has not come to pass that {what}");
+        assert!(Instant::now() < late, "timed out waiting until {what}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
@@ -178,22 +178,23 @@ fn assert_not_for_good(refused: &Status, why: &str) {
 // Promise lease-ends.
 // Promise acks-outlive-a-fire.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back() {
+async fn isolated_office_accepts_messages_until_lease_expires_despite_restart() {
     let mut it = Company::start().await;
-    until("the office is in touch", async || (!it.is_alone().await).then_some(())).await;
+    until("the office can reach meta", async || (!it.is_alone().await).then_some(())).await;
     assert_eq!(it.say(2).await.unwrap(), 2);
 
-    // More entries than the proposer has slots are committed and read, and none is acked, be it repeated.
+    // Send more messages than the proposer has slots. All are committed and readable, but none is acked without an
+    // off-site replica, not even a retry.
     it.is_cut.send_replace(true);
     let mut sends = Vec::new();
     for seq in 3..=7 {
         sends.push((seq, tokio::spawn(it.say(seq))));
-        until("a colleague reads it", async || (it.head().await == u64::from(seq)).then_some(())).await;
+        until("the message is readable", async || (it.head().await == u64::from(seq)).then_some(())).await;
     }
     sends.push((3, tokio::spawn(it.say(3))));
     it.head().await;
     let is_acked = sends.iter().any(|(_, send)| send.is_finished());
-    assert!(!is_acked || it.is_alone().await, "an ack without a copy, and the record does not say so");
+    assert!(!is_acked || it.is_alone().await, "acked without an off-site replica before the isolation was logged");
     it.clock.sleep(10);
     for (seq, send) in sends {
         assert_eq!(send.await.unwrap().unwrap(), u64::from(seq));
@@ -203,16 +204,16 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
         async || it.cluster.probe(0, "/readyz").await.starts_with("ok: this office has been isolated").then_some(());
     until("the node reports that it is isolated", alone).await;
     assert!(matches!(&it.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
-    let session = it.sign_in().await.expect("people sign in for a quarter of the lease");
+    let session = it.sign_in().await.expect("sign-in works for a quarter of the lease");
 
-    // The others place a hold, of which the office can't know.
+    // The other offices place a legal hold, which the isolated office cannot know about.
     let case = || "2026-14".to_owned();
     it.change(AccountAction::Audit(AuditAction::SaveCase { number: case(), title: case(), closed: false })).await;
     let (hold, extent) = (HoldId::from_bytes(draw()), Extent { rooms: vec![it.room], ..Extent::default() });
     it.change(AccountAction::Audit(AuditAction::PlaceHold { hold, case: case(), reason: case(), extent })).await;
     assert_not_for_good(&it.erase(2).await.unwrap_err(), reason::META_UNHEARD);
 
-    // All of the office is down for half of the lease, and goes on for the other half.
+    // The whole office is down for half of the lease, and then serves for the other half.
     for at in HOME {
         it.cluster.kill(at).await;
     }
@@ -225,15 +226,15 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
     it.sign_out(session).await;
     it.clock.sleep(LEASE_S / 2);
     assert_not_for_good(&it.say(9).await.unwrap_err(), reason::LEASE_OVER);
-    assert_eq!((it.say(8).await.unwrap(), it.head().await), (8, 8), "what was committed keeps its answer");
+    assert_eq!((it.say(8).await.unwrap(), it.head().await), (8, 8), "a retry of a committed request gets its original seq");
     let over = async || it.cluster.probe(0, "/readyz").await.contains("lease has expired").then_some(());
-    until("the node says that the lease is over", over).await;
+    until("the node reports that the lease has expired", over).await;
 
     it.is_cut.send_replace(false);
-    assert_eq!(until("the request is taken", async || it.say(9).await.ok()).await, 9);
+    assert_eq!(until("the request is accepted", async || it.say(9).await.ok()).await, 9);
     let erased = until("erasures resume", async || it.erase(2).await.ok()).await;
     assert_eq!((erased.erased, erased.held_seqs), (0, vec![2]));
-    until("the record says that it is back", async || (!it.is_alone().await).then_some(())).await;
+    until("the audit log shows the end of the isolation", async || (!it.is_alone().await).then_some(())).await;
     let cut = it.cuts(operator(it.officer)).await.unwrap().pop().unwrap();
     assert!(cut.reason.starts_with("boston has been isolated since 20"), "{cut:?}");
     assert!(status::has_reason(&it.cuts(principal(ALICE)).await.unwrap_err(), "NOT_RECORDS_OFFICER"));

@@ -1,4 +1,4 @@
-//! Nodes that are told to stop at the same time.
+//! Tests for nodes that are asked to drain at the same time.
 
 use std::time::Duration;
 
@@ -6,24 +6,25 @@ use futures_util::future::{Either, select};
 
 use crate::harness::Cluster;
 
-/// Three nodes that wait for their turn for longer than a test may take.
+/// Starts three nodes whose timeout for getting a turn to drain is longer than the test's own timeouts.
 async fn taking_turns() -> Cluster {
     Cluster::start_with(3, |config| config.drain_wait = Duration::from_secs(90)).await
 }
 
-/// Whether a node gets its turn within that time.
+/// Returns whether a node gets its turn to drain within `timeout`.
 async fn gets_turn(cluster: &Cluster, at: usize, within: Duration) -> bool {
     tokio::time::timeout(within, cluster.nodes[at].as_ref().unwrap().await_turn()).await.is_ok()
 }
 
-/// Enough for a node that does not wait to say so. On a slow machine it only makes the test see less.
+/// Long enough for a node that wrongly skips the wait to get its turn. On a slow machine, the test can only miss that
+/// bug, not fail spuriously.
 const MOMENT: Duration = Duration::from_millis(600);
-/// Less than the nodes' own limit.
+/// How long to wait for an expected turn. This is shorter than the nodes' own `drain_wait`.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 // Promise drains-take-turns.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn of_two_nodes_that_are_told_at_once_the_second_serves_until_the_first_is_back() {
+async fn second_node_waits_to_drain_until_first_is_back() {
     let mut cluster = taking_turns().await;
     let turn = |at| Box::pin(gets_turn(&cluster, at, PATIENCE));
     let (first, second) = match select(turn(0), turn(1)).await {
@@ -33,7 +34,7 @@ async fn of_two_nodes_that_are_told_at_once_the_second_serves_until_the_first_is
     };
     assert!(!gets_turn(&cluster, second, MOMENT).await, "while the first has its turn");
     cluster.nodes[first].take().unwrap().shutdown().await;
-    assert!(!gets_turn(&cluster, second, MOMENT).await, "while the first is away");
+    assert!(!gets_turn(&cluster, second, MOMENT).await, "while the first is down");
     cluster.ready().await;
     cluster.restart(first).await;
     assert!(gets_turn(&cluster, second, PATIENCE).await, "once the first has caught up");

@@ -1,4 +1,4 @@
-//! Feeds: every entry once, in order, whoever dies and however slow the reader is.
+//! Tests that feeds deliver every entry exactly once and in order, despite node crashes and slow readers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,7 +14,7 @@ use crate::{
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Follows a room like a router's hub: by seq, at whoever leads, until it has seen `last`.
+/// Follows a room as a router's hub does: resumes by seq at the current leader, until it has received the seq `last`.
 async fn follow(router: &Router, room: RoomId, last: u64, slow: bool) -> Vec<u64> {
     let shard = router.shard_of(room).await;
     let mut seen: Vec<u64> = Vec::new();
@@ -46,7 +46,7 @@ async fn follow(router: &Router, room: RoomId, last: u64, slow: bool) -> Vec<u64
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_feed_has_every_entry_once_while_its_leader_is_killed() {
+async fn feed_delivers_every_entry_once_when_leader_is_killed() {
     let mut cluster = Cluster::start(3).await;
     let router = Arc::new(Router::new(&cluster));
     let room = router.create_room(ALICE).await;
@@ -74,7 +74,7 @@ async fn a_feed_has_every_entry_once_while_its_leader_is_killed() {
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_link_that_does_not_read_lags_and_catches_up_without_hole_or_double() {
+async fn stalled_link_catches_up_without_gaps_or_duplicates() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
@@ -82,7 +82,7 @@ async fn a_link_that_does_not_read_lags_and_catches_up_without_hole_or_double() 
     let link = Link::open_as(&cluster.address(0), "slow").await.unwrap();
     link.subscribe(room, shard, Some(0)).await;
     let feeds = link.feeds.lock().await;
-    // Far more than the windows and queues on the way hold, while nobody reads.
+    // While the link is not read, send far more data than the flow-control windows and queues can hold.
     let long = "x".repeat(16_000);
     const LAST: u64 = 2_501;
     let mut waiting = Vec::new();
@@ -125,14 +125,14 @@ async fn a_link_that_does_not_read_lags_and_catches_up_without_hole_or_double() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn subscriptions_elsewhere_or_of_nothing_end_and_say_why() {
+async fn subscription_at_follower_or_to_unknown_room_ends_with_reason() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
     let shard = router.shard_of(room).await;
     let leader = router.leader(shard).await.unwrap();
     let elsewhere = (0..3).map(|at| cluster.address(at)).find(|address| *address != leader.address).unwrap();
-    let ended = |feed: RoomFeed| feed.ended.expect("it ended");
+    let ended = |feed: RoomFeed| feed.ended.expect("the feed ended");
     let link = Link::open(&elsewhere).await.unwrap();
     link.subscribe(room, shard, None).await;
     let why = ended(link.feed(SECOND * 5).await.unwrap());

@@ -1,4 +1,4 @@
-//! Founding, restarting, and what does not belong.
+//! Tests for bootstrap, restarts, and the refusal of nodes that do not belong to the cluster.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::{
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn three_empty_nodes_found_one_cluster_and_keep_it() {
+async fn three_empty_nodes_bootstrap_a_cluster_that_survives_restart() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let placement = router.placement().await;
@@ -37,7 +37,7 @@ async fn three_empty_nodes_found_one_cluster_and_keep_it() {
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_wiped_node_comes_back_under_a_new_id_and_founds_nothing() {
+async fn wiped_node_rejoins_as_standby_with_a_new_id() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
@@ -67,7 +67,7 @@ async fn a_wiped_node_comes_back_under_a_new_id_and_founds_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_foreign_cluster_is_refused() {
+async fn requests_and_nodes_of_another_cluster_are_refused() {
     let ours = Cluster::start(1).await;
     let foreign = Cluster::start(1).await;
     let channel = channel(std::sync::Arc::new(TcpTransport), &ours.address(0), None, Role::Node).unwrap();
@@ -80,7 +80,7 @@ async fn a_foreign_cluster_is_refused() {
     assert!(refused.message().contains("belongs to cluster"), "{refused}");
     client.host_shard(request(cluster.to_vec())).await.unwrap();
 
-    // A node whose disk belongs elsewhere stays outside, and harms nobody.
+    // A node whose data belongs to another cluster does not join, and does not affect this cluster.
     let mut stray = foreign.configs[0].clone();
     let _kept = foreign.shutdown().await;
     stray.seeds = vec![ours.address(0)];
@@ -94,19 +94,19 @@ async fn a_foreign_cluster_is_refused() {
 
 // Promise stale-nodes-stay-out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn two_nodes_on_one_directory_are_refused() {
+async fn second_node_on_the_same_directory_is_refused() {
     let dir = tempfile::tempdir().unwrap();
     let address = free_address();
     let first = run(config(0, &dir, &address, std::slice::from_ref(&address), 1), seams()).await.unwrap();
     let other = free_address();
     let second = run(config(1, &dir, &other, std::slice::from_ref(&other), 1), seams()).await;
     assert!(matches!(second, Err(RunError::Store(_))), "the directory is in use");
-    eventually("the first one serves", || first.ready()).await;
+    eventually("the first node is ready", || first.ready()).await;
     first.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn nobody_founds_while_a_seed_is_missing() {
+async fn bootstrap_waits_until_all_seeds_are_running() {
     let addresses: Vec<String> = (0..3).map(|_| free_address()).collect();
     let dirs: Vec<_> = (0..3).map(|_| tempfile::tempdir().unwrap()).collect();
     let mut nodes = Vec::new();
@@ -116,7 +116,7 @@ async fn nobody_founds_while_a_seed_is_missing() {
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert!(nodes.iter().all(|node| !node.ready()));
     nodes.push(run(config(2, &dirs[2], &addresses[2], &addresses, 3), seams()).await.unwrap());
-    eventually("the three found a cluster", || nodes.iter().all(|node| node.ready())).await;
+    eventually("the three nodes bootstrap a cluster", || nodes.iter().all(|node| node.ready())).await;
     for node in nodes {
         node.shutdown().await;
     }

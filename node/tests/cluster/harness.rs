@@ -1,4 +1,4 @@
-//! Nodes that are started, killed and started again.
+//! A test cluster whose nodes can be started, killed and restarted.
 
 use std::{
     sync::{
@@ -14,10 +14,10 @@ use hansard_storage::{OpenError, Options, RocksOptions, Store};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-/// Sites in turn.
+/// The sites that nodes are assigned to, in round-robin order.
 const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 
-/// A cluster's nodes.
+/// A test cluster. Nodes are addressed by index, and a stopped node is `None`.
 pub(crate) struct Cluster {
     pub(crate) configs: Vec<NodeConfig>,
     pub(crate) nodes: Vec<Option<NodeHandle>>,
@@ -29,16 +29,16 @@ pub(crate) fn seams() -> Seams {
     Seams { transport, clock, entropy, open: Some(Arc::new(open)) }
 }
 
-/// Opens a store whose failure does not end the process. A test that fails removes the directories of its running nodes, and their
-/// abort would take along what it says, and all other tests.
+/// Opens a store whose failure does not abort the process. A failing test removes the directories of its running nodes.
+/// An abort would then lose that test's output and kill all other tests.
 fn open(options: Options) -> Result<Store, OpenError> {
     let fatal = Arc::new(|what: &str| eprintln!("storage failed: {what}"));
     let seams = hansard_storage::Seams { fatal, ..hansard_storage::Seams::real(&options, RocksOptions::default()) };
     Store::open(options, seams)
 }
 
-/// An address that stays free until its node listens there, and while that is down. Each is at a loopback host of its own: a port of
-/// 127.0.0.1 would be given to whoever asks for any meanwhile.
+/// Returns an address that stays free until its node listens on it, and while that node is down. Each address has its
+/// own loopback IP, because a port on 127.0.0.1 could be assigned to another socket in the meantime.
 pub(crate) fn free_address() -> String {
     static GIVEN: AtomicU32 = AtomicU32::new(0);
     let (process, number) = (std::process::id(), GIVEN.fetch_add(1, Ordering::Relaxed));
@@ -60,12 +60,12 @@ pub(crate) fn config(at: usize, dir: &TempDir, listen: &str, seeds: &[String], e
 }
 
 impl Cluster {
-    /// Starts so many nodes, which found a cluster.
+    /// Starts `count` nodes and waits until they have bootstrapped a cluster.
     pub(crate) async fn start(count: usize) -> Self {
         Self::start_with(count, |_| {}).await
     }
 
-    /// The same, with a change of each node's configuration.
+    /// Like `start`, but first applies `change` to each node's configuration.
     pub(crate) async fn start_with(count: usize, change: impl Fn(&mut NodeConfig)) -> Self {
         let mut cluster = Self::planned(count, change);
         for at in 0..count {
@@ -76,7 +76,7 @@ impl Cluster {
         cluster
     }
 
-    /// Such nodes, of which none runs yet.
+    /// Prepares the configurations of `count` nodes without starting them.
     pub(crate) fn planned(count: usize, change: impl Fn(&mut NodeConfig)) -> Self {
         let addresses: Vec<String> = (0..count).map(|_| free_address()).collect();
         let mut cluster = Self { configs: Vec::new(), nodes: Vec::new(), dirs: Vec::new() };
@@ -90,12 +90,12 @@ impl Cluster {
         cluster
     }
 
-    /// Adds a node that knows the seeds and is none of them.
+    /// Starts an additional node that knows the seeds but is not a seed itself, and returns its index.
     pub(crate) async fn add(&mut self) -> usize {
         self.add_at(SITES[self.configs.len() % SITES.len()]).await
     }
 
-    /// The same at this site.
+    /// Like `add`, at the given site.
     pub(crate) async fn add_at(&mut self, site: &str) -> usize {
         let at = self.configs.len();
         let dir = tempfile::tempdir().unwrap();
@@ -112,7 +112,7 @@ impl Cluster {
         self.nodes[at] = Some(self.try_start(at).await.unwrap());
     }
 
-    /// Starts a node on a disk that never has enough room.
+    /// Starts a node that always treats its disk as nearly full.
     pub(crate) async fn restart_full(&mut self, at: usize) {
         let open_full = |options| open(Options { ballast_bytes: 0, stop_accepting_below: u64::MAX, ..options });
         let seams = Seams { open: Some(Arc::new(open_full)), ..seams() };
@@ -144,7 +144,7 @@ impl Cluster {
         self.nodes[at].as_ref().unwrap().id
     }
 
-    /// What a node's probes and scrapes get: the body.
+    /// Sends a GET request to a node's probe and metrics listener, and returns the response body.
     pub(crate) async fn probe(&self, at: usize, path: &str) -> String {
         let address = &self.nodes[at].as_ref().unwrap().metrics_addr;
         let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
@@ -159,7 +159,7 @@ impl Cluster {
         self.configs[at].listen.clone()
     }
 
-    /// Stops all nodes; their directories live for as long as what this returns.
+    /// Stops all nodes and returns their directories, which are deleted when dropped.
     pub(crate) async fn shutdown(mut self) -> Vec<TempDir> {
         let running: Vec<NodeHandle> = self.nodes.iter_mut().filter_map(Option::take).collect();
         let stopping = running.into_iter().map(NodeHandle::shutdown);
@@ -168,7 +168,7 @@ impl Cluster {
     }
 }
 
-/// Waits for what must come, for as long as a very slow machine may need.
+/// Waits until `done` returns true. Panics after a minute, which is enough even for a very slow machine.
 pub(crate) async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
     for _ in 0..1_200 {
         if done() {
@@ -176,5 +176,5 @@ pub(crate) async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    panic!("in a minute it has not come to pass that {what}");
+    panic!("timed out after a minute waiting until {what}");
 }

@@ -1,4 +1,5 @@
-//! A shard comes home while messages flow, keeps an observer outside, and is spread again; rooms and people begin there.
+//! Tests that a shard moves to its home office while messages flow, keeps an off-site observer, and can be spread
+//! again. Also checks that new rooms and users are placed in that shard.
 
 use std::{
     sync::atomic::{AtomicBool, Ordering},
@@ -35,18 +36,18 @@ async fn change(router: &Router, who: Option<wire::Principal>, action: AccountAc
     }
 }
 
-/// Ann asks, and Ben says yes.
+/// Sets the number of shards whose home office is Boston. Ann requests the change, and Ben approves it.
 async fn set_boston(router: &Router, shards: u16) {
     let (site, form) = (SiteName::new("boston").unwrap(), Form::Inside);
     let plan =
         OfficePlan { site, shards, form, alone_s: 3_600, sign_in_s: 3_600, beyond: true, strict: None, copies: true };
-    // Her role has ended the first epoch of her sessions; any later one is good.
+    // Becoming an operator raised Ann's revocation epoch. Any later epoch is accepted.
     let ann = operator(ANN).map(|ann| wire::Principal { epoch: 9, ..ann });
     let act = change(router, ann, AccountAction::AskAct(Deed::SetOffice(plan))).await;
     change(router, operator(BEN), AccountAction::ConfirmAct(act)).await;
 }
 
-/// Waits until the status is as wanted, and returns what it says of the first shard of rooms.
+/// Waits until the status satisfies `condition`, and returns the status of the first room shard.
 async fn wait(
     router: &Router,
     address: &str,
@@ -61,21 +62,21 @@ async fn wait(
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    panic!("it has not come to pass that {what}: {last:#?}");
+    panic!("timed out waiting until {what}: {last:#?}");
 }
 
 fn is(status: &wire::Status, id: u64, state: NodeState) -> bool {
     status.nodes.iter().any(|node| node.node.as_ref().is_some_and(|node| node.id == id) && node.state == state as u32)
 }
 
-// Promise moves-are-online: A shard comes home, and its observer moves, while messages flow.
+// Promise moves-are-online: A shard moves to its home office, and its observer is replaced, while messages flow.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
+async fn shard_moves_home_and_spreads_again_without_losing_messages() {
     let mut cluster = Cluster::start(3).await;
     let more = [cluster.add_at("boston").await, cluster.add_at("boston").await];
     let (router, address) = (Router::new(&cluster), cluster.address(0));
     for id in more.map(|at| cluster.id(at)) {
-        wait(&router, &address, "a new node stands by", |status, _| is(status, id, NodeState::Standby)).await;
+        wait(&router, &address, "a new node is on standby", |status, _| is(status, id, NodeState::Standby)).await;
         router.operate(Command::JoinNode(id)).await.unwrap();
     }
     cluster.nodes[0].as_ref().unwrap().invite_operator([7; 32]).await.unwrap();
@@ -90,7 +91,7 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
     let (boston, done) = ([0, more[0], more[1]].map(|at| cluster.id(at)), AtomicBool::new(false));
     let talk = async {
         for seq in 2.. {
-            assert_eq!(router.say(BEN, room, "on the way").await, seq, "nothing is lost, doubled or reordered");
+            assert_eq!(router.say(BEN, room, "on the way").await, seq, "nothing is lost, duplicated or reordered");
             if done.load(Ordering::SeqCst) {
                 break;
             }
@@ -100,7 +101,7 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
     let operate = async {
         set_boston(&router, 1).await;
         let is_home = |shard: &wire::ShardStatus| shard.voters.iter().all(|voter| boston.contains(voter));
-        let home = wait(&router, &address, "the shard is at home", |_, shard| {
+        let home = wait(&router, &address, "the shard is in its home office", |_, shard| {
             is_home(shard) && shard.observers.len() == 1 && shard.learners == shard.observers
         })
         .await;
@@ -111,7 +112,7 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
         begin_at_home(&router).await;
 
         router.operate(Command::DecommissionNode(first)).await.unwrap();
-        wait(&router, &address, "another observer has taken over, and applies what is said", |status, shard| {
+        wait(&router, &address, "another observer has taken over and applies new messages", |status, shard| {
             assert!(is_home(shard) && !shard.observers.is_empty(), "{shard:?}");
             let has_news = |replica: &wire::ReplicaProgress| {
                 shard.observers == [replica.node] && replica.applied_index > home.applied_index
@@ -120,7 +121,7 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
         })
         .await;
         set_boston(&router, 0).await;
-        wait(&router, &address, "the observer votes", |_, shard| {
+        wait(&router, &address, "the observer has become a voter", |_, shard| {
             shard.home.is_empty() && !is_home(shard) && shard.observers.is_empty()
         })
         .await;
@@ -130,7 +131,8 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
     cluster.shutdown().await;
 }
 
-/// A person gets an id in Boston's shard, and the first claim of a room decides about its slot.
+/// Checks that a new Boston user gets an id in Boston's shard, and that the first claim of a request fixes the new
+/// room's slot.
 async fn begin_at_home(router: &Router) {
     let (issuer, subject, site) = ("https://id".into(), "cid".into(), "boston".into());
     let resolve = Call::ResolvePerson(wire::ResolvePerson { issuer, subject, site, ..Default::default() });

@@ -1,4 +1,4 @@
-//! All nodes seal with the same cluster key.
+//! Tests that all nodes must encrypt with the same cluster key.
 
 use std::{slice::from_ref, sync::Arc, time::Duration};
 
@@ -11,19 +11,19 @@ fn ring(key: u8) -> Arc<Keyring> {
     Arc::new(Keyring::new(ClusterKey::new([key; 32])))
 }
 
-// Promise secrets-stay-secret: Sealed data without its key, and a node without the others' key, are refused, and the
-// error says what to do; the key's copy opens with its passphrase alone.
+// Promise secrets-stay-secret: Encrypted data without its key, and a node without the other nodes' key, are refused
+// with an error that says what to do. The key's backup copy can be opened only with its passphrase.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_lacks_the_others_cluster_key_is_told_so_at_its_start_and_joins_nobody() {
+async fn node_without_the_cluster_key_cannot_join() {
     let (dir, address) = (tempfile::tempdir().unwrap(), free_address());
     let sealed = NodeConfig { keys: Some(ring(1)), ..config(0, &dir, &address, from_ref(&address), 1) };
     let first = run(sealed, seams()).await.unwrap();
-    eventually("the first one serves", || first.ready()).await;
+    eventually("the first node is ready", || first.ready()).await;
     for keys in [None, Some(ring(2))] {
         let dir = tempfile::tempdir().unwrap();
         let other = NodeConfig { keys, ..config(1, &dir, &free_address(), from_ref(&address), 1) };
         let other = run(other, seams()).await.unwrap();
-        let why = tokio::time::timeout(Duration::from_secs(60), other.misplaced()).await.expect("it is notified");
+        let why = tokio::time::timeout(Duration::from_secs(60), other.misplaced()).await.expect("the node is notified");
         assert!(why.contains(&ring(1).newest().id().to_string()) && why.contains("--cluster-key"), "{why}");
         assert!(!other.ready());
         other.shutdown().await;
@@ -31,7 +31,7 @@ async fn a_node_that_lacks_the_others_cluster_key_is_told_so_at_its_start_and_jo
     let dir = tempfile::tempdir().unwrap();
     let fitting = NodeConfig { keys: Some(ring(1)), ..config(2, &dir, &free_address(), from_ref(&address), 1) };
     let fitting = run(fitting, seams()).await.unwrap();
-    eventually("one that has it joins", || fitting.ready()).await;
+    eventually("a node with the key joins", || fitting.ready()).await;
     fitting.shutdown().await;
     first.shutdown().await;
 }

@@ -1,4 +1,4 @@
-//! A line between one site and the others that a test cuts, and a clock of all nodes that it puts forward.
+//! A simulated WAN link that a test can partition, and a clock shared by all nodes that a test can advance.
 
 use std::{
     io,
@@ -11,7 +11,7 @@ use hansard_runtime::{
 };
 use tokio::sync::watch;
 
-/// One node's network. Its connections to `across` break when the line is cut, and none is made until it is up.
+/// One node's transport. During a partition, its connections to the addresses in `across` break, and new ones fail.
 pub(crate) struct Line {
     pub(crate) across: Vec<String>,
     pub(crate) is_cut: watch::Receiver<bool>,
@@ -45,7 +45,7 @@ impl Transport for Line {
     }
 }
 
-/// The system's clocks, on a machine that has slept for a while.
+/// The system's wall and uptime clocks, both advanced by an offset, as if the machine had been suspended.
 #[derive(Default)]
 pub(crate) struct Sleeper(AtomicI64);
 

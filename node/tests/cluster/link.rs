@@ -1,4 +1,4 @@
-//! A router's link to one node.
+//! A test router's link to one node.
 
 use std::{
     collections::HashMap,
@@ -48,7 +48,7 @@ impl Link {
         Self::open_with(address, router, None).await
     }
 
-    /// Comes again, as routers do, to a node that does not know its cluster yet.
+    /// Opens a link. Like a real router, retries while the node does not know its cluster yet.
     pub(crate) async fn open_with(address: &str, router: &str, tls: Option<Arc<Tls>>) -> Result<Self, Status> {
         loop {
             if let Some(link) = Self::open_once(address, router, tls.clone()).await? {
@@ -139,7 +139,7 @@ impl Link {
             .await
     }
 
-    /// The same, of a call that lacks only its id and its deadline.
+    /// Like `call`, but takes a prepared call and fills in only its id and deadline.
     pub(crate) async fn call_with(&self, call: NodeCall) -> Result<Outcome, Status> {
         let id = self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let (answer, wait) = oneshot::channel();
@@ -149,7 +149,7 @@ impl Link {
         match tokio::time::timeout(Duration::from_secs(6), wait).await {
             Ok(Ok(Outcome::Status(status))) => Err(status),
             Ok(Ok(outcome)) => Ok(outcome),
-            _ => Err(status::unknown_outcome("the link broke, or no answer came")),
+            _ => Err(status::unknown_outcome("the link broke, or no response arrived")),
         }
     }
 
@@ -163,7 +163,7 @@ impl Link {
         self.send(LinkRequest { subscribe: vec![subscribe], ..LinkRequest::default() }).await;
     }
 
-    /// The next feed, or none within so long.
+    /// Returns the next feed message, or `None` after `timeout`.
     pub(crate) async fn feed(&self, within: Duration) -> Option<RoomFeed> {
         tokio::time::timeout(within, self.feeds.lock().await.recv()).await.ok().flatten()
     }

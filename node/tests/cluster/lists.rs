@@ -1,4 +1,4 @@
-//! Lists that read several shards in one call.
+//! Tests for lists that read several shards in one call.
 
 use bytes::Bytes;
 use hansard_domain::{PersonId, ShardId};

@@ -1,4 +1,4 @@
-//! Data directories that come back as they were before, and nodes that are gone for good.
+//! Tests for data directories that are restored from an older copy, and for decommissioned nodes.
 
 use std::{
     collections::BTreeMap,
@@ -22,7 +22,7 @@ use crate::{harness::Cluster, router::Router};
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
-/// All files below a directory.
+/// Lists all files below a directory, recursively.
 fn files(dir: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
@@ -34,13 +34,13 @@ fn copy_of(dir: &Path) -> TempDir {
         let to = copy.path().join(file.strip_prefix(dir).unwrap());
         fs::create_dir_all(to.parent().unwrap()).unwrap();
         if let Err(error) = fs::copy(&file, to) {
-            assert_eq!(error.kind(), ErrorKind::NotFound, "a running node may have removed it meanwhile");
+            assert_eq!(error.kind(), ErrorKind::NotFound, "a running node may have removed the file");
         }
     }
     copy
 }
 
-/// What would show that somebody has written to a directory.
+/// Returns the size and modification time of every file in a directory, to detect writes.
 fn traces(dir: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
     let trace = |path: PathBuf| {
         let file = fs::metadata(&path).unwrap();
@@ -49,10 +49,10 @@ fn traces(dir: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
     files(dir).into_iter().map(trace).collect()
 }
 
-// Promise stale-nodes-stay-out: A node whose data was put back to an older copy takes no part, and nothing in it is
-// touched.
+// Promise stale-nodes-stay-out: A node whose data was restored from an older copy refuses to start, and leaves that
+// data untouched.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn an_older_copy_of_a_nodes_data_is_refused_untouched_and_the_node_may_join_anew() {
+async fn older_data_copy_is_refused_until_node_rejoins_with_new_id() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
@@ -65,7 +65,7 @@ async fn an_older_copy_of_a_nodes_data_is_refused_untouched_and_the_node_may_joi
     cluster.nodes[2].take().unwrap().shutdown().await;
     cluster.configs[2].data = older.path().to_owned();
     let before = traces(older.path());
-    let refused = cluster.try_start(2).await.err().expect("it is refused");
+    let refused = cluster.try_start(2).await.err().expect("the start is refused");
     assert!(matches!(refused, RunError::OlderCopy { node, .. } if node == id), "{refused}");
     assert_eq!(traces(older.path()), before, "nothing was touched");
 
@@ -73,22 +73,22 @@ async fn an_older_copy_of_a_nodes_data_is_refused_untouched_and_the_node_may_joi
     cluster.restart(2).await;
     let anew = cluster.id(2);
     assert_ne!(anew, id);
-    assert!(older.path().join(format!("kept-{id}/IDENTITY")).exists(), "what it had is kept");
+    assert!(older.path().join(format!("kept-{id}/IDENTITY")).exists(), "the old data is kept");
     cluster.nodes[2].take().unwrap().shutdown().await;
     cluster.restart(2).await;
-    assert_eq!(cluster.id(2), anew, "the setting may stay");
+    assert_eq!(cluster.id(2), anew, "leaving `rejoin` set does not change the id again");
     assert_eq!(router.say(ALICE, room, "all the while").await, 3);
     cluster.shutdown().await;
 }
 
-// Promise stale-nodes-stay-out: A node that was put back to a copy made while it ran takes no part either, unless the
-// copy lacks only its last seconds.
+// Promise stale-nodes-stay-out: A node restored from a copy that was made while it ran also refuses to start, unless
+// the copy lacks only the last few seconds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() {
+async fn peers_refuse_a_stale_copy_of_a_running_node() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
-    // Files that were copied at different moments are damaged data.
+    // Files that were copied at different moments may be inconsistent, so retry until the copy is readable.
     let (older, copied) = loop {
         let copy = copy_of(&cluster.configs[2].data);
         if let Ok(Some(preview)) = Preview::of(&RealDisk::new(copy.path())) {
@@ -98,8 +98,8 @@ async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() 
     for seq in 2..12 {
         assert_eq!(router.say(ALICE, room, "after the copy").await, seq);
     }
-    // The question that the copy would ask.
-    let life = copied.lives.own.last().expect("it has announced its start");
+    // Build the request that a node started from the copy would send, and wait until both peers object to it.
+    let life = copied.lives.own.last().expect("the node has recorded an incarnation");
     let question = wire::NoteLifeRequest {
         node: Some(wire::NodeInfo { id: cluster.id(2), ..Default::default() }),
         cluster: copied.identity.cluster.unwrap().as_bytes().to_vec().into(),
@@ -124,28 +124,28 @@ async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() 
     }
     cluster.kill(2).await;
     cluster.configs[2].data = older.path().to_owned();
-    let refused = cluster.try_start(2).await.err().expect("it is refused").to_string();
+    let refused = cluster.try_start(2).await.err().expect("the start is refused").to_string();
     assert!(refused.contains("this node's log was synced up to record"), "{refused}");
     cluster.shutdown().await;
 }
 
-// Promise stale-nodes-stay-out: A node that was decommissioned ends, says so, and is turned away when it is switched on
-// again.
+// Promise stale-nodes-stay-out: A decommissioned node stops, reports why, and is refused when it is started again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
+async fn decommissioned_node_stops_and_cannot_restart() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
     let id = cluster.id(2);
     router.operate(Command::DecommissionNode(id)).await.unwrap();
     let leaver = cluster.nodes[2].take().unwrap();
-    let why = tokio::time::timeout(Duration::from_secs(60), leaver.misplaced()).await.expect("it is notified");
+    let why = tokio::time::timeout(Duration::from_secs(60), leaver.misplaced()).await.expect("the node is notified");
     assert!(why.contains("was decommissioned"), "{why}");
     leaver.shutdown().await;
-    let refused = cluster.try_start(2).await.err().expect("it is refused");
+    let refused = cluster.try_start(2).await.err().expect("the start is refused");
     assert!(matches!(refused, RunError::Retired { node, .. } if node == id), "{refused}");
-    // Nor is it heard if it never asks, as a process that runs on in a network that was cut off.
-    let identity = Preview::of(&RealDisk::new(&cluster.configs[2].data)).unwrap().expect("its data").identity;
+    // Its Raft streams are refused even if it skips the start-up check, like a process that kept running behind a
+    // network partition.
+    let identity = Preview::of(&RealDisk::new(&cluster.configs[2].data)).unwrap().expect("the node has data").identity;
     let deadline = Instant::now() + Duration::from_secs(60);
     let refused = loop {
         let mut stream = tonic::Request::new(futures_util::stream::empty());
@@ -155,8 +155,8 @@ async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
         if let Err(refused) = PeerServiceClient::new(channel).consensus(stream).await {
             break refused;
         }
-        // The node that is asked may learn of it later than the one that told the leaver.
-        assert!(Instant::now() < deadline, "it takes part in consensus");
+        // This node may learn of the decommissioning later than the node that notified the decommissioned node.
+        assert!(Instant::now() < deadline, "the node's Raft stream is still accepted");
         tokio::time::sleep(Duration::from_millis(50)).await;
     };
     assert!(refused.message().contains("was decommissioned"), "{refused}");
@@ -165,15 +165,15 @@ async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_voter_that_missed_a_change_of_voters_makes_a_majority_with_the_new_one() {
+async fn voter_that_missed_membership_change_forms_quorum_with_new_voter() {
     let mut cluster = Cluster::start(3).await;
     let mut router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
     let newcomer = cluster.add().await;
     router.learn_of(cluster.address(newcomer));
-    // The newcomer is at the leaver's site, so it takes nobody else's replicas.
+    // The new node is at the leaving node's site, so it takes over only that node's replicas.
     let (leaver, lost, away) = (0, 1, 2);
-    // It is refused until the newcomer has made itself known.
+    // The join is refused until the new node has registered itself.
     let deadline = Instant::now() + Duration::from_secs(60);
     while let Err(refused) = router.operate(Command::JoinNode(cluster.id(newcomer))).await {
         assert!(Instant::now() < deadline, "{refused:?}");
@@ -182,7 +182,7 @@ async fn a_voter_that_missed_a_change_of_voters_makes_a_majority_with_the_new_on
     cluster.nodes[away].take().unwrap().shutdown().await;
     router.operate(Command::DecommissionNode(cluster.id(leaver))).await.unwrap();
     let leaver = cluster.nodes[leaver].take().unwrap();
-    tokio::time::timeout(Duration::from_secs(120), leaver.misplaced()).await.expect("it has handed all over");
+    tokio::time::timeout(Duration::from_secs(120), leaver.misplaced()).await.expect("all its replicas have moved");
     leaver.shutdown().await;
     assert_eq!(router.say(ALICE, room, "while one is away").await, 2);
     cluster.kill(lost).await;

@@ -1,4 +1,4 @@
-//! Auditors at a node that knows less of their scopes than meta does.
+//! Tests for auditors at a node whose view of their scopes differs from that of the leader of `meta`.
 
 use std::sync::{Arc, atomic::AtomicI64};
 
@@ -26,10 +26,10 @@ use crate::{
 };
 
 const PETE: PersonId = PersonId::from_bytes([9; 16]);
-/// Less than what makes a clock wrong.
+/// A clock skew that is too small for the cluster to treat the clock as wrong.
 const AHEAD_US: i64 = 6_000_000;
 
-/// A direct talk with a message, in a shard that this node leads from now on.
+/// Creates a DM with one message, and pins the leadership of its shard to `node`.
 async fn talk_at(router: &Router, node: u64) -> (RoomId, ShardId) {
     let [ann, ben] = [draw(), draw()].map(PersonId::from_bytes);
     let room = RoomId::from_bytes(draw());
@@ -43,19 +43,20 @@ async fn talk_at(router: &Router, node: u64) -> (RoomId, ShardId) {
 
 // Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of() {
+async fn dm_is_not_exported_under_scope_unknown_to_the_node() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let dana = PersonId::from_slice(&resolve(&router, "dana").await.person).unwrap();
     let olga = PersonId::from_slice(&resolve(&router, "olga").await.person).unwrap();
-    // As routers note it of whom the company's tokens name.
+    // Record the operator claim, as a router does for a user whose identity provider token has one.
     let mut changes = Attributes::default();
     changes.set_number(Attribute::Claimed, Some(SystemClock.now_us() / 1_000_000));
     let note = AccountAction::ChangeAccount { person: olga, revision: 0, changes };
     change(&router, operator(olga), &note).await.unwrap();
-    let meta = router.leader(ShardId::META).await.expect("it has answered").id;
+    let meta = router.leader(ShardId::META).await.expect("meta has a leader").id;
     let at = (0..3).find(|at| cluster.id(*at) != meta).expect("there are two others");
-    // If the node whose clock is ahead came to lead meta, the scopes below would expire before they are requested.
+    // If the node whose clock is ahead became the leader of `meta`, the scopes below would expire before they are
+    // requested.
     router.pin_leader(ShardId::META, meta).await;
     cluster.wait_applied().await;
     cluster.kill(at).await;
@@ -65,7 +66,7 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
     let (room, shard) = talk_at(&router, cluster.id(at)).await;
 
     let (case, reason) = ("2026-17".to_owned(), "who knew".to_owned());
-    // More often than such looks are entries of their own.
+    // Exceed the number of refused accesses that get their own audit log entries.
     for _ in 0..12 {
         let (request_id, case, reason) = (draw().to_vec().into(), case.clone(), reason.clone());
         let look = wire::LookAtShard { request_id, case, reason, room: bytes(room), ..Default::default() };
@@ -77,7 +78,7 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
     change(&router, operator(olga), &AccountAction::Audit(open)).await.unwrap();
     let mut found = None;
     for _ in 0..20 {
-        // By the node's clock it is over.
+        // By the fast node's clock this scope has already expired, but by the clock of the leader of `meta` it has not.
         let ask = AuditAction::AskScope {
             scope: ScopeId::from_bytes(draw()),
             case: case.clone(),
@@ -96,9 +97,9 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
                 found = Some(answer);
                 break;
             }
-            // On a slow machine it is over by any clock.
+            // On a slow machine the scope may have expired by every clock, so try again.
             Err(why) if status::has_reason(&why, "SCOPE_ENDED") => {}
-            other => panic!("it is neither answered nor over: {other:?}"),
+            other => panic!("expected entries or SCOPE_ENDED: {other:?}"),
         }
     }
     let found = found.expect("one of twenty scopes lasts until it is used");

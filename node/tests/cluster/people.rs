@@ -1,4 +1,4 @@
-//! People, revocations, operators and signals.
+//! Tests for users, revocations, operators and signals.
 
 use std::{sync::atomic::Ordering, time::Duration};
 
@@ -31,7 +31,7 @@ fn named(subject: &str, only_known: bool) -> Call {
 
 // Promise one-person-one-account.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn who_is_only_looked_up_gets_no_id() {
+async fn looking_up_an_unknown_user_does_not_create_them() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     for _ in 0..2 {
@@ -48,7 +48,7 @@ async fn who_is_only_looked_up_gets_no_id() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_revocation_reaches_every_link_and_cuts_the_person_off() {
+async fn revocation_reaches_every_link_and_blocks_the_user() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let bob = resolve(&router, "bob").await;
@@ -61,7 +61,7 @@ async fn a_revocation_reaches_every_link_and_cuts_the_person_off() {
     }
     router.operate(Command::RevokePerson(bob.person.clone())).await.unwrap();
     let acked = tokio::time::Instant::now();
-    eventually("all links know", || {
+    eventually("all links have the revocation", || {
         links.iter().all(|link| link.directory.lock().unwrap().revoked.iter().any(|told| told.person == bob.person))
     })
     .await;
@@ -88,7 +88,7 @@ async fn a_revocation_reaches_every_link_and_cuts_the_person_off() {
 
 // Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn only_operators_operate_and_only_current_epochs_count() {
+async fn calls_without_operator_role_or_current_epoch_are_refused() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let command = wire::Operate { request_id: draw().to_vec().into(), command: Some(Command::JoinNode(1)) };
@@ -110,11 +110,11 @@ async fn only_operators_operate_and_only_current_epochs_count() {
 
 // Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_refused_command_is_recorded_once_in_the_home_shard_whichever_node_refuses_it() {
+async fn refusal_by_any_node_is_recorded_once_in_home_shard() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let placement = router.placement().await;
-    // People of every shard, so that each node refuses some whose home it does not lead.
+    // Pick a user from every shard, so that each node refuses a user whose home shard it does not lead.
     let homes: Vec<ShardId> =
         (1..=255u8).map(|n| Router::shard_in(&placement, PersonId::from_bytes([n; 16]).slot()).0).collect();
     for shard in placement.shards.iter().map(|place| ShardId::from_slice(&place.shard).unwrap()) {
@@ -132,7 +132,7 @@ async fn a_refused_command_is_recorded_once_in_the_home_shard_whichever_node_ref
     cluster.shutdown().await;
 }
 
-/// How many entries the record of a shard has, by its leader.
+/// Returns the size of a shard's audit log, as reported by its leader.
 async fn recorded(router: &Router, shard: ShardId) -> u64 {
     let leader = router.leader(shard).await.expect("a leader");
     let status = router.status(&leader.address).await.expect("a status");
@@ -141,7 +141,7 @@ async fn recorded(router: &Router, shard: ShardId) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn signals_go_to_whom_they_concern_and_die_with_their_link() {
+async fn signals_reach_interested_routers_and_end_with_their_link() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;

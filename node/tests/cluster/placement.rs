@@ -1,4 +1,5 @@
-//! Nodes join and leave while messages flow; leaders are handed over; voters are what placement says.
+//! Tests for placement: nodes join and leave while messages flow, leaderships are transferred, and voters match the
+//! placement.
 
 use std::{
     collections::BTreeSet,
@@ -25,7 +26,7 @@ use crate::{harness::Cluster, router::Router};
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
-/// Waits until the cluster's status, as the first node sees it, is as wanted.
+/// Waits until the cluster status of the node at `address` satisfies `condition`.
 async fn wait(router: &Router, address: &str, what: &str, wanted: impl Fn(&Status) -> bool) -> Status {
     let mut last = None;
     for _ in 0..1_200 {
@@ -35,7 +36,7 @@ async fn wait(router: &Router, address: &str, what: &str, wanted: impl Fn(&Statu
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    panic!("it has not come to pass that {what}: {last:#?}");
+    panic!("timed out waiting until {what}: {last:#?}");
 }
 
 fn state(status: &Status, id: u64) -> u32 {
@@ -45,7 +46,7 @@ fn state(status: &Status, id: u64) -> u32 {
 
 // Promise moves-are-online.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_joins_and_another_leaves_while_messages_flow() {
+async fn nodes_join_and_leave_without_losing_messages() {
     let mut cluster = Cluster::start(3).await;
     let mut router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
@@ -59,14 +60,14 @@ async fn a_node_joins_and_another_leaves_while_messages_flow() {
             let mut last = 1;
             while !stop.load(Ordering::SeqCst) {
                 let seq = router.say(ALICE, room, "while nodes come and go").await;
-                assert_eq!(seq, last + 1, "nothing is lost, doubled or reordered");
+                assert_eq!(seq, last + 1, "nothing is lost, duplicated or reordered");
                 last = seq;
             }
             last
         })
     };
     let (address, id) = (cluster.address(0), cluster.id(fourth));
-    wait(&router, &address, "the fourth node stands by", |status| state(status, id) == NodeState::Standby as u32).await;
+    wait(&router, &address, "the fourth node is on standby", |status| state(status, id) == NodeState::Standby as u32).await;
     router.operate(Command::JoinNode(id)).await.unwrap();
     wait(&router, &address, "the fourth node holds its share", |status| {
         status.shards.iter().any(|shard| shard.name != "meta" && shard.voters.contains(&id))
@@ -88,10 +89,10 @@ async fn a_node_joins_and_another_leaves_while_messages_flow() {
     cluster.shutdown().await;
 }
 
-// Promise moves-are-online: Leaders and replicas that an operator has placed stay, and a shard whose chosen leader is
-// away has another one.
+// Promise moves-are-online: Leaders and replicas stay where an operator has placed them, and a shard whose chosen
+// leader is down elects another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
+async fn operator_leader_transfer_persists_until_rebalance() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let address = cluster.address(0);
@@ -108,7 +109,7 @@ async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
     cluster.wait_applied().await;
     let is_ordered = |status: &Status| status.shards.iter().all(|shard| shard.ordered_leader == heir);
     wait(&router, &address, "the successor leads all", |status| led_by(status, heir) == 4).await;
-    // Longer than balance waits.
+    // Check for longer than the balancer waits before it moves a leader.
     for _ in 0..14 {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let status = router.status(&address).await.expect("a status");
@@ -127,7 +128,7 @@ async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
 
 // Promise full-disk-loses-nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
+async fn node_with_nearly_full_disk_gives_up_leadership() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let address = cluster.address(0);
@@ -138,10 +139,10 @@ async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
     cluster.ready().await;
     let full = cluster.id(1);
     let wanted = MoveShard { shard: "1".into(), from_node: 0, to_node: full };
-    router.operate(Command::TransferLeader(wanted)).await.expect("it leads, as requested");
+    router.operate(Command::TransferLeader(wanted)).await.expect("the transfer succeeds");
     let without = |status: &Status| led(status) && status.shards.iter().all(|shard| shard.leader != full);
-    wait(&router, &address, "it has handed over what it led", without).await;
-    // Longer than balance waits: two nodes lead all, and the third is not given any of it.
+    wait(&router, &address, "the full node leads no shard", without).await;
+    // Check for longer than the balancer waits. Two nodes lead all shards, but the full node must not be given any.
     for _ in 0..16 {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let status = router.status(&address).await.expect("a status");
@@ -153,7 +154,7 @@ async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_restarted_node_is_given_shards_only_after_its_leadership_delay() {
+async fn restarted_node_leads_only_after_leadership_delay() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let (address, id, delay) = (cluster.address(0), cluster.id(1), Duration::from_secs(12));
@@ -163,15 +164,15 @@ async fn a_restarted_node_is_given_shards_only_after_its_leadership_delay() {
     cluster.configs[1].leadership_delay = delay;
     let restarted = tokio::time::Instant::now();
     cluster.restart(1).await;
-    wait(&router, &address, "it leads again", |status| status.shards.iter().any(|shard| shard.leader == id)).await;
+    wait(&router, &address, "the node leads again", |status| status.shards.iter().any(|shard| shard.leader == id)).await;
     assert!(restarted.elapsed() >= delay, "it leads after {:?}", restarted.elapsed());
     cluster.shutdown().await;
 }
 
-// Promise full-disk-loses-nothing: A node whose disk is nearly full refuses by name, and leads nothing that others can
-// lead.
+// Promise full-disk-loses-nothing: A node whose disk is nearly full refuses writes with a specific reason, and leads no
+// shard that another node can lead.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_without_room_says_so() {
+async fn full_node_refuses_writes_with_storage_full() {
     let mut cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let room = router.create_room(ALICE).await;
@@ -179,7 +180,7 @@ async fn a_node_without_room_says_so() {
     cluster.restart_full(0).await;
     cluster.ready().await;
     let (request, content) = (RequestId::from_bytes([3; 16]), Content::text("is there room?").encode());
-    let refused = router.propose(ALICE, request, Action::SendMessage { room }, content).await.expect_err("no room");
+    let refused = router.propose(ALICE, request, Action::SendMessage { room }, content).await.expect_err("the disk is full");
     assert!(status::has_reason(&refused, "STORAGE_FULL") && status::retry_after(&refused).is_some(), "{refused:?}");
     cluster.shutdown().await;
 }
@@ -188,7 +189,7 @@ fn peer(cluster: &Cluster, at: usize) -> PeerServiceClient<tonic::transport::Cha
     PeerServiceClient::new(channel(Arc::new(TcpTransport), &cluster.address(at), None, Role::Node).unwrap())
 }
 
-/// Asks every node for a change of a shard's voters, until one does it.
+/// Sends a change of a shard's voters to each node in turn, until one applies it.
 async fn adjust(
     cluster: &Cluster,
     status: &Status,
@@ -213,7 +214,7 @@ async fn adjust(
     panic!("the shard has no leader");
 }
 
-/// Who belongs to the shard, as its leader says.
+/// Returns the ids of the shard's members, as reported by its leader.
 async fn members(cluster: &Cluster, status: &Status, shard: &ShardStatus) -> Option<BTreeSet<u64>> {
     let request = ShardMembersRequest { shard: shard.shard.clone(), cluster: status.cluster.clone() };
     for at in 0..cluster.configs.len() {
@@ -227,7 +228,7 @@ async fn members(cluster: &Cluster, status: &Status, shard: &ShardStatus) -> Opt
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn voters_that_placement_does_not_name_are_put_right() {
+async fn voters_that_differ_from_placement_are_restored() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let status = wait(&router, &cluster.address(0), "every shard has a leader", |status| {
@@ -238,11 +239,11 @@ async fn voters_that_placement_does_not_name_are_put_right() {
     let placed: BTreeSet<u64> = shard.voters.iter().copied().collect();
     let fewer: Vec<u64> = shard.voters.iter().copied().filter(|voter| *voter != shard.leader).take(1).collect();
     let fewer = [vec![shard.leader], fewer].concat();
-    // A controller of another time: what it wants is known to be old.
+    // A change from an outdated controller has a stale epoch, so it is refused.
     let stale = adjust(&cluster, &status, shard, &fewer, shard.epoch).await;
     assert_eq!(stale, Err(Code::Unavailable));
     assert_eq!(members(&cluster, &status, shard).await, Some(placed.clone()));
-    // One whose placement was never written.
+    // A change whose placement was never written to `meta` is applied, and then reverted.
     adjust(&cluster, &status, shard, &fewer, shard.epoch + 1).await.unwrap();
     for _ in 0..300 {
         if members(&cluster, &status, shard).await.as_ref() == Some(&placed) {
@@ -250,5 +251,5 @@ async fn voters_that_placement_does_not_name_are_put_right() {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    panic!("the voters are not what placement says");
+    panic!("the voters do not match the placement");
 }

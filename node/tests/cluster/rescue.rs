@@ -1,4 +1,4 @@
-//! An office burns, and its shards go on from the copies outside.
+//! Tests for forced failover: an office is destroyed, and its shards resume from their off-site replicas.
 
 use std::{
     sync::Arc,
@@ -36,16 +36,16 @@ use crate::{
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 const BOB: PersonId = PersonId::from_bytes([2; 16]);
 const CAROL: PersonId = PersonId::from_bytes([3; 16]);
-/// The nodes of the office that burns.
+/// The indexes of the nodes in the office that is destroyed.
 const DENVER: [usize; 2] = [1, 4];
 
-/// Five nodes, of which Denver's two are the home of one shard.
+/// A cluster of five nodes, with one shard whose home office is Denver. Denver has two of the nodes.
 struct Company {
     cluster: Cluster,
     router: Router,
     operators: [PersonId; 2],
     shard: ShardId,
-    /// A room in that shard.
+    /// A room in Denver's shard.
     room: RoomId,
 }
 
@@ -85,7 +85,7 @@ impl Company {
         let home = DENVER.map(|at| company.cluster.id(at));
         let is_home =
             |shard: &wire::ShardStatus| shard.home == "denver" && home.iter().all(|id| shard.voters.contains(id));
-        let status = company.wait("a shard is at home", |status| status.shards.iter().any(is_home)).await;
+        let status = company.wait("a shard has moved to its home office", |status| status.shards.iter().any(is_home)).await;
         company.shard = ShardId::from_slice(&status.shards.iter().find(|it| is_home(it)).unwrap().shard).unwrap();
         company.router.pin_leader(company.shard, home[0]).await;
         while company.router.shard_of(company.room).await != company.shard || company.room.as_bytes() == &[0; 16] {
@@ -97,7 +97,8 @@ impl Company {
         company
     }
 
-    /// Commits an action of Alice's, and returns its seq. On a slow machine a short lease may lapse for a moment.
+    /// Commits an action as Alice, and returns its seq. Retries temporary refusals, because a short lease may lapse
+    /// briefly on a slow machine.
     async fn commit(&self, action: Action, content: bytes::Bytes) -> u64 {
         let (request, until) = (RequestId::from_bytes(draw()), Instant::now() + PATIENCE);
         loop {
@@ -116,14 +117,14 @@ impl Company {
         self.commit(Action::SendMessage { room: self.room }, text(said)).await
     }
 
-    /// Alice opens a direct room under this id; or the reason for which that is refused.
+    /// Opens a DM between Alice and `peer` with the given room id. Returns the seq, or the refusal's reason.
     async fn open_direct(&self, room: RoomId, peer: PersonId) -> Result<u64, String> {
         let open = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
         let opened = self.router.propose(ALICE, RequestId::from_bytes(draw()), open, bytes::Bytes::new()).await;
         opened.map(|opened| opened.seq).map_err(|refused| status::reason_of(&refused).unwrap_or_default())
     }
 
-    /// Alice's direct room with somebody, which is made now in the office's shard.
+    /// Creates a DM between Alice and `peer` in the office's shard.
     async fn new_direct(&self, peer: PersonId) -> RoomId {
         let room = RoomId::from_bytes(draw()).in_slot(self.room.slot());
         let open = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
@@ -131,7 +132,7 @@ impl Company {
         room
     }
 
-    /// One operator asks and the other says yes; or the reason for which that is refused.
+    /// Requests a change as one operator and approves it as the other. Returns the refusal's reason on failure.
     async fn act(&self, deed: Deed) -> Result<(), String> {
         let reason = |refused| status::reason_of(&refused).unwrap_or_else(|| format!("{refused:?}"));
         let [asker, second] = self.operators.map(operator);
@@ -139,7 +140,8 @@ impl Company {
         change(&self.router, second, &AccountAction::ConfirmAct(asked.act)).await.map(drop).map_err(reason)
     }
 
-    /// Rescues Denver as soon as the cluster has noticed that it is silent. Returns a time before the fence.
+    /// Starts a forced failover of Denver as soon as the cluster has noticed that it is unreachable. Returns an instant
+    /// before the office was fenced.
     async fn rescue(&self, gone: bool) -> Instant {
         let until = Instant::now() + PATIENCE;
         loop {
@@ -152,14 +154,14 @@ impl Company {
         }
     }
 
-    /// Waits until the status that the leader of meta tells is as wanted.
+    /// Waits until the status from the leader of `meta` satisfies `condition`.
     async fn wait(&self, what: &str, wanted: impl Fn(&wire::Status) -> bool) -> wire::Status {
         let until = Instant::now() + 3 * PATIENCE;
         loop {
             let read = Call::ReadStatus(wire::ReadStatus { confirmed: true, ..Default::default() });
             match self.router.call(ShardId::META, operator(self.operators[0]), read).await {
                 Ok(Outcome::StatusView(status)) if wanted(&status) => return status,
-                last => assert!(Instant::now() < until, "it has not come to pass that {what}: {last:#?}"),
+                last => assert!(Instant::now() < until, "timed out waiting until {what}: {last:#?}"),
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -175,7 +177,7 @@ impl Company {
         }
     }
 
-    /// The messages of the room, by their seqs.
+    /// Returns the seq and text of each message in the room.
     async fn said(&self) -> Vec<(u64, String)> {
         let read = wire::ReadHistory { room: convert::bytes(self.room), limit: 1_000, ..Default::default() };
         let page = self.router.call(self.shard, principal(ALICE), Call::ReadHistory(read)).await;
@@ -187,7 +189,7 @@ impl Company {
 // Promise acks-outlive-a-fire.
 // Promise rescue-gives-up-little.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
+async fn acked_messages_survive_failover_interrupted_by_crashes() {
     let mut company = Company::start(3_600, true).await;
     for gone in [false, true] {
         assert_eq!(company.act(Deed::Rescue { site: denver(), gone }).await.unwrap_err(), "OFFICE_ANSWERS");
@@ -198,7 +200,7 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
     let state = |status: &wire::Status, id| {
         status.nodes.iter().find(|row| row.node.as_ref().is_some_and(|node| node.id == id)).map_or(0, |row| row.state)
     };
-    company.wait("the sixth node stands by", |status| state(status, id) == NodeState::Standby as u32).await;
+    company.wait("the sixth node is on standby", |status| state(status, id) == NodeState::Standby as u32).await;
     company.router.operate(Command::JoinNode(id)).await.unwrap();
     let (send, mut acked) = (Action::SendMessage { room: company.room }, Vec::new());
     let requests = [(); 20].map(|()| RequestId::from_bytes(draw()));
@@ -216,7 +218,7 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
     assert_eq!(company.act(Deed::Rescue { site: denver(), gone: false }).await.unwrap_err(), "NOTHING_TO_RESCUE");
     company.rescue(true).await;
     let names_it = |status: &wire::Status| status.rescues.iter().any(|rescue| rescue.waits_for.contains("from n5:"));
-    company.wait("the silent node is waited for", names_it).await;
+    company.wait("the failover waits for the silent node", names_it).await;
     for at in [0, 2, 3] {
         company.cluster.kill(at).await;
     }
@@ -242,7 +244,7 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
 // Promise rescue-gives-up-little.
 // Promise acked-is-durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_given_twice() {
+async fn failover_drops_unreplicated_messages_and_never_reuses_seqs() {
     let mut company = Company::start(4, false).await;
     let with_bob = company.new_direct(BOB).await;
     let kept = company.say("kept").await;
@@ -251,9 +253,9 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
         let has = |id| shard.replicas.iter().any(|it| it.node == id && it.applied_index == shard.applied_index);
         shard.voters.iter().copied().all(has)
     };
-    // Meta's leader may have no replica, and tell of an earlier moment.
+    // The leader of `meta` may have no replica of the shard, and so report an outdated state.
     let is_past = |status: &wire::Status| company.status_of(status).record_size > kept;
-    // While the nodes outside have uneven shares, a second copy may be on its way.
+    // While the off-site nodes have uneven numbers of replicas, the balancer may be creating a second off-site replica.
     let is_even = |status: &wire::Status| {
         let votes = |at| status.shards[1..].iter().filter(|it| it.voters.contains(&company.cluster.id(at))).count();
         let votes = [0, 2, 3].map(votes);
@@ -272,17 +274,17 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
     let asked = company.rescue(false).await;
     let has_heir = |status: &wire::Status| company.status_of(status).home.is_empty();
     company.wait("the shard has a successor", has_heir).await;
-    assert!(asked.elapsed() >= Duration::from_millis(4_400), "the lease and a tenth");
+    assert!(asked.elapsed() >= Duration::from_millis(4_400), "the failover waits for the lease plus 10%");
     let next = company.say("after").await;
     let placement = company.router.placement().await;
     let place = placement.shards.iter().find(|place| place.shard == convert::bytes(company.shard)).unwrap();
-    assert_eq!((place.voters.len(), place.rescues), (3, 1), "the first ack outlives the loss of a node");
+    assert_eq!((place.voters.len(), place.rescues), (3, 1), "the first ack survives the loss of a node");
     assert_eq!(company.open_direct(with_bob, BOB).await, Ok(1), "the pair finds the room that was kept");
     assert_eq!(company.open_direct(with_carol, CAROL).await, Err("ROOM_ID_RETIRED".to_owned()));
     assert_eq!(company.open_direct(with_carol.after_rescues(1), CAROL).await, Ok(1));
     assert!(next > given_up + 1_000_000, "{next}");
     assert_eq!(company.said().await, [(kept, "kept".to_owned()), (next, "after".to_owned())]);
-    // Routers go on from before the rescue, and from a seq that it has given up.
+    // Routers can resume a feed both from a seq before the failover and from a seq that the failover lost.
     for (after, wanted) in [(1, vec![kept, next - 1, next]), (given_up, vec![next - 1, next])] {
         assert_eq!(follow(&company, after, next).await, wanted);
     }
@@ -291,7 +293,7 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
     let hello = futures_util::stream::iter([wire::LinkRequest { hello: Some(hello), ..Default::default() }]);
     let node = channel(Arc::new(TcpTransport), &company.cluster.address(outside), None, Role::Node).unwrap();
     let told = EdgeServiceClient::new(node).link(hello).await.unwrap().into_inner().message().await;
-    assert!(!matches!(told, Ok(Some(_))), "a router of the office gets no word: {told:?}");
+    assert!(!matches!(told, Ok(Some(_))), "a router of the office gets no response: {told:?}");
     let refused = company.cluster.try_start(DENVER[0]).await.err().expect("a node of the office is refused");
     assert!(matches!(refused, RunError::Retired { .. }), "{refused}");
 
@@ -300,7 +302,7 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
     let heir = OfflineStore::open(dirs[outside].path(), None).unwrap().unwrap();
     let rows = &heir.shards()[&shard];
     let record = read::record(rows, shard, 0, 1_000, 1 << 20).unwrap();
-    let entry = record.iter().find(|entry| entry.header.kind == Kind::Restored).expect("the record tells of it");
+    let entry = record.iter().find(|entry| entry.header.kind == Kind::Restored).expect("the audit log records the failover");
     let statement: Statement = Content::decode(&entry.content().unwrap()).unwrap().reason.unwrap().parse().unwrap();
     assert_eq!((statement.size, &statement.by), (entry.header.index, &operators.map(|person| person.to_string())));
     assert_eq!(read::root_at(rows, shard, statement.size).unwrap(), Some(statement.root));
@@ -309,11 +311,12 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
     assert_eq!(read::room_head(rows, room).unwrap(), Some(next));
 }
 
-/// The seqs that a router is fed, which never leave a hole after the start that it was last told.
+/// Follows the room from `after` to `last`, and returns the seqs received. Asserts that there is no gap after the start
+/// that the subscription reported.
 async fn follow(company: &Company, after: u64, last: u64) -> Vec<u64> {
     let (mut seen, mut cursor, until) = (Vec::new(), after, Instant::now() + PATIENCE);
     while cursor < last {
-        assert!(Instant::now() < until, "the feed stands at {cursor}");
+        assert!(Instant::now() < until, "the feed is stalled at {cursor}");
         let Some(leader) = company.router.leader(company.shard).await else { continue };
         let link = Link::open_as(&leader.address, "follower").await.unwrap();
         link.subscribe(company.room, company.shard, Some(cursor)).await;

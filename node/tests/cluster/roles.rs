@@ -1,4 +1,5 @@
-//! Certificates: nodes speak to nodes, routers to their service, and nobody else to anybody. Probes and metrics.
+//! Tests that a certificate's role and office decide which services a peer may call. Also tests `reach` overrides,
+//! probes and metrics.
 
 use std::{path::Path, sync::Arc};
 
@@ -46,7 +47,7 @@ impl Ca {
 
 // Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn roles_are_told_by_certificates() {
+async fn certificate_role_decides_which_services_are_allowed() {
     let (ca, dir) = (Ca::new(), tempfile::tempdir().unwrap());
     let addresses = [free_address(), free_address()];
     let dirs = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
@@ -56,7 +57,7 @@ async fn roles_are_told_by_certificates() {
         let config = NodeConfig { tls, ..config(at, &dirs[at], &addresses[at], &addresses, 2) };
         nodes.push(run(config, seams()).await.unwrap());
     }
-    eventually("two nodes found a cluster over TLS", || nodes.iter().all(|node| node.ready())).await;
+    eventually("two nodes bootstrap a cluster over TLS", || nodes.iter().all(|node| node.ready())).await;
     let load = |name: &str, role| Tls::load(&ca.identity(dir.path(), name, role)).unwrap();
     let (node, router) = (load("other", Role::Node), load("router", Role::Router));
 
@@ -96,7 +97,7 @@ async fn roles_are_told_by_certificates() {
 
 // Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn nobody_stands_at_another_site_than_the_office_of_their_certificate() {
+async fn site_must_match_the_office_in_the_certificate() {
     let (ca, dir, data) = (Ca::new(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let of = |role: Role, office: &str| {
         ca.named(dir.path(), &format!("{role}-{office}"), vec![role.dns_name().to_owned(), office_name(office)])
@@ -108,7 +109,7 @@ async fn nobody_stands_at_another_site_than_the_office_of_their_certificate() {
     let node = run(in_boston(of(Role::Node, "boston")), seams()).await.unwrap();
     eventually("the node bootstraps a cluster", || node.ready()).await;
 
-    // The tests' router says that it stands in Boston.
+    // The test router claims to be in Boston.
     let link =
         async |office| Link::open_with(&address[0], "r", Some(Tls::load(&of(Role::Router, office)).unwrap())).await;
     assert!(link("boston").await.is_ok());
@@ -123,8 +124,8 @@ async fn nobody_stands_at_another_site_than_the_office_of_their_certificate() {
 
 // Promise faults-are-visible.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn nodes_meet_by_reach_and_a_line_that_leads_to_another_node_is_named() {
-    // Nobody listens at the advertised addresses.
+async fn reach_overrides_connect_nodes_and_wrong_override_is_reported() {
+    // Nothing listens on the advertised addresses.
     let (advertised, real) = ([free_address(), free_address()], [free_address(), free_address()]);
     let line = |meant: usize, way: usize| format!("{}={}", advertised[meant], real[way]);
     let reach = |lines: &[String]| Arc::new(Reach::new(Arc::new(TcpTransport), lines).unwrap());
@@ -135,7 +136,7 @@ async fn nodes_meet_by_reach_and_a_line_that_leads_to_another_node_is_named() {
         let config = NodeConfig { advertise, ..config(at, &dirs[at], &real[at], &advertised, 2) };
         nodes.push(run(config, Seams { transport: reach(&[line(0, 0), line(1, 1)]), ..seams() }).await.unwrap());
     }
-    eventually("two nodes found a cluster by reach", || nodes.iter().all(|node| node.ready())).await;
+    eventually("two nodes bootstrap a cluster via overrides", || nodes.iter().all(|node| node.ready())).await;
     let astray = channel(reach(&[line(0, 1)]), &advertised[0], None, Role::Node).unwrap();
     let refusal = PeerServiceClient::new(astray).greet(wire::GreetRequest::default()).await.unwrap_err();
     assert!(is_wrong_reach(&refusal), "{refusal}");
@@ -156,7 +157,7 @@ async fn get(address: &str, path: &str) -> String {
 
 // Promise secrets-stay-secret.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn probes_and_metrics_are_on_a_listener_of_their_own() {
+async fn probes_and_metrics_use_a_separate_listener() {
     let cluster = Cluster::start(1).await;
     let address = cluster.nodes[0].as_ref().unwrap().metrics_addr.clone();
     assert!(get(&address, "/readyz").await.starts_with("HTTP/1.1 200"));

@@ -1,4 +1,4 @@
-//! As much of a router as the tests need: links to all nodes, and calls that find their leader.
+//! A minimal router for tests: it has links to all nodes, and routes each call to its shard's leader.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -14,7 +14,7 @@ use tokio::{sync::Mutex, time::Instant};
 
 use crate::{harness::Cluster, link::Link};
 
-/// How long a call is tried again.
+/// How long a call is retried.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(40);
 
 pub(crate) struct Router {
@@ -46,7 +46,7 @@ impl Router {
         Self { addresses, links: Mutex::default() }
     }
 
-    /// The link to an address, opened anew when it broke.
+    /// Returns the link to an address, and reconnects if the link has broken.
     pub(crate) async fn link(&self, address: &str) -> Option<std::sync::Arc<Link>> {
         let mut links = self.links.lock().await;
         if let Some(link) = links.get(address).filter(|link| link.is_open()) {
@@ -80,7 +80,7 @@ impl Router {
             }
             match newest {
                 Some((_, placement)) if !placement.shards.is_empty() => return placement,
-                _ => assert!(Instant::now() < until, "no node tells the placement"),
+                _ => assert!(Instant::now() < until, "no node reports the placement"),
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -95,7 +95,7 @@ impl Router {
         Self::shard_in(&self.placement().await, room.slot()).0
     }
 
-    /// Who leads a shard, by the newest term that anybody tells.
+    /// Returns a shard's leader, according to the highest term that any node reports.
     pub(crate) async fn leader(&self, shard: ShardId) -> Option<NodeInfo> {
         let wanted = convert::bytes(shard);
         let mut newest: Option<(u64, u64)> = None;
@@ -123,7 +123,7 @@ impl Router {
         }
     }
 
-    /// Calls the leader of a shard until there is an answer that is neither unknown nor "elsewhere".
+    /// Calls a shard's leader, and retries while the outcome is unknown or the call is redirected.
     pub(crate) async fn call(
         &self,
         shard: ShardId,
@@ -162,11 +162,11 @@ impl Router {
         let call = convert::propose(request, &action, content).unwrap();
         match self.call(shard, principal(person), Call::Propose(call)).await? {
             Outcome::Proposed(proposed) => Ok(proposed),
-            other => panic!("not an answer to a proposal: {other:?}"),
+            other => panic!("not a response to a proposal: {other:?}"),
         }
     }
 
-    /// A public room of this person's.
+    /// Creates a public room owned by `person`.
     pub(crate) async fn create_room(&self, person: PersonId) -> RoomId {
         let room = RoomId::from_bytes(draw());
         let content = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
@@ -181,18 +181,18 @@ impl Router {
         self.propose(person, request, Action::SendMessage { room }, text(said)).await.unwrap().seq
     }
 
-    /// An operator's command, at meta's leader.
+    /// Sends an operator command to the leader of `meta`.
     pub(crate) async fn operate(&self, command: wire::operate::Command) -> Result<Outcome, Status> {
         let command = wire::Operate { request_id: draw().to_vec().into(), command: Some(command) };
         self.call(ShardId::META, operator(PersonId::from_bytes([9; 16])), Call::Operate(command)).await
     }
 
-    /// What the node at an address knows of the cluster.
+    /// Returns the cluster status as the node at `address` knows it, without confirming it with a quorum.
     pub(crate) async fn status(&self, address: &str) -> Option<wire::Status> {
         self.read_status(address, false).await?.ok()
     }
 
-    /// The cluster, from the node at an address; none if it is not linked.
+    /// Reads the cluster status from the node at `address`. Returns `None` if no link to that node can be opened.
     pub(crate) async fn read_status(&self, address: &str, confirmed: bool) -> Option<Result<wire::Status, Status>> {
         let link = self.link(address).await?;
         let person = operator(PersonId::from_bytes([9; 16]));

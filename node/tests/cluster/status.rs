@@ -1,4 +1,4 @@
-//! The cluster's status: confirmed by a quorum of meta, or what one node knows.
+//! Tests for the cluster status, both confirmed by a quorum of `meta` and from one node's local state.
 
 use hansard_proto::cluster::v1::{RevokeTokenId, ShardStatus, Status, operate::Command};
 
@@ -7,7 +7,7 @@ use crate::{
     router::{PATIENCE, Router},
 };
 
-/// Who confirms, and what.
+/// Asks each node in turn for a confirmed status. Returns the index of the node that provides one, and the status.
 async fn confirmed(cluster: &Cluster, router: &Router) -> (usize, Status) {
     let until = tokio::time::Instant::now() + PATIENCE;
     loop {
@@ -20,10 +20,10 @@ async fn confirmed(cluster: &Cluster, router: &Router) -> (usize, Status) {
     }
 }
 
-// Promise status-is-true: The cluster's status has all that was acknowledged before it was asked for, or says that it
-// may not.
+// Promise status-is-true: The cluster status includes everything that was acknowledged before it was requested, or says
+// that it may be stale.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_confirmed_status_has_all_that_was_acknowledged_and_without_a_quorum_there_is_none() {
+async fn confirmed_status_is_current_and_requires_a_quorum() {
     let mut cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let (_, mut last) = confirmed(&cluster, &router).await;
@@ -37,8 +37,8 @@ async fn a_confirmed_status_has_all_that_was_acknowledged_and_without_a_quorum_t
     let (leader, _) = confirmed(&cluster, &router).await;
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     for other in others {
-        let known = router.status(&cluster.address(other)).await.expect("what it knows");
-        // Nodes announce their keys by themselves, so there may be a later revision than `last` by now.
+        let known = router.status(&cluster.address(other)).await.expect("the node returns its status");
+        // Nodes announce their keys in the background, so there may be a later revision than `last` by now.
         let (_, later) = confirmed(&cluster, &router).await;
         assert!(known.revision <= later.revision && known.nodes.len() == 3);
     }
@@ -46,16 +46,16 @@ async fn a_confirmed_status_has_all_that_was_acknowledged_and_without_a_quorum_t
         cluster.kill(other).await;
     }
     let address = cluster.address(leader);
-    assert!(router.read_status(&address, true).await.expect("it is linked").is_err(), "who leads without a quorum?");
-    assert!(router.status(&address).await.expect("what it knows").revision >= last.revision);
+    assert!(router.read_status(&address, true).await.expect("the link is open").is_err(), "confirmed without a quorum");
+    assert!(router.status(&address).await.expect("the node returns its status").revision >= last.revision);
     cluster.shutdown().await;
 }
 
-// Promise status-is-true: The status tells what each replica itself says that it has, and a node without a quorum does
-// not say that it leads.
-/// Each of these is what its node has, not what the shard's leader believes.
+// Promise status-is-true: The status shows the progress that each replica reports itself, and a node without a quorum
+// does not claim to lead.
+/// Each replica's progress comes from its own node, not from the shard leader's view of it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn the_status_tells_what_each_replica_has_by_its_own_word() {
+async fn status_reports_the_progress_of_each_replica() {
     let cluster = Cluster::start(3).await;
     let router = Router::new(&cluster);
     let until = tokio::time::Instant::now() + PATIENCE;
@@ -76,7 +76,7 @@ async fn the_status_tells_what_each_replica_has_by_its_own_word() {
 
 // Promise status-is-true.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn who_is_left_without_a_quorum_does_not_go_on_saying_that_it_leads() {
+async fn node_without_quorum_stops_reporting_leadership() {
     let mut cluster = Cluster::start(3).await;
     for lost in [1, 2] {
         cluster.kill(lost).await;
@@ -101,5 +101,5 @@ async fn who_is_left_without_a_quorum_does_not_go_on_saying_that_it_leads() {
 }
 
 async fn router_status(cluster: &Cluster) -> Status {
-    Router::new(cluster).status(&cluster.address(0)).await.expect("what it knows")
+    Router::new(cluster).status(&cluster.address(0)).await.expect("the node returns its status")
 }

@@ -1,4 +1,4 @@
-//! What a message sets off besides: who is told by a group, and the answer of somebody who is absent.
+//! Tests for the side effects of a message: group mentions, and the automatic reply of an absent user.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::{Action, Content, GroupId, PersonId, RequestId, Role, RoomId, ShardId, Visibility};
@@ -23,7 +23,7 @@ async fn enroll(router: &Router, subject: &str) -> PersonId {
     }
 }
 
-/// Changes accounts and groups, as whoever may.
+/// Changes an account or group as `actor`, with provisioning rights.
 async fn change(router: &Router, who: PersonId, action: AccountAction) {
     let principal = principal(who).map(|who| wire::Principal { provision: true, ..who });
     let (request_id, kind, content) = (draw().to_vec().into(), action.kind().number().into(), action.content());
@@ -38,7 +38,7 @@ async fn be_absent(router: &Router, person: PersonId, answer: &str) {
     change(router, person, AccountAction::ChangeAccount { person, revision: 0, changes }).await;
 }
 
-/// What was said in a room: who, what, and whether a program did.
+/// Returns the author and text of each message in a room, and whether the message is automatic.
 async fn said(router: &Router, person: PersonId, room: RoomId) -> Vec<(PersonId, String, bool)> {
     let read = wire::ReadHistory { room: convert::bytes(room), limit: 1_000, ..wire::ReadHistory::default() };
     let page = router.call(router.shard_of(room).await, principal(person), Call::ReadHistory(read)).await;
@@ -52,7 +52,7 @@ async fn said(router: &Router, person: PersonId, room: RoomId) -> Vec<(PersonId,
 
 // Promise counts-are-right.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn who_is_absent_answers_once_and_never_an_answer() {
+async fn absent_user_auto_replies_once_and_never_to_automatic_messages() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let (ann, bob) = (enroll(&router, "ann").await, enroll(&router, "bob").await);
@@ -65,13 +65,13 @@ async fn who_is_absent_answers_once_and_never_an_answer() {
     let request = RequestId::from_bytes(draw());
     router.propose(ann, request, Action::SendMessage { room }, by_program).await.unwrap();
     let report = (ann, "a report".to_owned(), true);
-    assert_eq!(said(&router, ann, room).await, std::slice::from_ref(&report), "nothing answers a program");
+    assert_eq!(said(&router, ann, room).await, std::slice::from_ref(&report), "an automatic message gets no reply");
 
     assert_eq!(router.say(ann, room, "are you there?").await, 3);
     let answered = [report, (ann, "are you there?".to_owned(), false), (bob, "back on Monday".to_owned(), true)];
-    assert_eq!(said(&router, ann, room).await, answered, "and an answer is not answered");
+    assert_eq!(said(&router, ann, room).await, answered, "an automatic reply gets no reply");
     assert_eq!(router.say(ann, room, "never mind").await, 5);
-    assert_eq!(said(&router, ann, room).await.len(), 4, "once an absence");
+    assert_eq!(said(&router, ann, room).await.len(), 4, "one reply per absence");
     be_absent(&router, bob, "back on Tuesday").await;
     assert_eq!(router.say(bob, room, "hello").await, 6);
     let all = said(&router, ann, room).await;
@@ -79,10 +79,10 @@ async fn who_is_absent_answers_once_and_never_an_answer() {
     cluster.shutdown().await;
 }
 
-// Promise counts-are-right: A mention of a group reaches those who are in it when the message is sent. An absent
-// person's automatic answer is given once for each sender and absence, and never to another such answer.
+// Promise counts-are-right: A group mention reaches the users who are in the group when the message is sent. An absent
+// user's automatic reply is sent once per sender and absence, and never in response to another automatic message.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_group_is_told_as_it_is_when_a_message_is_sent() {
+async fn group_mention_uses_membership_at_send_time() {
     let cluster = Cluster::start(1).await;
     let router = Router::new(&cluster);
     let (ann, bob, cid) = (enroll(&router, "ann").await, enroll(&router, "bob").await, enroll(&router, "cid").await);

@@ -1,4 +1,5 @@
-//! An office that is cut off reads a room of the whole company as of before, and talks on in a branch of it.
+//! Tests that an isolated office can read a stale copy of a company-wide room, and continue the conversation in a
+//! branch.
 
 use bytes::Bytes;
 use hansard_domain::{
@@ -45,7 +46,8 @@ impl Company {
         }
     }
 
-    /// The newest seq of a room at the office's replica, which answers only while it is out of reach.
+    /// Reads a room's newest seq from the office's replica. The replica serves this stale read only while it cannot
+    /// reach its leader.
     async fn head_as_of(&self, who: PersonId, room: RoomId) -> Result<u64, Status> {
         let (shard, placement) = (bytes(self.router.shard_of(room).await), self.router.placement().await);
         let place = placement.shards.iter().find(|place| place.shard == shard).unwrap();
@@ -54,7 +56,7 @@ impl Company {
         let call = wire::NodeCall { shard, epoch, principal, call, as_of: true, ..Default::default() };
         match self.router.link(&self.cluster.address(at)).await.unwrap().call_with(call).await? {
             Outcome::AsOf(answer) => Ok(answer.history.unwrap().head_seq),
-            other => panic!("no page of an earlier time: {other:?}"),
+            other => panic!("expected a stale read: {other:?}"),
         }
     }
 
@@ -69,7 +71,7 @@ impl Company {
 // Promise members-only.
 // Promise reads-are-fresh.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_room_out_of_reach_is_read_as_of_before_and_its_branch_follows_it_when_it_is_back() {
+async fn branch_of_unreachable_room_rejoins_origin_after_partition() {
     let mut it = Company::start().await;
     let origin = until("a room is in a shard without a home", async || {
         let room = it.router.create_room(ALICE).await;
@@ -81,41 +83,41 @@ async fn a_room_out_of_reach_is_read_as_of_before_and_its_branch_follows_it_when
     for person in [BOB, CID] {
         it.act(ALICE, Action::Invite { room: origin, person, role: Role::Member }, Bytes::new()).await.unwrap();
     }
-    // To say so, the office's replica catches up.
-    until("the room is within reach", async || {
+    // To return this refusal, the office's replica first catches up with its leader.
+    until("the origin is reachable", async || {
         is(&it.enter(CID, 1, origin, None).await, Refusal::HomeReachable).then_some(())
     })
     .await;
 
     it.is_cut.send_replace(true);
-    assert_eq!(until("the office reads its copy", async || it.head_as_of(BOB, origin).await.ok()).await, 3);
+    assert_eq!(until("the office serves a stale read", async || it.head_as_of(BOB, origin).await.ok()).await, 3);
     it.clock.sleep(10);
     it.act(ALICE, Action::Remove { room: origin, person: CID }, Bytes::new()).await.unwrap();
     assert!(is(&it.head_as_of(STRANGER, origin).await, Refusal::OutOfReach));
-    assert!(is(&it.enter(STRANGER, 2, origin, None).await, Refusal::NotMember), "though the origin is public");
+    assert!(is(&it.enter(STRANGER, 2, origin, None).await, Refusal::NotMember), "even for a public origin");
     let (bobs, cids) = tokio::join!(it.enter(BOB, 3, origin, None), it.enter(CID, 4, origin, None));
     let room = bobs.unwrap();
     assert_eq!((cids.unwrap(), it.router.shard_of(room).await), (room, it.shard));
     let said = it.act(CID, Action::SendMessage { room }, text("on we go")).await.unwrap().seq;
     it.clock.sleep(LEASE_S);
-    assert!(is(&it.head_as_of(BOB, origin).await, Refusal::OutOfReach), "the lease is over");
+    assert!(is(&it.head_as_of(BOB, origin).await, Refusal::OutOfReach), "the lease has expired");
 
     it.is_cut.send_replace(false);
     until("the branch has rejoined", async || (it.count(BOB, room, Kind::BranchRejoined).await > 0).then_some(()))
         .await;
     assert_eq!(it.count(ALICE, origin, Kind::BranchLinked).await, 1);
-    // The office may reach the origin's shard before it reaches meta, which renews its lease.
+    // The office may reach the origin's shard before it reaches `meta`, which renews its lease.
     let sent = until("the lease is renewed", async || {
         let sent = it.act(CID, Action::SendMessage { room }, text("and on")).await;
         (!sent.as_ref().is_err_and(|status| status::has_reason(status, reason::LEASE_OVER))).then_some(sent)
     })
     .await;
     assert!(is(&sent, Refusal::RoomUnknown), "{sent:?}");
-    assert_eq!(it.enter(BOB, 3, origin, None).await.unwrap(), room, "a request keeps its answer");
+    assert_eq!(it.enter(BOB, 3, origin, None).await.unwrap(), room, "a retry gets the same branch");
     assert_eq!(it.enter(ALICE, 5, origin, Some(room)).await.unwrap(), room);
     assert_eq!(it.count(ALICE, room, Kind::Message).await, 1);
     it.room = room;
     let erased = until("erasures resume", async || it.erase(said).await.ok()).await;
-    assert_eq!((erased.erased, erased.early_seqs), (0, vec![said]), "the origin's least time holds");
+    assert_eq!((erased.erased, erased.early_seqs), (0, vec![said]), "the origin's minimum retention applies");
     it.cluster.shutdown().await;
 }

@@ -1,4 +1,4 @@
-//! A browser signs in and out at an office that is alone.
+//! Helpers that sign a browser in and out at an isolated office.
 
 use hansard_domain::{
     CredentialId, ShardId,
@@ -15,11 +15,12 @@ use super::{Company, LEASE_S, until};
 use crate::router::{draw, principal};
 
 impl Company {
-    /// Asks the leader of the office's shard, until it answers in `meta`'s place.
+    /// Sends an account change to the leader of the office's shard, and retries until that leader handles it on behalf
+    /// of `meta`.
     async fn change_in_office(&self, action: AccountAction) -> Result<(), Status> {
         let (request_id, kind) = (draw().to_vec().into(), action.kind().number().into());
         let call = Call::ChangeMeta(wire::ChangeMeta { request_id, kind, content: action.content() });
-        until("the office answers for meta", async || {
+        until("the office serves calls for meta", async || {
             let link = self.router.link(&self.router.leader(self.shard).await?.address).await?;
             match link.call(ShardId::META, 0, principal(self.officer), call.clone()).await {
                 Err(why) if why.message.contains("sign-in is unavailable because this office") => Some(Err(why)),
@@ -39,6 +40,6 @@ impl Company {
     }
 
     pub(super) async fn sign_out(&self, session: CredentialId) {
-        self.change_in_office(AccountAction::EndCredential(session)).await.expect("that works for the whole lease");
+        self.change_in_office(AccountAction::EndCredential(session)).await.expect("sign-out works for the whole lease");
     }
 }
