@@ -29,15 +29,14 @@ use crate::read::saved;
 use crate::store::keys;
 use crate::store::rows::Table;
 
-/// Bytes of an event row's key.
+/// The size of an event row's key.
 pub const EVENT_KEY_BYTES: usize = 24;
 
-/// Reads a row's value as its table's format, and writes it again. `key` matters in [`Table::Book`], and in
-/// [`Table::Event`], where it has [`EVENT_KEY_BYTES`]. Tables whose rows say nothing but by their key give the bytes
-/// back.
+/// Decodes a row's value in its table's format, and encodes it again. `key` is used for [`Table::Book`], and for
+/// [`Table::Event`], where it must have [`EVENT_KEY_BYTES`] bytes. Values without a format are returned unchanged.
 ///
 /// # Errors
-/// The reader's.
+/// Returns the decoder's error.
 pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     Ok(match table {
         Table::Head => {
@@ -57,8 +56,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
             let mut block = EventBlock::new(entries.first().expect("a block has an entry").0);
             entries.iter().for_each(|(_, row)| block.push(row));
             let read = EventBlock::decode(keys::last_seq(key), bytes)?;
-            // A block has more than one form: an entry may repeat the time and actor that the block has for all.
-            assert!(read == block || read.entries() == block.entries(), "both readers read the same");
+            // A block has several valid encodings, because an entry may repeat the block's common time and actor.
+            assert!(read == block || read.entries() == block.entries(), "both decoders must agree");
             read.into_bytes()
         }
         Table::Record => {
@@ -82,10 +81,10 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Dedup => {
             let answers = items(bytes)?.into_iter().map(|(id, row)| Ok((id, answer(&bytes.slice_ref(row))?)));
             let answers = answers.collect::<Result<Vec<_>, CodecError>>()?;
-            let ((first, row), rest) = answers.split_first().expect("a block has an answer");
+            let ((first, row), rest) = answers.split_first().expect("a block has a request");
             let mut block = RequestBlock::new(*first, row);
             rest.iter().for_each(|(id, row)| block.push(*id, row));
-            assert_eq!(RequestBlock::decode(bytes)?, block, "both readers read the same");
+            assert_eq!(RequestBlock::decode(bytes)?, block, "both decoders must agree");
             block.bytes().to_vec()
         }
         Table::ReadMark => Mark::decode(bytes)?.encode(),
@@ -140,10 +139,10 @@ fn written(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
     out
 }
 
-/// Reads the answer to a request, as blocks hold them and meta's rows are, and writes it again.
+/// Decodes a request's deduplication row, as stored in request blocks and in `meta`, and encodes it again.
 ///
 /// # Errors
-/// The reader's.
+/// Returns the decoder's error.
 pub fn answer(bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     let row = DedupRow::decode(bytes)?;
     Ok(DedupRow::encode(row.action, &row.outcome, &row.fingerprint, |out| out.extend_from_slice(&row.fields)))

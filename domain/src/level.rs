@@ -1,25 +1,23 @@
-//! Feature levels: which formats and rules a cluster uses, so that releases can run side by side.
+//! Feature levels define which formats and rules a cluster uses, so that different releases can run side by side.
 //!
-//! `meta` stores the level in force. It rises when every node can serve the next one, by a command that each log takes
-//! as a barrier. Writers choose formats by the level in force; readers know all levels since the first. Each command
-//! carries the level at which it was made, so that replicas agree on it whatever their release: see
+//! `meta` stores the current level. It rises when every node supports the next one, through a command that acts as a
+//! barrier in each log. Writers choose formats by the current level, and readers support all levels. Each command
+//! carries the level at which it was proposed, so that replicas of different releases apply it identically. See
 //! `docs/integrate/extending.md`.
 
-/// What a level brought, and since when.
+/// The description of a feature level.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Level {
-    /// The first release that serves it.
+    /// The first release that supports the level.
     pub release: Release,
-    /// What is new, in a line for operators.
+    /// A one-line summary of the new features, for operators.
     pub brings: &'static str,
 }
 
-/// A release, as far as levels depend on it.
+/// A release's version, without the patch number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Release {
-    /// The first number.
     pub major: u16,
-    /// The second number.
     pub minor: u16,
 }
 
@@ -29,7 +27,7 @@ impl std::fmt::Display for Release {
     }
 }
 
-/// All levels, from 1 on.
+/// All levels, starting with level 1.
 pub const LEVELS: &[Level] = &[
     Level { release: Release { major: 0, minor: 1 }, brings: "the formats and rules of the first release" },
     Level {
@@ -50,74 +48,75 @@ pub const LEVELS: &[Level] = &[
         release: Release { major: 0, minor: 4 },
         brings: "strict mode for offices; failovers that report their loss and hold scheduled messages; recovery from a lost office's disks; encrypted backups; token revocations that stop scheduled messages; profile histories; erasure of profiles, room names and topics",
     },
-    // The next level goes here. What it brings says `since 5` in its table, or asks for the level in force.
+    // The next level goes here. Its features either say `since 5` in their table, or check the current level.
 ];
 
-/// The level of whatever says none.
+/// The lowest level, which is also assumed for data that states no level.
 pub const FIRST: u64 = 1;
 
-/// The level from which on nobody is kept in a direct room or brought back into any other against their wish.
+/// The first level at which users can hide a DM, and must consent before they are added back to a room that they left.
 pub const OWN_WISH: u64 = 2;
 
-/// The level from which on what one person makes in a day is bounded.
+/// The first level with daily quotas on what a user creates.
 pub const DAILY_BOUNDS: u64 = 2;
 
-/// The level from which on there are accounts, credentials, groups and acts of two people.
+/// The first level with accounts, credentials, groups and approval requests.
 pub const ACCOUNTS: u64 = 2;
 
-/// The level from which on of what is refused, and of claims, the record keeps the commitment alone.
+/// The first level at which the audit log keeps only the commitment, not the content, of refusals and claims.
 pub const COMMITMENTS_ALONE: u64 = 2;
 
-/// The level from which on nodes sign how records stand, and keep what proofs are made of.
+/// The first level at which nodes sign checkpoints and store the subtree hashes for proofs.
 pub const PROOFS: u64 = 2;
 
-/// The level from which on nobody remembers by which request something was marked as read, or a notification was set.
+/// The first level at which read marks and notification settings store no deduplication rows.
 pub const LIGHT_MARKS: u64 = 3;
 
-/// The level from which on the cluster notes what time it believes that it is.
+/// The first level at which the cluster records its trusted time.
 pub const BELIEVED_TIME: u64 = 3;
 
-/// The level from which on contents can have a least time.
+/// The first level with minimum retention periods.
 pub const LEAST_TIMES: u64 = 3;
 
-/// The level from which on a room knows up to where its contents have expired.
+/// The first level at which a room records the seq up to which its content has expired.
 pub const EXPIRED_THROUGH: u64 = 3;
 
-/// The level from which on nodes that are gone do not count among those that a cluster takes.
+/// The first level at which decommissioned nodes do not count towards the node limit.
 pub const GONE_NODES_MAKE_ROOM: u64 = 3;
 
-/// The level from which on the entry of an account names the person who has it, and not the id that was drawn for whoever might be new.
+/// The first level at which an account's entry names the actual holder, instead of the id that was generated in case
+/// the user is new.
 pub const ACCOUNTS_NAME_HOLDERS: u64 = 3;
 
-/// The level from which on one operator alone neither comes in as somebody else nor decides about themselves, and from which on whom the rule
-/// book keeps apart do not read each other in public rooms either.
+/// The first level at which a single operator can neither sign in as another user nor decide a matter that concerns
+/// themselves. From this level, users whom the policy separates also cannot read each other's messages in public rooms.
 pub const SECOND_PEOPLE: u64 = 3;
 
-/// The level from which on shards stay where operators have put them.
+/// The first level at which leaders and replicas stay where operators have moved them.
 pub const PLACEMENT_ORDERS: u64 = 3;
 
-/// The level from which on a scope can be good for reviews alone, or for figures alone.
+/// The first level at which a scope can be limited to reviews or to statistics.
 pub const REVIEWS_ALONE: u64 = 3;
 
-/// The level from which on whom operators lock out, and into which zone they move somebody, is told with all that is done with the record.
+/// The first level at which an operator's lock-outs and zone changes are listed among the audit events.
 pub const OPERATORS_TOLD: u64 = 3;
 
-/// The level from which on browsers subscribe to Web Push.
+/// The first level with Web Push subscriptions.
 pub const PUSH: u64 = 3;
 
-/// The level from which on there are faces, custom groups and custom emoji.
+/// The first level with avatars, custom groups and custom emoji.
 pub const SOCIAL: u64 = 3;
 
-/// The level from which on an account can have an end.
+/// The first level at which an account can expire.
 pub const ACCOUNTS_END: u64 = 3;
 
-/// The level from which on a cluster can be founded for load tests.
+/// The first level at which a cluster can be bootstrapped for load tests.
 pub const LOAD_TESTS: u64 = 3;
 
-/// The level from which on shards have homes, and offices go on while they are cut off.
+/// The first level at which shards have home offices, and isolated offices keep working.
 pub const OFFICES: u64 = 3;
 
-/// The level from which on a reply reaches all who have written in its thread.
+/// The first level at which a reply reaches all users who have posted in its thread.
 pub const INBOX: u64 = 3;
 
 /// The first level with strict mode for offices.
@@ -138,10 +137,10 @@ pub const SCHEDULE_TOKENS: u64 = 4;
 /// The first level with an index of users' lists by time.
 pub const TIME_INDEX: u64 = 4;
 
-/// The newest level that this program can serve.
+/// The newest level that this program supports.
 pub const NEWEST: u64 = LEVELS.len() as u64;
 
-/// The first release that serves a level; none for levels that this program does not know.
+/// Returns the first release that supports a level, or `None` if this program does not know the level.
 pub fn release_of(level: u64) -> Option<Release> {
     let at = usize::try_from(level.checked_sub(FIRST)?).ok()?;
     LEVELS.get(at).map(|level| level.release)
@@ -152,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn releases_serve_all_levels_of_the_releases_before() {
+    fn levels_are_ordered_by_release() {
         assert!(LEVELS.is_sorted_by_key(|level| level.release));
         assert_eq!(release_of(FIRST), Some(LEVELS[0].release));
         assert_eq!((release_of(0), release_of(NEWEST + 1)), (None, None));

@@ -1,8 +1,8 @@
 //! The rules of Hansard: pure and deterministic, without IO, clock or randomness.
 //!
-//! Everything that every replica must agree on lives here: ids and limits, the formats of commands and rows, who may do
-//! what in a room, [`Shard::apply`] (the sole transition of a room shard), the audit record with its RFC 6962 tree, the
-//! cluster's own state in [`meta`], and the arithmetic of [`placement`].
+//! This crate contains everything that replicas must agree on: ids and limits, the formats of commands and rows, room
+//! permissions, [`Shard::apply`] (the only transition of a room shard), the audit log with its RFC 6962 tree, the
+//! cluster's own state in [`meta`], and the [`placement`] algorithms.
 
 mod audit_log;
 mod base;
@@ -25,7 +25,7 @@ pub mod shard;
 mod stage;
 mod store;
 
-// Public modules are named without their folders, so that other crates do not depend on how this one is laid out.
+// Public modules are re-exported at the root, so that other crates do not depend on this crate's folder layout.
 pub use audit_log::{record, restored};
 pub use base::{bug, ids, kind, matching, refusal, stored_text};
 pub use crypto::{sealed, tree};

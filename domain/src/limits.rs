@@ -217,8 +217,8 @@ pub const SCOPE_LIFE_US: i64 = 400 * 24 * 3_600 * 1_000_000;
 pub const MAX_GONE: usize = 500;
 /// Bytes in the encoded list of erased seqs.
 pub const MAX_GONE_BYTES: usize = 10 * MAX_GONE;
-/// The answer to an erasure names an entry that is in no room by its index in the audit log plus this number,
-/// which is above every seq and exact in JavaScript.
+/// In an erasure's response, an entry that belongs to no room is identified by its audit log index plus this offset.
+/// The offset is above every seq, and exactly representable in JavaScript.
 pub const ENTRY_BASE: u64 = 1_000_000_000_000_000;
 /// Slots in the table that maps rooms and users to shards. 12 bits give many more slots than any cluster has shards.
 pub const SLOTS: usize = 4_096;
@@ -250,7 +250,7 @@ pub const MAX_REVOKED_TOKENS: usize = 100_000;
 pub const MAX_MOVED_ROOMS: usize = 1_000_000;
 /// Rooms that one session follows.
 pub const MAX_FOLLOWS: usize = 4_096;
-/// Cursors in a hello.
+/// Cursors in a client's hello frame.
 pub const MAX_HELLO_CURSORS: usize = 1_000;
 /// Bytes in a client frame. Sized for a call with the longest text, escaped as JSON.
 pub const MAX_FRAME_BYTES: usize = 64 * 1_024;

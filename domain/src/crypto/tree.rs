@@ -203,25 +203,25 @@ mod tests {
         }
 
         #[test]
-        fn subtrees_are_told_and_can_be_appended(sizes in prop::collection::vec(0usize..40, 1..9)) {
+        fn reported_subtrees_rebuild_the_frontier(sizes in prop::collection::vec(0usize..40, 1..9)) {
             let (mut tree, mut all) = (Frontier::default(), Vec::new());
-            let mut told = std::collections::BTreeMap::new();
+            let mut reported = std::collections::BTreeMap::new();
             for size in sizes {
                 let mut leaves: Vec<Hash> = (0..size).map(|n| leaf_hash(&[&(all.len() + n).to_be_bytes()])).collect();
                 all.extend_from_slice(&leaves);
                 tree.extend_telling(&mut leaves, |height, first, hashes| {
-                    told.extend(hashes.iter().zip(first..).map(|(hash, at)| ((height, at), *hash)));
+                    reported.extend(hashes.iter().zip(first..).map(|(hash, at)| ((height, at), *hash)));
                 });
             }
             let (mut level, mut height) = (all.clone(), 0);
             while level.len() > 1 {
                 (level, height) = (level_above(&level), height + 1);
-                let of_level: Vec<Hash> = told.range((height, 0)..(height + 1, 0)).map(|(_, hash)| *hash).collect();
+                let of_level: Vec<Hash> = reported.range((height, 0)..(height + 1, 0)).map(|(_, hash)| *hash).collect();
                 prop_assert_eq!(&of_level, &level, "height {}", height);
             }
             let mut again = Frontier::default();
             for height in (0..u64::BITS).rev().filter(|height| all.len() as u64 & (1 << height) != 0) {
-                let hash = if height == 0 { all[again.size() as usize] } else { told[&(height, again.size() >> height)] };
+                let hash = if height == 0 { all[again.size() as usize] } else { reported[&(height, again.size() >> height)] };
                 again.push_subtree(height, hash);
             }
             prop_assert_eq!(again, tree);

@@ -1,5 +1,5 @@
-//! Finds and stores the requests that a shard has answered. An id above the highest that a person has used in a scope
-//! is new without a lookup, so clients that draw ascending ids cause no reads.
+//! Looks up and stores the outcomes of a shard's requests. An id above the highest that a user has used in a scope must
+//! be new, so clients that generate ascending ids cause no reads.
 
 use crate::base::ids::RequestId;
 use crate::dedup::DedupRow;
@@ -13,29 +13,29 @@ use crate::store::rows::{Rows, Table, expect_intact};
 const LOWEST: RequestId = RequestId::from_bytes([0; 16]);
 const HIGHEST: RequestId = RequestId::from_bytes([0xff; 16]);
 
-/// A person and a scope, within which a request id is unique.
+/// A user and a request scope, within which a request id is unique.
 pub(crate) type Owner = [u8; 32];
 
 /// The owners that have made requests recently.
 pub(crate) type OwnerCache = Cache<Owner, OwnerState>;
 
-/// What is known of an owner's requests without reading rows.
+/// The cached state of an owner's requests.
 pub(crate) struct OwnerState {
     highest: Option<RequestId>,
     /// The owner's position in [`Requests`], while uncommitted batches add or change its blocks.
     pending: Option<u32>,
 }
 
-/// Whose request it is.
+/// Returns the owner of a command's request id.
 pub(crate) fn owner(command: &Command) -> Owner {
     keys::pair(command.actor.as_bytes(), &command.action.scope(command.actor))
 }
 
-/// The requests that uncommitted batches have answered.
+/// The request outcomes of uncommitted batches.
 #[derive(Default)]
 pub(crate) struct Requests {
     owners: Vec<PendingOwner>,
-    /// Those with requests in the batch under way.
+    /// The positions in `owners` of the owners with requests in the current batch.
     in_batch: Vec<u32>,
 }
 
@@ -45,7 +45,7 @@ struct PendingOwner {
     index: CacheIndex,
     /// The open block of the current batch, whose ids are above all earlier ones.
     fresh: Option<RequestBlock>,
-    /// Blocks that were added or changed, ascending.
+    /// The closed blocks that were added or changed, in ascending order.
     ended: Vec<RequestBlock>,
 }
 
@@ -62,7 +62,7 @@ impl PendingOwner {
 }
 
 impl Requests {
-    /// The first answer to a request, if there was one.
+    /// Returns the stored outcome of a request, if its id was used before.
     pub(crate) fn find<R: Rows>(
         &self,
         rows: &R,
@@ -83,7 +83,7 @@ impl Requests {
         Ok(block.and_then(|block| expect_intact(block.get(id), Table::Dedup)))
     }
 
-    /// Keeps the first answer to a request that has none yet.
+    /// Stores the outcome of a new request.
     pub(crate) fn keep<R: Rows>(
         &mut self,
         rows: &R,
@@ -130,14 +130,14 @@ impl Requests {
         Ok(())
     }
 
-    /// Ends a batch, and with it its blocks.
+    /// Ends the current batch and closes its blocks.
     pub(crate) fn end_batch(&mut self) {
         for at in self.in_batch.drain(..) {
             self.owners[at as usize].end_batch();
         }
     }
 
-    /// The rows to change; the last batch ends.
+    /// Ends the last batch, and adds all pending blocks to `changes`.
     pub(crate) fn finish(&mut self, owner_cache: &mut OwnerCache, changes: &mut Changes) {
         self.in_batch.clear();
         for PendingOwner { owner, index, fresh, ended } in self.owners.drain(..) {
@@ -168,7 +168,7 @@ fn load_owner<R: Rows>(rows: &R, owner_cache: &mut OwnerCache, owner: &Owner) ->
     Ok(owner_cache.put(*owner, OwnerState { highest, pending: None }))
 }
 
-/// The only block, but for the fresh one, that may hold the id.
+/// Returns the only block, apart from the open one, that may contain `id`.
 fn nearest<R: Rows>(
     rows: &R,
     pending: Option<&PendingOwner>,
@@ -184,7 +184,7 @@ fn nearest<R: Rows>(
     })
 }
 
-/// The first answer to a request, as far as these rows know.
+/// Returns the outcome of a request from the committed rows.
 pub(crate) fn find<R: Rows>(rows: &R, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, R::Error> {
     Ok(block(rows, owner, id)?.and_then(|block| expect_intact(block.get(id), Table::Dedup)))
 }

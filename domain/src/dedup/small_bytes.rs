@@ -2,7 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-/// Room in place: for the answer to one message in a block of its own, which is what most blocks of requests are.
+/// The inline capacity. It fits a request block with the outcome of one message, which is the most common block.
 const INLINE_BYTES: usize = 47;
 
 #[derive(Clone, Debug)]
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_move_out_when_they_no_longer_fit() {
+    fn bytes_spill_to_heap_beyond_inline_capacity() {
         for step in 1..60 {
             let (mut small, mut plain) = (SmallBytes::default(), Vec::new());
             for n in 0..9_u8 {

@@ -8,10 +8,10 @@ use crate::base::ids::RoomId;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Called with each seq and entry; `false` stops.
+/// Called with each seq and entry. Returning `false` stops the scan.
 type Visit<'a> = dyn FnMut(u64, EventRow) -> bool + 'a;
 
-/// Visits the entries `from..=to` that are there, ascending, or descending if `backwards`.
+/// Visits the existing entries in `from..=to`, in ascending order, or descending if `backwards`.
 pub(crate) fn visit<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -20,7 +20,7 @@ pub(crate) fn visit<R: Rows>(
     visit: &mut Visit<'_>,
 ) -> Result<(), R::Error> {
     let end = match backwards {
-        // The block that holds `to` has a later key, if `to` is not its last entry.
+        // A block's key is its last seq, so the block that contains `to` may have a later key.
         true => last_of(rows, room, to)?.unwrap_or(to),
         false => u64::MAX,
     };
@@ -37,7 +37,7 @@ pub(crate) fn visit<R: Rows>(
     })
 }
 
-/// The entries of the stored block that holds a seq, ascending; none if there is no such block.
+/// Returns the entries of the stored block that contains `seq`, in ascending order. Empty if there is no such block.
 pub(crate) fn decoded<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Vec<(u64, EventRow)>, R::Error> {
     let mut found = Vec::new();
     let (from, to) = (keys::event(room, seq), keys::after(&keys::event(room, u64::MAX)));
@@ -48,7 +48,7 @@ pub(crate) fn decoded<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Vec<(
     Ok(found)
 }
 
-/// The stored block that holds a seq.
+/// Returns the stored block that contains `seq`.
 pub(crate) fn block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<EventBlock>, R::Error> {
     let mut found = None;
     let (from, to) = (keys::event(room, seq), keys::after(&keys::event(room, u64::MAX)));
@@ -59,7 +59,6 @@ pub(crate) fn block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<
     Ok(found.filter(|block| block.holds(seq)))
 }
 
-/// The entry with a seq.
 pub(crate) fn event<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<EventRow>, R::Error> {
     Ok(block(rows, room, seq)?.map(|block| expect_intact(block.get(seq), Table::Event)))
 }

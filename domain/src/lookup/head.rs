@@ -8,7 +8,8 @@ use crate::lookup::leaf::leaf;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Reads a shard's head, and makes the leaf hashes again that no full row holds yet; they must be those of the tree.
+/// Reads a shard's head, and recomputes the leaf hashes that are not yet stored in a full row. Panics if they do not
+/// match the Merkle tree.
 pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Hash>), R::Error> {
     let head = match rows.get(Table::Head, keys::SINGLE)? {
         Some(row) => expect_intact(Head::decode(&row), Table::Head),

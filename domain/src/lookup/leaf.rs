@@ -1,4 +1,4 @@
-//! Reads one entry of the record by its index, as the leaf that the tree hashes.
+//! Reads one audit log entry by its index, as a leaf of the Merkle tree.
 
 use bytes::Bytes;
 
@@ -10,28 +10,26 @@ use crate::crypto::tree::Hash;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// What a leaf is made of.
+/// The data from which a leaf hash is computed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Leaf {
-    /// The header.
     pub header: Header,
-    /// What is kept of the content.
     pub body: Body,
 }
 
 impl Leaf {
-    /// The commitment to the content, made again from salt and content where they are kept.
+    /// Returns the content's commitment, recomputing it if the salt and content are stored.
     pub fn commitment(&self) -> Commitment {
         self.body.commitment()
     }
 
-    /// Its hash in the tree.
+    /// Computes the leaf hash.
     pub fn hash(&self) -> Hash {
         entry_hash(&self.header.encode(), &self.commitment())
     }
 }
 
-/// The entry at `index` in the record of `shard`.
+/// Returns the entry at `index` in the audit log of `shard`.
 pub fn leaf<R: Rows>(rows: &R, shard: ShardId, index: u64) -> Result<Option<Leaf>, R::Error> {
     Ok(match recorded(rows, index)? {
         None => None,
@@ -56,7 +54,7 @@ pub(crate) fn at_time<R: Rows>(rows: &R, shard: ShardId, size: u64, time_us: i64
     Ok(None)
 }
 
-/// Where the entry at `index` is, if there is one.
+/// Returns the location of the entry at `index`, if it exists.
 fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error> {
     let mut found = None;
     rows.scan(Table::Record, &index.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {

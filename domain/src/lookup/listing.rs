@@ -3,16 +3,15 @@
 use crate::store::keys;
 use crate::store::rows::{Rows, Table};
 
-/// A part of a list, ascending by id.
+/// One page of a list, in ascending order of id.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Listing<T> {
-    /// The items.
     pub items: Vec<T>,
-    /// There may be more after the last one.
+    /// Whether more items may follow the last one.
     pub more: bool,
 }
 
-/// Ids that follow `prefix` in a table's keys, above `after`: at most `limit`, and whether there are more.
+/// Returns up to `limit` ids above `after`, taken from the table's keys that start with `prefix`.
 pub(crate) fn ids_after<R: Rows>(
     rows: &R,
     table: Table,

@@ -6,32 +6,32 @@ use crate::level::FIRST;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// Without a time.
+/// The row version without a time.
 const BARE: u8 = 1;
 const TIMED: u8 = 2;
 
-/// Up to where a person has read a room, and when.
+/// The seq up to which a user has read a room, and when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Mark {
     /// 0 if there is no mark.
     pub(crate) seq: u64,
-    /// Microseconds UTC; 0 for one of the first level.
+    /// In microseconds UTC. 0 for a mark written at feature level 1.
     pub(crate) time_us: i64,
 }
 
-/// Up to where a person has read a room; 0 if there is no mark.
+/// Returns the seq up to which a user has read a room, or 0 if there is no mark.
 pub(crate) fn of<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u64, R::Error> {
     Ok(read(rows, person, room)?.seq)
 }
 
-/// A person's mark in a room.
+/// Returns a user's read mark in a room.
 pub(crate) fn read<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<Mark, R::Error> {
     let row = rows.get(Table::ReadMark, &keys::person_room(person, room))?;
     Ok(row.map_or(Mark::default(), |row| expect_intact(Mark::decode(&row), Table::ReadMark)))
 }
 
 impl Mark {
-    /// As it is written at a feature level.
+    /// Builds the mark to store at a feature level. Level 1 stores no time.
     pub(crate) fn at(level: u64, seq: u64, time_us: i64) -> Self {
         Self { seq, time_us: if level > FIRST { time_us } else { 0 } }
     }
@@ -55,7 +55,7 @@ impl Mark {
             TIMED => r.i64()?,
             found => return Err(CodecError::Version { what: "read mark row", found }),
         };
-        // There is one way to write each.
+        // Reject the non-canonical encoding of a mark without a time.
         if version == TIMED && time_us == 0 {
             return Err(r.malformed());
         }

@@ -1,4 +1,4 @@
-//! Lookups in committed rows that both the state machines and the reads of clients need. They check no permissions.
+//! Lookups in committed rows, shared by the state machines and client reads. They check no permissions.
 
 pub(crate) mod events;
 pub(crate) mod head;

@@ -1,4 +1,4 @@
-//! Reads a shard's record for workers: every entry, by index, without regard to who may see it.
+//! Reads a shard's audit log for workers: every entry, by index, without permission checks.
 
 use std::collections::HashMap;
 
@@ -21,24 +21,22 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-/// An entry of the record, and what has become of it since.
+/// An audit log entry, with its current state.
 ///
-/// Its bytes, version 1: version u8, state u8, `changed_by` varint, header blob, and then 0 (u8), salt 32 and the
-/// sealed content; or 1 (u8) and the commitment 32, if the content was erased.
+/// Encoding, version 1: version u8, state u8, `changed_by` varint, header blob, and then either 0 (u8), salt 32 and the
+/// content's envelope, or 1 (u8) and the commitment 32 if the content was erased.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordEntry {
-    /// The header, which says where it is, when it was made, by whom, and what it is.
     pub header: Header,
-    /// What became of its content by the time that it was read. What becomes of it later, later entries say.
+    /// The content's state at the time of reading. Later changes appear as later entries.
     pub state: ContentState,
-    /// The seq of the newest edit or redaction of it; 0 if there is none.
+    /// The seq of the entry's latest edit or deletion, or 0 if there is none.
     pub changed_by: u64,
-    /// The content.
     pub body: Body,
 }
 
 impl RecordEntry {
-    /// The content's canonical bytes, whether or not members still see it; none if it was erased, or needs a key.
+    /// Returns the content's canonical bytes, even if it is hidden from members. `None` if it is erased or encrypted.
     pub fn content(&self) -> Option<Bytes> {
         match &self.body {
             Body::Kept { content, .. } if content.scheme == 0 => Some(content.open()),
@@ -46,12 +44,11 @@ impl RecordEntry {
         }
     }
 
-    /// Whether members still see its content.
+    /// Whether members can still see the content.
     pub fn is_in_sight(&self) -> bool {
         !self.state.is_hidden() && matches!(self.body, Body::Kept { .. })
     }
 
-    /// Its bytes.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(256);
         out.put_u8(VERSION);
@@ -72,10 +69,10 @@ impl RecordEntry {
         out
     }
 
-    /// Reads what `encode` wrote; the content shares `bytes`.
+    /// Decodes the output of `encode`. The content shares the `bytes` buffer.
     ///
     /// # Errors
-    /// It is no entry, or one of a release that is newer.
+    /// Fails if the input is not a valid entry, or comes from a newer release.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut r = Reader::sharing(bytes, "audit log entry");
         r.version(VERSION)?;
@@ -93,8 +90,8 @@ impl RecordEntry {
     }
 }
 
-/// The entries of the record of `shard` from this index on, without holes: at most `limit` (at most 1,000), and at most
-/// `limit_bytes` of content (at most 1 MiB) but for the entry that crosses the bound.
+/// Returns consecutive entries of the audit log of `shard`, starting at the index `from`. The page has at most `limit`
+/// entries (capped at 1,000) and `limit_bytes` of content (capped at 1 MiB), which the last entry may exceed.
 pub fn record<R: Rows>(
     rows: &R,
     shard: ShardId,
@@ -130,7 +127,7 @@ pub fn record<R: Rows>(
     Ok(entries)
 }
 
-/// Where the next entries are, in their order.
+/// Returns the locations of up to `limit` entries, starting at the index `from`.
 fn listed<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Record, &from.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
@@ -145,7 +142,8 @@ fn listed<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R
     Ok(found)
 }
 
-/// The block of each room that was read last: what one batch added to a room stands together there, and in the record.
+/// Caches the last block read for each room. The entries that one batch added to a room share a block, and are also
+/// close together in the audit log.
 struct Blocks<'a, R> {
     rows: &'a R,
     rooms: HashMap<RoomId, Vec<(u64, EventRow)>>,
@@ -166,26 +164,27 @@ impl<R: Rows> Blocks<'_, R> {
         Ok(row)
     }
 
-    /// A redaction hides a message's edits too, whose rows do not know of it.
+    /// Whether `row` is an edit of a deleted message. Deleting a message also hides its edits, but does not update
+    /// their rows.
     fn is_of_redacted(&self, room: RoomId, row: &EventRow) -> Result<bool, R::Error> {
         let Some(target) = row.target.filter(|_| row.kind == Kind::Edit) else { return Ok(false) };
         Ok(events::event(self.rows, room, target)?.is_none_or(|row| row.state.is_hidden()))
     }
 }
 
-/// How many entries the record has.
+/// Returns the number of entries in the audit log.
 pub fn record_size<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.size))
 }
 
-/// The root of the record's tree, as the shard keeps it.
+/// Returns the root of the audit log's Merkle tree, from the shard's stored head.
 pub fn record_root<R: Rows>(rows: &R) -> Result<Hash, R::Error> {
     let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.unwrap_or_default().frontier.root())
 }
 
-/// How far workers have come, by their word to this shard.
+/// Returns the worker cursors that are stored in this shard.
 pub fn cursors<R: Rows>(rows: &R) -> Result<Vec<Cursor>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Cursor, &[], &keys::end_of(&[]), false, &mut |key, value| {
@@ -210,7 +209,7 @@ mod tests {
 
     // Promise exports-are-whole.
     #[test]
-    fn the_record_comes_by_index_without_holes_and_says_what_is_in_sight() {
+    fn audit_log_pages_are_contiguous_and_report_visibility() {
         let mut world = World::with_room(Visibility::Private);
         assert_eq!((world.say(ANN, "one"), world.say(ANN, "two")), (Ok(2), Ok(3)));
         assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 2 }, &Content::text("uno")), Ok(4));
@@ -231,7 +230,7 @@ mod tests {
             assert_eq!(paged, all);
         }
         let Ok(one) = record(&world.rows, SHARD, first, 100, 1);
-        assert_eq!(one.len(), 1, "bounded by bytes, and yet there is always progress");
+        assert_eq!(one.len(), 1, "a page has one entry even if it exceeds the byte limit");
         let Ok(none) = record(&world.rows, SHARD, first + 4, 100, 1 << 20);
         assert!(none.is_empty());
         for entry in all {

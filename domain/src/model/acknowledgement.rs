@@ -1,24 +1,24 @@
-//! The rows of messages that ask to be confirmed. They index the room's entries, which are the proof.
+//! The rows for read confirmations. They are only an index: the room's entries are the proof.
 
 use crate::base::wire::{CodecError, Reader};
 use crate::model::field::{Field, coded};
 use crate::model::row::Row;
 
 coded! {
-    /// A message asks to be confirmed. Times are microseconds UTC.
+    /// A request to confirm a message. Times are in microseconds UTC.
     #[derive(Copy)]
     struct AckRequest {
-        /// The entry that asked last.
+        /// The seq of the latest entry that requested confirmation.
         asked_seq: u64,
-        /// When it was first asked for.
+        /// When confirmation was first requested.
         asked_us: i64,
-        /// Until when.
+        /// The deadline for confirming.
         due_us: i64,
-        /// When people are reminded next; 0 for never.
+        /// When the next reminder is due, or 0 for never.
         remind_us: i64,
-        /// When they were last; 0 for never.
+        /// When the last reminder was sent, or 0 if there was none.
         reminded_us: i64,
-        /// How many have confirmed it.
+        /// The number of users who have confirmed the message.
         count: u64,
     }
 }
@@ -26,10 +26,10 @@ coded! {
 impl Row for AckRequest {}
 
 coded! {
-    /// Somebody has confirmed a message, or has it among their saved ones only to be reminded.
+    /// A user's confirmation of a message, or a note that the user was only reminded, through their saved messages.
     #[derive(Copy)]
     struct Acknowledgement {
-        /// The entry by which they confirmed it; 0 if they were only reminded.
+        /// The seq of the confirming entry, or 0 if the user was only reminded.
         seq: u64,
         /// The time of that entry or reminder, microseconds UTC.
         time_us: i64,
@@ -45,7 +45,7 @@ impl Acknowledgement {
 }
 
 coded! {
-    /// How often a person has asked for confirmations on a day.
+    /// The number of confirmation requests that a user has made on one day.
     #[derive(Copy)]
     #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
     struct AckQuota {

@@ -1,20 +1,19 @@
-//! The row that says which version of the rule book is in force. `meta` has one, and so has each room shard.
+//! The row that records the active policy version. `meta` and each room shard have one.
 
 use crate::base::wire::{CodecError, Reader, Write};
 
-/// The key of the row that says what is in force; books have their versions, from 1 on.
+/// The key of the head row. Policies are keyed by their versions, which start at 1.
 pub(crate) const HEAD: [u8; 8] = [0; 8];
 
 const VERSION: u8 = 1;
-/// Of the row that says what is in force, where contacts are found by their people.
+/// The row version that includes the progress of the contact index.
 const INDEXED_VERSION: u8 = 2;
 
-/// Which contacts are found by their people, and by when they end.
+/// The contacts that are indexed by user and by expiry time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Indexed {
-    /// Of those of before the index the ones up to this key, and all that came after it.
+    /// Contacts older than the index are covered up to this key. All newer contacts are covered.
     UpTo(Option<[u8; 32]>),
-    /// All.
     All,
 }
 
@@ -24,18 +23,17 @@ impl Default for Indexed {
     }
 }
 
-/// What is in force. In a shard of rooms: by which version it goes.
+/// The active policy version, and related counters. A room shard stores only the version that it enforces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct BookHead {
-    /// The book in force; 0 if there is none.
+    /// The version of the active policy, or 0 if there is none.
     pub(crate) in_force: u64,
-    /// The newest that was proposed.
+    /// The newest proposed version.
     pub(crate) last: u64,
-    /// The newest question for a contact.
+    /// The number of the newest contact request.
     pub(crate) last_ask: u64,
-    /// Questions that wait.
+    /// The number of pending contact requests.
     pub(crate) open_asks: u64,
-    /// See [`Indexed`].
     pub(crate) contacts: Indexed,
 }
 

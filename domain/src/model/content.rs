@@ -1,6 +1,6 @@
-//! Content: everything that must be erasable. It is a map of numbered values with a canonical encoding, so that equal
-//! content has equal bytes. One table lists the values; a new value is one line of it, and never occurs at an earlier
-//! feature level.
+//! Content is everything that must be erasable. It is a map of numbered values with a canonical encoding, so equal
+//! content has equal bytes. One table lists the values. A new value is one more line in it, and never occurs at an
+//! earlier feature level.
 
 use bytes::Bytes;
 
@@ -15,30 +15,30 @@ use crate::limits::{
 };
 use crate::model::file::{self, Verdict as FileVerdict};
 
-/// What a value must be where an action asks for it.
+/// The format that a value must have when an action requires valid values.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Form {
     /// Any text.
     Free,
     /// Not empty.
     Filled,
-    /// One line of a list: no control characters, not only blanks.
+    /// A single line that is not blank and has no control characters.
     Line,
-    /// Ids in digits, one after the other; at least one.
+    /// One or more concatenated hexadecimal ids.
     Ids,
-    /// It says all by being there.
+    /// Empty: only the value's presence matters.
     Flag,
     /// Seqs: see [`seqs`].
     Seqs,
     /// Files: see [`file::files`].
     Files,
-    /// What a scanner says: see [`FileVerdict`].
+    /// A virus scanner's verdict: see [`FileVerdict`].
     Verdict,
-    /// Microseconds UTC, in digits.
+    /// A decimal number of microseconds UTC.
     Time,
 }
 
-/// Bytes of a value that is a flag.
+/// The size limit of a flag.
 const NO_BYTES: usize = 0;
 
 impl Form {
@@ -72,7 +72,8 @@ macro_rules! values {
             $($(#[$doc])* pub $field: Option<String>,)*
         }
 
-        /// A value that content can have. The numbers are formats: they never change, and are never used again.
+        /// A value that content can have. The numbers are part of the stored formats, so they never change and are
+        /// never reused.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         #[repr(u8)]
         pub enum Value {
@@ -95,7 +96,7 @@ macro_rules! values {
                 }
             }
 
-            /// The feature level that brought it.
+            /// The feature level that introduced the value.
             const fn level(self) -> u64 {
                 match self {
                     $(Self::$name => $level,)*
@@ -104,19 +105,19 @@ macro_rules! values {
         }
 
         impl Content {
-            /// All values, ascending by number.
+            /// Returns the values that are present, in ascending order of number.
             fn values(&self) -> impl Iterator<Item = (Value, &str)> {
                 let all = [$((Value::$name, self.$field.as_deref()),)*];
                 all.into_iter().filter_map(|(value, text)| Some((value, text?)))
             }
 
-            /// All values by the names that people know them by.
+            /// Returns the values that are present, with their field names.
             pub fn named(&self) -> impl Iterator<Item = (&'static str, &str)> {
                 let all = [$((stringify!($field), self.$field.as_deref()),)*];
                 all.into_iter().filter_map(|(name, text)| Some((name, text?)))
             }
 
-            /// The content of which these are all values by their names; none if a name is not known.
+            /// Builds content from field names and values. Returns `None` if a name is unknown.
             pub fn of_named<'a, 'b>(named: impl IntoIterator<Item = (&'a str, &'b str)>) -> Option<Self> {
                 let mut content = Self::default();
                 for (name, text) in named {
@@ -128,7 +129,7 @@ macro_rules! values {
                 Some(content)
             }
 
-            /// The place of a value, and its bound in bytes.
+            /// Returns the field for a value's number, and its size limit in bytes.
             fn place(&mut self, number: u8) -> Option<(&mut Option<String>, usize)> {
                 match number {
                     $($number => Some((&mut self.$field, $max)),)*
@@ -140,83 +141,82 @@ macro_rules! values {
 }
 
 values! {
-    /// What is said, or what it is changed to. At most 16,384 bytes.
+    /// The text of a message or an edit. At most 16,384 bytes.
     text: Text = 1, MAX_TEXT_BYTES bytes, Filled, since 1;
     /// A room's name. At most 128 bytes.
     name: Name = 2, MAX_NAME_BYTES bytes, Line, since 1;
     /// A room's topic. At most 1,024 bytes.
     topic: Topic = 3, MAX_TOPIC_BYTES bytes, Free, since 1;
-    /// Why. At most 1,024 bytes.
+    /// The reason for an action. At most 1,024 bytes.
     reason: Reason = 4, MAX_REASON_BYTES bytes, Free, since 1;
-    /// What one reacts with: an emoji, or a word. At most 40 bytes.
+    /// A reaction: an emoji or a word. At most 40 bytes.
     reaction: Reaction = 5, MAX_REACTION_BYTES bytes, Line, since 2;
-    /// The people whom a message mentions by name, at most 50.
+    /// The users that a message mentions by name, at most 50.
     mentions: Mentions = 6, MAX_MENTIONS_BYTES bytes, Ids, since 2;
-    /// The groups that it mentions, at most 10.
+    /// The groups that a message mentions, at most 10.
     groups: Groups = 7, MAX_MENTION_GROUPS_BYTES bytes, Ids, since 2;
-    /// It mentions everybody in the room.
+    /// The message mentions all members of the room.
     all: All = 8, NO_BYTES bytes, Flag, since 2;
-    /// A program wrote it, not a person.
+    /// The message was written by a program, not by a user.
     automatic: Automatic = 9, NO_BYTES bytes, Flag, since 2;
-    /// The seqs of entries whose contents are gone, at most 500.
+    /// The seqs of the erased entries, at most 500.
     gone: Gone = 13, MAX_GONE_BYTES bytes, Seqs, since 2;
-    /// The files of a message, keys included, at most 10.
+    /// A message's attachments, including their keys, at most 10.
     files: Files = 14, MAX_FILES_BYTES bytes, Files, since 2;
-    /// What a scanner says of one of them.
+    /// A virus scanner's verdict on one attachment.
     verdict: Verdict = 15, MAX_VERDICT_BYTES bytes, Verdict, since 2;
-    /// A content rule asked, and whoever wrote it said yes.
+    /// The author confirmed the text after a content rule's warning.
     confirmed: Confirmed = 16, NO_BYTES bytes, Flag, since 2;
-    /// Of what was held: when it was written, microseconds UTC.
+    /// For a text that was held for review: when it was written, in microseconds UTC.
     written: Written = 17, MAX_TIME_BYTES bytes, Time, since 2;
-    /// Of what was held: who let it pass.
+    /// For a text that was held for review: the reviewer who released it.
     reviewer: Reviewer = 18, ID_TEXT_BYTES bytes, Ids, since 2;
-    /// The parts of the rule book that speak of it, a line each.
+    /// The names of the policy rules that matched, one per line.
     rules: Rules = 19, MAX_FOUND_RULES_BYTES bytes, Filled, since 2;
-    /// Up to this seq of the room nothing is left whose time could end.
+    /// The seq up to which the room has no content left that could expire.
     through: Through = 20, MAX_TIME_BYTES bytes, Seqs, since 3;
-    /// The room that a branch branches from.
+    /// A branch's origin room.
     origin: Origin = 24, ID_TEXT_BYTES bytes, Ids, since 3;
     /// A branch of the room.
     branch: Branch = 25, ID_TEXT_BYTES bytes, Ids, since 3;
-    /// When a message is to be sent, or until when it is to be confirmed, microseconds UTC.
+    /// The send time of a scheduled message, or the deadline for a confirmation, in microseconds UTC.
     due: Due = 26, MAX_TIME_BYTES bytes, Time, since 3;
     /// The message starts a call, and its text is the meeting's link.
     call: Call = 27, NO_BYTES bytes, Flag, since 3;
-    /// Of a text that was recovered after a failover: when it was written, microseconds UTC.
+    /// For a text that was recovered after a failover: when it was written, in microseconds UTC.
     recovered: Recovered = 28, MAX_TIME_BYTES bytes, Time, since 4;
-    /// The office that a failover lost.
+    /// The office that was lost in a failover.
     lost_office: LostOffice = 29, MAX_OFFICE_BYTES bytes, Filled, since 4;
-    /// Since when changes made in that office may be lost, microseconds UTC.
+    /// The time after which changes made in the lost office may be missing, in microseconds UTC.
     lost_since: LostSince = 30, MAX_TIME_BYTES bytes, Time, since 4;
     /// In a profile history: an avatar or a custom emoji, as PNG or JPEG in hex.
     picture: Picture = 31, MAX_PICTURE_HEX_BYTES bytes, Filled, since 4;
 }
 
-/// The values that an action takes.
+/// The content values that an action requires and allows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Takes {
-    /// Bits by number.
+    /// A bit mask, indexed by value number.
     needed: u32,
     allowed: u32,
-    /// Whether their forms matter.
+    /// Whether each value's format is checked.
     formed: bool,
 }
 
 impl Takes {
-    /// Whatever there is, within its bounds: what it means is the business of who asks.
+    /// Accepts any values within their size limits. Their meaning is up to the caller.
     pub const ANYTHING: Self = Self { needed: 0, allowed: u32::MAX, formed: false };
 
-    /// Those that are needed, and those that may be there besides.
+    /// Requires the `needed` values, allows the `optional` ones, and rejects all others.
     pub(crate) const fn only(needed: &[Value], may: &[Value]) -> Self {
         let needed = bits(needed);
         Self { needed, allowed: needed | bits(may), formed: true }
     }
 
-    /// Whether content has what is needed, nothing else, and nothing that a later feature level than `level` brought.
+    /// Checks that `content` has all required values, only allowed values, and none from a feature level above `level`.
     ///
     /// # Errors
-    /// What is wrong with it, the level before all else: what is of a later one can be wrong in ways that this one does
-    /// not know.
+    /// Returns the refusal. The level is checked first, because this level cannot validate the values of a later one.
     pub fn check(self, content: &Content, level: u64) -> Result<(), Refusal> {
         let (mut found, mut newest, mut bounded, mut formed) = (0, FIRST, true, true);
         for (value, text) in content.values() {
@@ -237,13 +237,13 @@ impl Takes {
     }
 }
 
-/// The ids of a value, in digits.
+/// Splits a value into its hexadecimal ids.
 pub fn ids(value: Option<&str>) -> impl Iterator<Item = &str> {
     let value = value.unwrap_or_default();
     (0..value.len() / ID_TEXT_BYTES).filter_map(move |at| value.get(at * ID_TEXT_BYTES..(at + 1) * ID_TEXT_BYTES))
 }
 
-/// Writes ascending seqs: numbers and ranges with commas between them, as in `3,7-12`.
+/// Formats ascending seqs as comma-separated numbers and ranges, as in `3,7-12`.
 pub fn seqs_text(seqs: &[u64]) -> String {
     let (mut text, mut at) = (String::new(), 0);
     while at < seqs.len() {
@@ -256,7 +256,7 @@ pub fn seqs_text(seqs: &[u64]) -> String {
     text
 }
 
-/// Reads what [`seqs_text`] wrote; none if it is something else, or has more seqs than one command takes.
+/// Parses the output of [`seqs_text`]. Returns `None` for other input, or for more seqs than one command may erase.
 pub fn seqs(text: &str) -> Option<Vec<u64>> {
     let mut found = Vec::new();
     for part in text.split(',') {
@@ -267,7 +267,7 @@ pub fn seqs(text: &str) -> Option<Vec<u64>> {
         }
         found.extend(first..=last);
     }
-    // There is one way to write them.
+    // Accept only the canonical form.
     (found.is_sorted_by(|a, b| a < b) && seqs_text(&found) == text).then_some(found)
 }
 
@@ -285,32 +285,32 @@ const fn bits(values: &[Value]) -> u32 {
 }
 
 impl Content {
-    /// Content that is only text.
+    /// Creates content that has only a text.
     pub fn text(text: impl Into<String>) -> Self {
         Self { text: Some(text.into()), ..Self::default() }
     }
 
-    /// Whether it mentions anybody.
+    /// Whether the content mentions a user, a group or the entire room.
     pub fn mentions_somebody(&self) -> bool {
         self.mentions.is_some() || self.groups.is_some() || self.all.is_some()
     }
 
-    /// Its value `due`, microseconds UTC.
+    /// Returns the `due` value in microseconds UTC.
     pub fn due_us(&self) -> Option<i64> {
         self.due.as_ref()?.parse().ok()
     }
 
-    /// The files that come with it.
+    /// Returns the attached files.
     pub fn attached(&self) -> Vec<file::File> {
         self.files.as_deref().and_then(file::files).unwrap_or_default()
     }
 
-    /// All that people read of it as it was typed.
+    /// Returns the free-text values, which a user typed and others read.
     pub fn typed(&self) -> impl Iterator<Item = &str> {
         [&self.text, &self.name, &self.topic, &self.reason, &self.reaction].into_iter().flatten().map(String::as_str)
     }
 
-    /// Whether it says who has let it pass: only the cluster says that.
+    /// Whether the content is marked as released by a reviewer. Only the cluster may set that mark.
     pub fn is_released(&self) -> bool {
         self.written.is_some() || self.reviewer.is_some()
     }
@@ -320,7 +320,7 @@ impl Content {
         self.is_released() || self.recovered.is_some() || self.picture.is_some()
     }
 
-    /// The people whom it mentions by name.
+    /// Returns the users that are mentioned by name.
     pub fn people(&self) -> impl Iterator<Item = PersonId> {
         ids(self.mentions.as_deref()).filter_map(|id| id.parse().ok())
     }
@@ -344,24 +344,24 @@ impl Content {
         Ok(self)
     }
 
-    /// The text of canonical bytes, in place; none if they say none.
+    /// Borrows the text from encoded content. Returns `None` if it has no text.
     pub fn text_in(bytes: &[u8]) -> Option<&str> {
-        // It has the lowest number.
+        // The text has the lowest number, so it comes first.
         let mut reader = Reader::new(bytes, "content");
         (reader.u8().ok()? == Value::Text as u8).then(|| reader.text(MAX_TEXT_BYTES).ok()).flatten()
     }
 
-    /// The canonical bytes of content that is only text.
+    /// Encodes content that has only a text.
     pub fn text_bytes(text: &str) -> Bytes {
         let len_len = text.len().checked_ilog2().map_or(1, |bits| bits as usize / 7 + 1);
-        // Not a byte more: what is left over would cost an allocation of its own.
+        // Allocate the exact size, because spare capacity would cost another allocation in `Bytes`.
         let mut out = Vec::with_capacity(1 + len_len + text.len());
         out.put_u8(Value::Text as u8);
         out.put_blob(text.as_bytes());
         out.into()
     }
 
-    /// The canonical bytes.
+    /// Returns the canonical encoding.
     pub fn encode(&self) -> Bytes {
         let len = self.values().map(|(_, text)| text.len() + 4).sum();
         let mut out = Vec::with_capacity(len);
@@ -372,7 +372,7 @@ impl Content {
         out.into()
     }
 
-    /// Reads content; anything but the canonical form within its bounds is an error.
+    /// Decodes content. Fails unless it is canonical and within the size limits.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes, "content");
         let mut content = Self::default();
@@ -396,7 +396,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn only_the_canonical_form_is_read() {
+    fn decode_rejects_non_canonical_content() {
         for bad in [&[1, 1][..], &[0, 0], &[99, 0], &[1, 0, 1, 0], &[2, 0, 1, 0], &[1, 1, 0xff], &[1, 0x80, 0x00]] {
             assert!(Content::decode(bad).is_err(), "{bad:?}");
         }
@@ -404,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_ascend_and_each_value_has_a_bit() {
+    fn value_numbers_ascend_and_fit_the_bit_mask() {
         assert!(Value::ALL.is_sorted_by_key(|value| *value as u8));
         assert!(
             Value::ALL.iter().all(|value| (1..32).contains(&(*value as u8)) && value.level() <= crate::level::NEWEST)
@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn content_is_what_an_action_takes() {
+    fn check_rejects_missing_extra_and_malformed_values() {
         let takes = Takes::only(&[Value::Name], &[Value::Topic]);
         let named = |name: &str, topic: Option<&str>| Content {
             name: Some(name.into()),
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn seqs_have_one_form_and_a_bound() {
+    fn seq_lists_must_be_canonical_and_bounded() {
         for (seqs, text) in [(vec![3], "3"), (vec![3, 7, 8, 9], "3,7-9"), ((1..=500).collect(), "1-500")] {
             assert_eq!((seqs_text(&seqs).as_str(), super::seqs(text)), (text, Some(seqs)));
         }
@@ -451,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn text_alone_is_encoded_as_content_is() {
+    fn text_bytes_matches_general_encoding() {
         for text in ["", "x", &"é".repeat(100), &"x".repeat(MAX_TEXT_BYTES)] {
             assert_eq!(Content::text_bytes(text), Content::text(text).encode());
             assert_eq!(Content::text_in(&Content::text_bytes(text)), Some(text));
@@ -459,21 +459,21 @@ mod tests {
     }
 
     #[test]
-    fn bounds_hold() {
+    fn decode_rejects_text_over_limit() {
         assert!(Content::decode(&Content::text("x".repeat(MAX_TEXT_BYTES)).encode()).is_ok());
         assert!(Content::decode(&Content::text("x".repeat(MAX_TEXT_BYTES + 1)).encode()).is_err());
     }
 
     proptest! {
         #[test]
-        fn content_comes_back(text: Option<String>, name in prop::option::of("[a-z]{0,20}"), topic: Option<String>, reason: Option<String>) {
+        fn content_round_trips(text: Option<String>, name in prop::option::of("[a-z]{0,20}"), topic: Option<String>, reason: Option<String>) {
             let content = Content { text, name, topic, reason, ..Content::default() };
             prop_assert_eq!(Content::of_named(content.named()), Some(content.clone()));
             prop_assert_eq!(Content::decode(&content.encode()), Ok(content));
         }
 
         #[test]
-        fn arbitrary_bytes_are_read_or_refused(bytes: Vec<u8>) {
+        fn accepted_bytes_encode_unchanged(bytes: Vec<u8>) {
             if let Ok(content) = Content::decode(&bytes) {
                 prop_assert_eq!(&content.encode()[..], &bytes[..]);
             }

@@ -1,6 +1,6 @@
-//! A worker's cursor: how far it has processed a shard's record.
+//! A worker's cursor: how far it has processed a shard's audit log.
 //!
-//! Key: the worker 16, the shard whose record it is 16. Value, version 1: version u8, index u64, time i64 (microseconds
+//! Key: worker id 16, id of the audit log's shard 16. Value, version 1: version u8, index u64, time i64 (microseconds
 //! UTC), name blob.
 
 use crate::base::ids::{PersonId, ShardId};
@@ -10,16 +10,16 @@ use crate::store::keys;
 
 const VERSION: u8 = 1;
 
-/// How far a worker has come with a record.
+/// A worker's position in an audit log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Cursor {
-    /// What people call the worker.
+    /// The worker's name.
     pub name: String,
-    /// Whose record it is. That of `meta` is followed with a cursor that a shard of rooms keeps.
+    /// The shard whose audit log is read. Cursors for `meta` are stored in a room shard.
     pub of: ShardId,
-    /// The first entry that it has not done.
+    /// The index of the first unprocessed entry.
     pub index: u64,
-    /// When it moved last, microseconds UTC.
+    /// When the cursor last moved, in microseconds UTC.
     pub moved_us: i64,
 }
 

@@ -10,33 +10,31 @@ use crate::model::room::{Role, Visibility};
 /// One entry of a room. `(room, seq)` is its identity.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// Its place in the room, from 1, without holes.
+    /// The entry's position in the room, counted from 1 without holes.
     pub seq: u64,
-    /// Its time in the record, microseconds UTC.
+    /// The entry's time in the audit log, in microseconds UTC.
     pub time_us: i64,
-    /// What happened.
     pub kind: Kind,
-    /// Who did it.
     pub actor: PersonId,
-    /// Whom it is about: invited, removed, role; the other person of a direct room.
+    /// The affected user in `invited`, `removed` and `role`, or the other user of a DM.
     pub person: Option<PersonId>,
-    /// The seq that it is about: edit, redaction.
+    /// The seq that the entry refers to, as in `edit` and `redaction`.
     pub target: Option<u64>,
-    /// The role from now on: room_created, joined, invited, role.
+    /// The assigned role in `room_created`, `joined`, `invited` and `role`.
     pub role: Option<Role>,
-    /// Who may find and enter the room: room_created.
+    /// The room's visibility in `room_created`.
     pub visibility: Option<Visibility>,
-    /// The content's canonical bytes in the clear; empty when redacted or erased.
+    /// The content's canonical plaintext. Empty if deleted or erased.
     pub content: Bytes,
-    /// The newest edit or redaction of it; 0 if there is none (and always 0 when it is new).
+    /// The seq of the entry's latest edit or deletion, or 0 if there is none, as in every new entry.
     pub changed_by: u64,
-    /// What is known of its files by now.
+    /// The current scan states of the attached files.
     pub files: FileStates,
 }
 
 impl Entry {
-    /// What may leave for the room's followers. Of a concealed entry that is its place alone, so that no router of any
-    /// release can show more.
+    /// Returns the form that may be sent to the room's followers. A concealed entry keeps only its position, so that no
+    /// router of any release can reveal more.
     pub(crate) fn for_members(self) -> Self {
         if !self.kind.is_concealed() {
             return self;
@@ -52,38 +50,33 @@ impl Entry {
     }
 }
 
-/// An effect of apply: what a serving replica tells the followers of a room.
+/// A new entry from `apply`, which a serving replica sends to the room's followers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RoomEvent {
-    /// The room.
     pub room: RoomId,
-    /// What happened.
     pub entry: Entry,
 }
 
-/// Seqs that are not shown.
+/// An inclusive range of seqs that are not shown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Gap {
-    /// The first.
     pub from: u64,
-    /// The last.
     pub to: u64,
-    /// Why.
     pub reason: GapReason,
 }
 
-/// Why seqs are not shown; the numbers are those of `hansard.v1.GapReason`.
+/// The reason why seqs are not shown. The numbers match `hansard.v1.GapReason`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum GapReason {
-    /// Policy withholds them.
+    /// The policy withholds the entries.
     Withheld = 1,
-    /// The person was not a member then.
+    /// The user was not a member at the time.
     BeforeMembership = 2,
-    /// Their retention has ended.
+    /// The entries' retention period has ended.
     Retention = 3,
-    /// They were erased on legal grounds.
+    /// The entries were erased for a legal reason.
     Erased = 4,
-    /// They were lost, or never given out: the record was restored to a moment before them.
+    /// The seqs were lost or never assigned, because the audit log was restored to an earlier point.
     Lost = 5,
 }

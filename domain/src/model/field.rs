@@ -5,9 +5,9 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_EXTENT_IDS, MAX_NOTES_BYTES};
 use crate::model::room::{Notify, Role, Visibility};
 
-/// A type that fields can have. It has one form in every format.
+/// A type that a field can have. Its encoding is the same in every format.
 pub(crate) trait Field: Sized {
-    /// For tests, which need an action of each kind.
+    /// A sample value, from which tests build one action of each kind.
     const EXAMPLE: Self;
 
     fn put(&self, out: &mut Vec<u8>);
@@ -59,7 +59,7 @@ fields! {
         1 => Ok(true),
         _ => Err(r.malformed()),
     };
-    // What people write: content, in whatever holds it.
+    // Text that users write. It counts as content wherever it is stored.
     String: Self::new(), |text, out| out.put_blob(text.as_bytes()), |r| r.text(MAX_NOTES_BYTES).map(str::to_owned);
 }
 
@@ -98,7 +98,7 @@ impl<T: Field> Field for Vec<T> {
     }
 }
 
-/// Structs whose fields follow each other in their bytes.
+/// Defines structs that are encoded as their fields in order.
 macro_rules! coded {
     ($($(#[$doc:meta])* struct $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {
         $(

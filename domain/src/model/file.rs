@@ -1,16 +1,16 @@
-//! The files of a message, and scanners' verdicts on them. Both are values of content, so that they are erased with it:
-//! a file whose key is erased can no longer be opened.
+//! A message's attachments, and virus scanners' verdicts on them. Both are content values, so they are erased with the
+//! content. A file whose key is erased can no longer be decrypted.
 //!
-//! [`crate::Content::files`] has a line for each file: id, key, SHA-256, bytes, media type, name.
-//! [`crate::Content::verdict`] has three lines: the file, its state and the date of the signatures; the scanner; what
-//! it found. Both encodings are canonical.
+//! [`crate::Content::files`] has one line per file: id, key, SHA-256, size, media type, name.
+//! [`crate::Content::verdict`] has three lines: the file's position, its state and the date of the signatures; the
+//! scanner; the finding. Both encodings are canonical.
 
 use std::fmt;
 
 use crate::base::ids::FileId;
 use crate::limits::{MAX_FILE_NAME_BYTES, MAX_FILES, MAX_MEDIA_TYPE_BYTES};
 
-/// By what a file is opened. It shows itself to nobody.
+/// A file's encryption key. `Debug` does not print it.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub struct FileKey(pub [u8; 32]);
 
@@ -20,20 +20,19 @@ impl fmt::Debug for FileKey {
     }
 }
 
-/// A file that somebody has sent.
+/// A file attached to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct File {
-    /// Where it lies in the store of files.
+    /// The file's id in the file store.
     pub id: FileId,
-    /// By what it is opened there.
+    /// The key that decrypts the stored file.
     pub key: FileKey,
-    /// The SHA-256 of what it holds.
+    /// The SHA-256 of the file's contents.
     pub sha256: [u8; 32],
-    /// Its size.
     pub bytes: u64,
-    /// What it is, by what it holds: `image/png`.
+    /// The media type detected from the contents, such as `image/png`.
     pub media_type: String,
-    /// What people call it: a line, at most 255 bytes. No path is made of it.
+    /// The display name: one line of at most 255 bytes. It is never used as a path.
     pub name: String,
 }
 
@@ -55,7 +54,7 @@ impl fmt::Display for File {
     }
 }
 
-/// Whether a file can have this name: a line with something to see in it.
+/// Whether `name` is a valid file name: one line, not blank, and not too long.
 pub fn is_name(name: &str) -> bool {
     name.len() <= MAX_FILE_NAME_BYTES && !name.trim().is_empty() && !name.chars().any(char::is_control)
 }
@@ -69,38 +68,38 @@ pub fn is_media_type(text: &str) -> bool {
     text.len() <= MAX_MEDIA_TYPE_BYTES && text.split_once('/').is_some_and(|(kind, form)| part(kind) && part(form))
 }
 
-/// The files as content has them.
+/// Formats files as a content value.
 pub fn files_text(files: &[File]) -> String {
     files.iter().map(File::to_string).collect::<Vec<_>>().join("\n")
 }
 
-/// Reads what [`files_text`] wrote: at least one, at most 10, none twice. None if it is something else.
+/// Parses the output of [`files_text`]: 1 to 10 files without duplicates. Returns `None` for other input.
 pub fn files(text: &str) -> Option<Vec<File>> {
     let found: Vec<File> = text.split('\n').map(File::read).collect::<Option<_>>()?;
     let once = found.iter().enumerate().all(|(at, file)| found[..at].iter().all(|other| other.id != file.id));
     (once && found.len() <= MAX_FILES && files_text(&found) == text).then_some(found)
 }
 
-/// What is known of a file; the numbers are formats, and those of `hansard.v1.FileState`.
+/// A file's virus scan state. The numbers are stored, and match `hansard.v1.FileState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[repr(u8)]
 pub enum FileState {
-    /// No scanner has said anything yet: nobody opens it.
+    /// The file has not been scanned yet, and cannot be opened.
     #[default]
     Waiting = 0,
-    /// Nothing was found in it: whoever may see the message may open it.
+    /// The scan found nothing. Users who may see the message may open the file.
     Clean = 1,
-    /// Something was found in it: nobody opens it.
+    /// The scan found a threat. The file cannot be opened.
     Infected = 2,
-    /// No scanner can look at all of it, as at what is encrypted: nobody opens it.
+    /// The file cannot be fully scanned, for example because it is encrypted. It cannot be opened.
     Unscannable = 3,
 }
 
 impl FileState {
-    /// All of them, by number.
+    /// All states, ordered by number.
     pub const ALL: [Self; 4] = [Self::Waiting, Self::Clean, Self::Infected, Self::Unscannable];
 
-    /// The name that people and programs see.
+    /// The state's public name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Waiting => "waiting",
@@ -111,32 +110,32 @@ impl FileState {
     }
 }
 
-/// The states of a message's files, three bits for each: 0 as long as all of them wait.
+/// The scan states of a message's files, three bits each. 0 while all files are waiting for a scan.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct FileStates(u32);
 
 impl FileStates {
     const BITS: u32 = 3;
 
-    /// That of the file at a place; the first is at 1.
+    /// Returns the state of the file at `position`, counted from 1.
     pub fn of(self, place: usize) -> FileState {
         let bits = self.0 >> Self::shift(place) & 7;
         FileState::ALL.get(bits as usize).copied().unwrap_or_default()
     }
 
-    /// The same with another state of one file.
+    /// Returns a copy with the state of one file replaced.
     #[must_use]
     pub fn with(self, place: usize, state: FileState) -> Self {
         let shift = Self::shift(place);
         Self(self.0 & !(7 << shift) | (state as u32) << shift)
     }
 
-    /// As rows and messages have them.
+    /// Returns the number used in rows and protocol messages.
     pub const fn number(self) -> u32 {
         self.0
     }
 
-    /// Those with this number; none if it stands for something else.
+    /// Decodes a stored number. Returns `None` if it is invalid.
     pub fn from_number(number: u64) -> Option<Self> {
         let states = Self(u32::try_from(number).ok()?);
         let again = (1..=MAX_FILES).fold(Self::default(), |all, place| all.with(place, states.of(place)));
@@ -148,26 +147,26 @@ impl FileStates {
     }
 }
 
-/// The scanner of a verdict by which files open where nobody looks into them.
+/// The scanner name in a verdict that allows a file without a scan, because no scanner is in use.
 pub const NO_SCANNER: &str = "none";
 
-/// What a scanner says of a file.
+/// A virus scanner's result for a file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Verdict {
-    /// The file's place in its message, from 1 on.
+    /// The file's position in its message, counted from 1.
     pub file: usize,
-    /// What is known of it now; never [`FileState::Waiting`].
+    /// The file's new state. Never [`FileState::Waiting`].
     pub state: FileState,
-    /// The date of the signatures, seconds UTC; 0 if that is not known.
+    /// The date of the virus signatures, in seconds UTC, or 0 if unknown.
     pub signatures_s: i64,
-    /// The scanner with its version: a line. `none` where the company has none.
+    /// The scanner's name and version, on one line. `none` if the company has no scanner.
     pub scanner: String,
-    /// What was found, or why it can't be scanned: a line, which may be empty.
+    /// The threat that was found, or the reason why the file cannot be scanned. One line, possibly empty.
     pub found: String,
 }
 
 impl Verdict {
-    /// Reads what `to_string` wrote; none if it is something else.
+    /// Parses the output of `to_string`. Returns `None` for other input.
     pub fn read(text: &str) -> Option<Self> {
         let mut lines = text.split('\n');
         let (head, scanner, found) = (lines.next()?, lines.next()?, lines.next()?);
@@ -188,7 +187,7 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Bytes in digits.
+/// Displays bytes as hexadecimal digits.
 struct Hex<'a>(&'a [u8]);
 
 impl fmt::Display for Hex<'_> {
@@ -197,7 +196,7 @@ impl fmt::Display for Hex<'_> {
     }
 }
 
-/// 32 bytes from their digits; that these are small is seen when they are written again.
+/// Parses 32 bytes from hexadecimal digits. Callers reject upper case by comparing with the re-encoded text.
 fn hash(text: &str) -> Option<[u8; 32]> {
     let mut out = [0; 32];
     if text.len() != 2 * out.len() {
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn files_have_one_form_and_their_keys_are_not_shown() {
+    fn file_list_is_canonical_and_debug_hides_keys() {
         let two = vec![file(1, "a b.txt"), file(2, " ../../etc/passwd")];
         let text = files_text(&two);
         assert_eq!(files(&text), Some(two.clone()));
@@ -247,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn each_file_has_a_state_of_its_own() {
+    fn each_file_has_an_independent_scan_state() {
         let states = FileStates::default().with(1, FileState::Clean).with(MAX_FILES, FileState::Unscannable);
         let states = states.with(1, FileState::Infected);
         let of = [1, 2, MAX_FILES].map(|place| states.of(place));
@@ -257,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn verdicts_have_one_form() {
+    fn verdict_parser_accepts_only_canonical_text() {
         let found = Verdict {
             file: 2,
             state: FileState::Infected,

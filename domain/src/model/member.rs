@@ -1,4 +1,4 @@
-//! A person's membership of a room: the role, and the ranges of seqs that the person may see.
+//! A user's membership of a room: the role, and the ranges of seqs that the user may see.
 
 use crate::base::ids::RequestId;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -8,57 +8,56 @@ use crate::model::room::{Notify, Role};
 
 const VERSION: u8 = 1;
 
-/// What a row says beside the role, a bit each.
+/// The bits of a row's flags byte.
 mod state {
     pub(super) const REMOVED: u8 = 1;
-    /// Since the second feature level, as are the next.
+    /// This and the following flags exist since feature level 2.
     pub(super) const HIDDEN: u8 = 1 << 1;
-    /// The offered role follows.
+    /// The row contains the offered role.
     pub(super) const INVITED: u8 = 1 << 2;
-    /// Of what the person wants to be notified follows.
+    /// The row contains the user's notification setting.
     pub(super) const NOTIFY: u8 = 1 << 3;
-    /// The requests that said so follow. Since the third feature level.
+    /// The row contains the requests that changed that setting. Since feature level 3.
     pub(super) const NOTIFIED_BY: u8 = 1 << 4;
     pub(super) const ALL: u8 = REMOVED | HIDDEN | INVITED | NOTIFY | NOTIFIED_BY;
 }
 
-/// How many requests that set its notifications a membership remembers. Four suffice: a router repeats a call for only
-/// seconds, and people do not change their mind more often in that time.
+/// The number of recent requests to change the notification setting that a membership remembers. Four suffice, because
+/// a router retries a call only for seconds, and users do not change the setting more often in that time.
 const NOTIFIED_BY: usize = 4;
 
-/// Seqs that a person may see.
+/// An inclusive range of seqs that a user may see.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Interval {
-    /// The first.
     pub from: u64,
-    /// The last; none while the membership lasts.
+    /// `None` while the membership lasts.
     pub to: Option<u64>,
 }
 
-/// A person's membership, past or present.
+/// A user's current or former membership.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Member {
-    /// The role; of one who is not a member any more, the last one.
+    /// The current role, or a former member's last role.
     pub role: Role,
-    /// The entry that made the person a member.
+    /// The seq of the entry that made the user a member.
     pub since: u64,
-    /// Removed by somebody, and not invited since.
+    /// Whether the user was removed and has not been invited since.
     pub removed: bool,
-    /// A member who does not want to see the room in any list, nor to hear of it.
+    /// Whether the member has hidden the room from all lists, and muted it.
     pub hidden: bool,
-    /// Left by their own wish, and may come back as this.
+    /// The role with which a user who left voluntarily is invited to rejoin.
     pub invited: Option<Role>,
-    /// Of what the person wants to be notified, if they have said so.
+    /// The user's notification setting for the room, if set.
     pub notify: Option<Notify>,
-    /// The newest requests that said so, the last one last, and what each said: a call that comes again undoes no later
-    /// one.
+    /// The latest requests that changed `notify`, oldest first, with their values. They stop a retry from undoing a
+    /// later change.
     pub notified_by: Vec<(RequestId, Option<Notify>)>,
-    /// What the person may see: ascending, not overlapping, at most 64, only the last one without an end.
+    /// The seqs that the user may see: at most 64 ascending, disjoint intervals. Only the last may be open-ended.
     pub intervals: Vec<Interval>,
 }
 
 impl Member {
-    /// A new member who sees everything from `from` on.
+    /// Creates a member who sees all seqs starting at `from`.
     pub fn new(role: Role, since: u64, from: u64) -> Self {
         let intervals = vec![Interval { from, to: None }];
         Self {
@@ -73,27 +72,27 @@ impl Member {
         }
     }
 
-    /// Whether the person is a member now.
+    /// Whether the user is currently a member.
     pub fn is_current(&self) -> bool {
         self.intervals.last().is_some_and(|i| i.to.is_none())
     }
 
-    /// Whether the person left by their own wish: only by it do they come back.
+    /// Whether the user left voluntarily. Such a user rejoins only by their own choice.
     pub fn has_left(&self) -> bool {
         !self.is_current() && !self.removed
     }
 
-    /// Whether the person may see this seq.
+    /// Whether the user may see this seq.
     pub fn sees(&self, seq: u64) -> bool {
         within(&self.intervals, seq, seq)
     }
 
-    /// The newest seq that the person may know of, in a room with this head.
+    /// Returns the newest seq that the user may know of, given the room's `head`.
     pub fn visible_head(&self, head: u64) -> u64 {
         self.intervals.last().map_or(0, |i| i.to.unwrap_or(head))
     }
 
-    /// Makes a former member a member again, who sees everything from `from` on, and what was seen before.
+    /// Readmits a former member, who sees all seqs starting at `from` as well as those visible before.
     pub(crate) fn come_back(&mut self, role: Role, since: u64, from: u64) {
         assert!(!self.is_current(), "a member cannot join twice");
         self.role = role;
@@ -101,7 +100,7 @@ impl Member {
         self.removed = false;
         self.invited = None;
         self.intervals.retain(|i| i.from < from);
-        // Shared history may begin within what was seen before.
+        // Shared history may begin inside an earlier interval.
         let overlapping = self.intervals.pop_if(|i| i.to.is_some_and(|to| to >= from));
         let from = overlapping.map_or(from, |i| i.from);
         if self.intervals.len() == MAX_INTERVALS {
@@ -110,7 +109,7 @@ impl Member {
         self.intervals.push(Interval { from, to: None });
     }
 
-    /// Sets of what the person wants to be notified; `by` is kept for a while.
+    /// Changes the notification setting, and remembers the request `by` among the latest ones.
     pub(crate) fn set_notify(&mut self, notify: Option<Notify>, by: Option<RequestId>) {
         self.notify = notify;
         if let Some(by) = by {
@@ -199,7 +198,7 @@ impl Member {
     }
 }
 
-/// The one rule of visibility: entries are visible if they lie within one interval of the membership.
+/// The only visibility rule: entries are visible if they lie within one interval of the membership.
 pub(crate) fn within(intervals: &[Interval], from: u64, to: u64) -> bool {
     intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
 }
@@ -209,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sight_ends_with_the_membership_and_old_sight_is_kept() {
+    fn rejoined_member_sees_only_periods_of_membership() {
         let mut member = Member::new(Role::Member, 3, 3);
         member.end(7, true);
         assert!(!member.sees(2) && member.sees(3) && member.sees(7) && !member.sees(8));
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn coming_back_to_all_history_is_one_interval() {
+    fn rejoining_with_full_history_merges_intervals() {
         let mut member = Member::new(Role::Member, 3, 1);
         member.end(7, false);
         member.come_back(Role::Member, 9, 1);
@@ -233,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn intervals_are_bounded() {
+    fn oldest_intervals_are_dropped_at_limit() {
         let mut member = Member::new(Role::Member, 1, 1);
         for spell in 1..200 {
             member.end(spell * 10 + 1, false);

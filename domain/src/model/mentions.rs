@@ -1,9 +1,10 @@
-//! The index of mentions. It holds only ids, so that mentions are counted without reading contents.
+//! The index of mentions. It holds only ids, so that mentions can be counted without reading content.
 //!
-//! [`crate::Table::Mentioned`], person and room: version u8, and of each message that mentions the person, the newest
-//! last, its seq, the entry that says so (the message, or an edit), that entry's time, and its author. The system's
-//! rows are for messages that mention everybody. [`crate::Table::Mentions`], room and seq of a message: version u8, and
-//! the people whom it mentions.
+//! [`crate::Table::Mentioned`] is keyed by user and room. Its value is version u8, then for each message that mentions
+//! the user, oldest first: its seq, the seq of the mentioning entry (the message or an edit), that entry's time, and
+//! its author. The system user's rows hold messages that mention the entire room.
+//!
+//! [`crate::Table::Mentions`] is keyed by room and message seq. Its value is version u8 and the mentioned users.
 
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -13,26 +14,25 @@ use crate::model::row::Row;
 
 const VERSION: u8 = 1;
 
-/// A message that mentions somebody.
+/// A message that mentions a user.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Mention {
-    /// The message.
+    /// The message's seq.
     pub(crate) message: u64,
-    /// The entry that says so: the message itself, or an edit of it.
+    /// The seq of the entry that added the mention: the message itself, or an edit.
     pub(crate) by: u64,
-    /// When, microseconds UTC.
+    /// The time of the mentioning entry, in microseconds UTC.
     pub(crate) time_us: i64,
-    /// Who.
     pub(crate) author: PersonId,
 }
 
 coded! {
-    /// A reply in a thread of somebody's. A row of [`crate::Table::Replied`] is a list of these, the newest last.
+    /// A reply in a user's inbox. A row of [`crate::Table::Replied`] is a list of these, oldest first.
     #[derive(Copy)]
     #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
     struct InboxReply {
         seq: u64,
-        /// The message that began the thread.
+        /// The seq of the thread's first message.
         root: u64,
         time_us: i64,
         is_read: bool,
@@ -42,13 +42,13 @@ coded! {
 impl Row for InboxReply {}
 
 coded! {
-    /// A thread that somebody follows. A row of [`crate::Table::Followed`] is a list of these, by ascending time.
+    /// A thread that a user follows. A row of [`crate::Table::Followed`] is a list of these, oldest first.
     #[derive(Copy)]
     #[allow(unreachable_pub, reason = "the macro makes all its structs public")]
     struct FollowedThread {
-        /// The message that began it.
+        /// The seq of the thread's first message.
         root: u64,
-        /// When it was last replied to, or followed. No two of a row are equal.
+        /// When the thread last got a reply or was followed. Unique within a row.
         time_us: i64,
     }
 }
@@ -89,7 +89,7 @@ pub(crate) fn decode_people(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
     r.items(MAX_MENTIONED, |r| r.array().map(PersonId::from_bytes))
 }
 
-/// Reads who follows a thread, which [`encode_people`] wrote. Unlike with mentions, a row may say "nobody".
+/// Decodes a thread's followers, as written by [`encode_people`]. Unlike a list of mentions, the list may be empty.
 pub(crate) fn decode_followers(bytes: &[u8]) -> Result<Vec<PersonId>, CodecError> {
     if bytes == [VERSION] { Ok(Vec::new()) } else { decode_people(bytes) }
 }

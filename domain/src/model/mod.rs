@@ -1,4 +1,4 @@
-//! The data of rooms: rooms, members, contents and the state beside messages, each with its encoding.
+//! The data model of rooms: rooms, members, content and per-message state, each with its encoding.
 
 pub(crate) mod acknowledgement;
 pub(crate) mod book_head;

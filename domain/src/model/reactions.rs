@@ -1,8 +1,10 @@
-//! The reactions to a message: a count for each kind of reaction, and for each person the kinds that they chose.
+//! The reactions to a message: a count for each kind of reaction, and the kinds that each user chose.
 //!
-//! [`crate::Table::Reaction`], room and seq of the message: version u8, and of each kind the seq of the entry that
-//! brought it, the number of people, and the content of that entry. [`crate::Table::Reacted`], room, person and seq of
-//! the message: version u8, and the kinds of one person by those seqs.
+//! [`crate::Table::Reaction`] is keyed by room and message seq. Its value is version u8, then for each kind: the seq of
+//! the entry that first used it, the number of users, and that entry's content.
+//!
+//! [`crate::Table::Reacted`] is keyed by room, user and message seq. Its value is version u8 and the user's kinds,
+//! identified by those first seqs.
 
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::Sealed;
@@ -10,14 +12,14 @@ use crate::limits::MAX_REACTION_KINDS;
 
 const VERSION: u8 = 1;
 
-/// What some people have reacted with.
+/// One distinct reaction to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct ReactionKind {
-    /// The entry that brought it: its name in the rows of people.
+    /// The seq of the entry that first used the reaction. It identifies the reaction in users' rows.
     pub(crate) first: u64,
-    /// People who react with it; never 0.
+    /// The number of users with this reaction. Never 0.
     pub(crate) count: u64,
-    /// As content: it goes where content goes.
+    /// The reaction itself, which is stored and erased like other content.
     pub(crate) content: Sealed,
 }
 

@@ -6,17 +6,17 @@ use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
 
-/// What a row says of the room's state, a bit each.
+/// The bits of a row's flags byte.
 mod state {
     pub(super) const OPEN: u8 = 1;
     pub(super) const CLOSED: u8 = 1 << 1;
-    /// Its origin follows. Since the third feature level, as are the next.
+    /// The row contains the branch's origin. This and the following flags exist since feature level 3.
     pub(super) const BRANCH: u8 = 1 << 2;
     pub(super) const REJOINED: u8 = 1 << 3;
     pub(super) const ARCHIVED: u8 = 1 << 4;
-    /// The seq of its name follows.
+    /// The row contains the seq of the latest rename.
     pub(super) const RENAMED: u8 = 1 << 5;
-    /// The seq follows from which on its history is shared.
+    /// The row contains the seq at which the shared history starts.
     pub(super) const SHARED: u8 = 1 << 6;
     pub(super) const RESTRICTED: u8 = 1 << 7;
 }
@@ -31,10 +31,8 @@ macro_rules! numbered {
         }
 
         impl $name {
-            /// All of them.
             pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
 
-            /// The one with this number.
             pub const fn from_number(number: u8) -> Option<Self> {
                 match number {
                     $($number => Some(Self::$variant),)*
@@ -42,7 +40,7 @@ macro_rules! numbered {
                 }
             }
 
-            /// Its number in every format, and on the wire.
+            /// Returns the number used in stored formats and on the wire.
             pub const fn number(self) -> u8 {
                 self as u8
             }
@@ -51,33 +49,33 @@ macro_rules! numbered {
 }
 
 numbered! {
-    /// What a member may do.
+    /// A member's permissions in a room.
     Role {
-        /// Reads, speaks, and governs the room.
+        /// May read, post and manage the room.
         Owner = 1,
-        /// Reads, speaks, invites.
+        /// May read, post and invite.
         Member = 2,
-        /// Reads and speaks.
+        /// May read and post.
         Guest = 3,
     }
 }
 
 numbered! {
-    /// Who may find and enter a room.
+    /// Determines which users can find and join a room.
     Visibility {
-        /// Everybody finds it and may join; members see all of its history.
+        /// Any user can find and join the room. Members see its entire history.
         Public = 1,
-        /// Only members know of it; they see what happened since they came.
+        /// Only members know of the room. They see the history since they joined.
         Private = 2,
-        /// Two people, for good.
+        /// A DM, which always has the same two users.
         Direct = 3,
-        /// A group talk: private, of a few people, without a name or an owner. Since the third feature level.
+        /// A group DM: a small private room without a name or an owner. Since feature level 3.
         Group = 4,
     }
 }
 
 impl Visibility {
-    /// What clients are told. A group talk is private to them, which programs of all releases understand.
+    /// Returns the visibility reported to clients. A group DM is reported as private, which all releases understand.
     #[must_use]
     pub const fn for_clients(self) -> Self {
         if matches!(self, Self::Group) { Self::Private } else { self }
@@ -85,13 +83,11 @@ impl Visibility {
 }
 
 numbered! {
-    /// Of what in a room a member wants to be notified.
+    /// The messages in a room that a member wants to be notified of.
     Notify {
-        /// Of every message.
         All = 1,
-        /// Of messages that mention them.
+        /// Only messages that mention the member.
         Mentions = 2,
-        /// Of none.
         Nothing = 3,
     }
 }
@@ -99,58 +95,54 @@ numbered! {
 /// The room that a branch stands in for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Origin {
-    /// The room.
     pub room: RoomId,
-    /// Its newest seq that the branch's office had when it could not reach it.
+    /// The origin's newest seq that the branch's office had when the origin became unreachable.
     pub since: u64,
-    /// It has been reached since then, and links to the branch unless it is closed.
+    /// Whether the origin has become reachable again. It then links to the branch, unless it is closed.
     pub rejoined: bool,
 }
 
-/// What owners have made of a room since it was created.
+/// The settings that owners can change after a room is created.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct RoomSettings {
-    /// It takes no messages and no members until an owner brings it back.
+    /// Whether the room refuses new messages and members until an owner unarchives it.
     pub archived: bool,
-    /// Only owners post outside threads.
+    /// Whether only owners may post outside threads.
     pub posting_restricted: bool,
-    /// The entry that renamed it last.
+    /// The seq of the latest rename.
     pub name_seq: Option<u64>,
-    /// Of a private room: the seq from which on new members read it.
+    /// In a private room, the first seq that new members can read.
     pub shared_from: Option<u64>,
 }
 
-/// A room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Room {
-    /// Who may find and enter it.
     pub visibility: Visibility,
-    /// Whether it takes commands; closed while it moves to another shard.
+    /// Whether the room accepts commands. False while it moves to another shard.
     pub open: bool,
-    /// Closed by an operator, for good: members can read it, and it takes nothing more.
+    /// Whether an operator has permanently closed the room, which makes it read-only.
     pub closed: bool,
-    /// Its newest seq.
+    /// The newest seq.
     pub head: u64,
-    /// When it was created, microseconds UTC.
+    /// The creation time, in microseconds UTC.
     pub created_us: i64,
-    /// Members at present.
+    /// The number of current members.
     pub members: u64,
-    /// Owners among them.
+    /// The number of current owners.
     pub owners: u64,
-    /// Messages so far, the redacted ones included.
+    /// The number of messages, including deleted ones.
     pub messages: u64,
-    /// The entry that set the topic; 1 at first.
+    /// The seq of the entry that set the topic. Initially 1.
     pub topic_seq: u64,
-    /// Direct: the two people.
+    /// The two users of a DM.
     pub pair: Option<[PersonId; 2]>,
-    /// Of a branch: the room that it branches from.
+    /// Set if the room is a branch.
     pub origin: Option<Origin>,
-    /// What owners have made of it.
     pub settings: RoomSettings,
 }
 
 impl Room {
-    /// The other person of a direct room.
+    /// Returns the other user of a DM.
     pub fn peer(&self, person: PersonId) -> Option<PersonId> {
         match self.pair {
             Some([a, b]) if a == person => Some(b),

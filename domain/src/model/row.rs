@@ -1,4 +1,4 @@
-//! Rows that are a version and then their fields, each in the form that it has in actions.
+//! Rows that consist of a version byte and fields, encoded like the fields of actions.
 
 use bytes::Bytes;
 
@@ -23,7 +23,7 @@ pub(crate) trait Row: Field {
         r.end().map(|()| row)
     }
 
-    /// Reads what was found in a table.
+    /// Decodes the result of a table lookup. Panics if the row is corrupt.
     fn stored(table: Table, found: Option<Bytes>) -> Option<Self> {
         found.map(|bytes| expect_intact(Self::decode(&bytes), table))
     }

@@ -1,33 +1,33 @@
-//! Which entries of a room a person may see. Every path that shows entries checks here: pages of history, replays and
-//! live events.
+//! Decides which entries of a room a user may see. Every path that shows entries uses this check: history pages,
+//! replays and live events.
 
 use crate::model::entry::{Entry, GapReason};
 use crate::model::member::{Interval, Member, within};
 
-/// The stretches of a room that a person may see.
+/// The ranges of a room's seqs that a user may see.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Sight {
     intervals: Vec<Interval>,
 }
 
 impl Sight {
-    /// Of these stretches.
     pub fn new(intervals: Vec<Interval>) -> Self {
         Self { intervals }
     }
 
-    /// Of the whole room.
+    /// Covers the entire room.
     pub fn whole() -> Self {
         Self::new(vec![Interval { from: 1, to: None }])
     }
 
-    /// The stretches, ascending.
+    /// Returns the ranges in ascending order.
     pub fn intervals(&self) -> &[Interval] {
         &self.intervals
     }
 
-    /// Why a person does not get an entry; none if it is shown. An edit says anew what its message said, a pin and a
-    /// reaction that there is one, so they are for those who may see that: `told` is the message's seq.
+    /// Returns why the entry at `seq` is hidden from the user, or `None` if it is shown. An edit reveals its message's
+    /// text, and a pin or reaction reveals that the message exists. For such an entry, `revealed` is the message's seq,
+    /// which must also be visible.
     pub fn withholds(&self, seq: u64, told: Option<u64>) -> Option<GapReason> {
         if !self.covers(seq) {
             return Some(GapReason::BeforeMembership);
@@ -35,7 +35,8 @@ impl Sight {
         told.filter(|message| !self.covers(*message)).map(|_| GapReason::Withheld)
     }
 
-    /// An entry as the person gets it, or why not. What changed it is told to those who may see the change.
+    /// Returns an entry as the user may see it, or the reason why it is hidden. `changed_by` is cleared unless the user
+    /// may see that change.
     pub fn show(&self, mut entry: Entry) -> Result<Entry, GapReason> {
         if let Some(reason) = self.withholds(entry.seq, told(&entry)) {
             return Err(reason);
@@ -49,7 +50,7 @@ impl Sight {
         Ok(entry)
     }
 
-    /// Whether the person may see all entries from one to another.
+    /// Whether the user may see all entries in `from..=to`.
     pub fn covers_all(&self, from: u64, to: u64) -> bool {
         within(&self.intervals, from, to)
     }
@@ -65,7 +66,7 @@ impl From<&Member> for Sight {
     }
 }
 
-/// The message that an entry tells of anew.
+/// Returns the seq of the message that an entry reveals something about.
 fn told(entry: &Entry) -> Option<u64> {
     entry.target.filter(|_| entry.kind.tells_of_target())
 }
@@ -75,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_edit_is_for_those_who_may_see_its_message() {
+    fn edit_is_withheld_if_its_message_is_hidden() {
         let sight = Sight::new(vec![Interval { from: 3, to: Some(5) }, Interval { from: 9, to: None }]);
         let cases = [
             (2, None, Some(GapReason::BeforeMembership)),

@@ -1,6 +1,6 @@
-//! The summary of a thread, in [`crate::Table::Thread`] under the room and the seq of its first message: version u8,
-//! the number of replies, and seq, time and author of the latest ones, the newest last. Redacted replies are neither
-//! counted nor listed.
+//! The summary of a thread, stored in [`crate::Table::Thread`] under the room and the seq of the thread's first
+//! message. The value is version u8, the number of replies, then the seq, time and author of the latest replies, oldest
+//! first. Deleted replies are neither counted nor listed.
 
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -10,26 +10,21 @@ const VERSION: u8 = 1;
 
 /// The value in [`crate::Table::Reply`] of a reply that is shown.
 pub(crate) const SHOWN: &[u8] = &[1];
-/// The value in [`crate::Table::Reply`] of a reply that is redacted.
+/// The value in [`crate::Table::Reply`] of a deleted reply.
 pub(crate) const REDACTED: &[u8] = &[2];
 
-/// A thread.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Thread {
-    /// How many replies it has.
     pub(crate) replies: u64,
-    /// The newest of them, ascending; at most 20.
+    /// Up to 20 of the latest replies, oldest first.
     pub(crate) latest: Vec<Reply>,
 }
 
-/// A reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Reply {
-    /// Its seq.
     pub(crate) seq: u64,
-    /// Its time, microseconds UTC.
+    /// In microseconds UTC.
     pub(crate) time_us: i64,
-    /// Who replied.
     pub(crate) author: PersonId,
 }
 

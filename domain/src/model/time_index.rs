@@ -10,7 +10,7 @@ use crate::store::rows::{Rows, Table};
 /// the table number and key at which the build continues, or empty once the index is complete.
 pub(crate) const PROGRESS: &[u8] = &[0];
 
-/// A place in a list: a time in microseconds UTC, and a room.
+/// A position in a list: a time in microseconds UTC, and a room.
 pub(crate) type Position = (i64, RoomId);
 
 pub(crate) fn prefix(source: Table, user: PersonId) -> Vec<u8> {

@@ -1,27 +1,25 @@
-//! What a shard's leader has to do at a time. A timer is a key of [`crate::Table::Timer`], so that it outlives leaders.
+//! Tasks that a shard's leader must run at a given time. A timer is stored as a key of [`crate::Table::Timer`], so that
+//! it survives leader changes.
 
 use crate::base::ids::RoomId;
 use crate::store::keys;
 
-/// What is to be done.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Task {
     /// Send the scheduled message.
     Send = 1,
-    /// Remind those who have not confirmed the message.
+    /// Remind the users who have not confirmed the message.
     Remind = 2,
 }
 
-/// A task and its time.
+/// A task and its due time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Timer {
-    /// When, microseconds UTC.
+    /// In microseconds UTC.
     pub due_us: i64,
-    /// What.
     pub task: Task,
-    /// The room.
     pub room: RoomId,
-    /// The entry that it is about.
+    /// The seq of the entry that the task concerns.
     pub seq: u64,
 }
 

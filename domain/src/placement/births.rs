@@ -1,21 +1,22 @@
-//! Chooses the slots in which new rooms and people begin, where shards have homes.
+//! Chooses the slots of new rooms and users, in a cluster whose shards have home offices.
 
 use std::collections::BTreeSet;
 
 use crate::base::ids::PersonId;
 use crate::meta::MetaView;
 
-/// Which slots are at home in which office.
+/// Maps slots to home offices.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Births {
-    /// The home of each shard, by ordinal; empty for a spread one.
+    /// The home office of each shard, by ordinal. Empty for a spread shard.
     homes: Vec<String>,
-    /// The shard of each slot; none if no shard has a home.
+    /// The shard ordinal of each slot. Empty if no shard has a home.
     slots: Vec<usize>,
 }
 
 impl Births {
-    /// `homes`: the site of each shard, empty for a spread one. `slots`: the ordinal of each slot's shard.
+    /// `homes` yields each shard's home site, which is empty for a spread shard. `slots` yields each slot's shard
+    /// ordinal.
     pub fn new<'a>(homes: impl Iterator<Item = &'a str> + Clone, slots: impl Iterator<Item = usize>) -> Self {
         if homes.clone().all(str::is_empty) {
             return Self::default();
@@ -23,18 +24,18 @@ impl Births {
         Self { homes: homes.map(str::to_owned).collect(), slots: slots.collect() }
     }
 
-    /// As `meta` has them.
+    /// Builds the map from a view of `meta`.
     pub fn of(view: &MetaView) -> Self {
         let homes = view.shards.iter().map(|place| place.home.as_ref().map_or("", |home| home.site.as_str()));
         Self::new(homes, view.slots.iter().map(|ordinal| usize::from(*ordinal)))
     }
 
-    /// Whether no shard has a home, so that ids stay as they were drawn.
+    /// Whether no shard has a home office, in which case generated ids are used unchanged.
     pub fn is_empty(&self) -> bool {
         self.homes.is_empty()
     }
 
-    /// Whether shards are at home at this site.
+    /// Whether `site` is the home office of any shard.
     pub fn has_office(&self, site: &str) -> bool {
         !self.home(site).is_empty()
     }
@@ -48,20 +49,21 @@ impl Births {
         slots.get(pick as usize).copied()
     }
 
-    /// The id for a new person of the office at `site`, or for one of a spread shard if there is none. It is the one
-    /// that was drawn if no shard has a home.
+    /// Returns an id for a new user whose home shard is in the office at `site`, or is a spread shard if there is no
+    /// such office. Returns `base` if no shard has a home.
     pub fn person(&self, site: &str, drawn: PersonId) -> PersonId {
         let home = self.home(site);
         if self.is_empty() { drawn } else { drawn.placed(|slot| self.is_at(slot, home)) }
     }
 
-    /// Whether a router at some site makes this id of the one that was drawn.
+    /// Whether a router at any site could derive the id `person` from `base`.
     pub fn may_give(&self, drawn: PersonId, person: PersonId) -> bool {
         let sites: BTreeSet<&String> = self.homes.iter().collect();
         person == drawn || sites.into_iter().any(|site| self.person(site, drawn) == person)
     }
 
-    /// The office of this name, or the empty name of spread shards. Directories write `Bangalore` for `bangalore`.
+    /// Returns the office with this name, or the empty name that stands for spread shards. Case is ignored if there is
+    /// no exact match, because directories write `Bangalore` for `bangalore`.
     fn home(&self, site: &str) -> &str {
         let exact = self.homes.iter().find(|home| *home == site);
         exact.or_else(|| self.homes.iter().find(|home| home.eq_ignore_ascii_case(site))).map_or("", String::as_str)
@@ -88,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_and_people_begin_in_their_office_or_else_in_a_spread_shard() {
+    fn new_ids_go_to_own_office_or_spread_shard() {
         let homed = births(["boston", "bangalore", "", "bangalore"]);
         for (site, shards) in [("boston", &[0][..]), ("Bangalore", &[1, 3]), ("denver", &[2]), ("*", &[2])] {
             let drawn = || (1..=40).map(|n| PersonId::from_bytes([n; 16]));
@@ -104,10 +106,10 @@ mod tests {
     }
 
     #[test]
-    fn a_pair_has_one_direct_room_and_that_of_colleagues_is_in_their_office() {
+    fn dm_is_unique_and_placed_in_users_office() {
         let (homed, cluster) = (births(["", "bangalore", "", ""]), ClusterId::from_bytes([8; 16]));
         let (asha, ravi) = (homed.person("bangalore", ANN), homed.person("bangalore", BOB));
-        assert_eq!(ANN.direct_slot(BOB), None, "people of before keep their rooms");
+        assert_eq!(ANN.direct_slot(BOB), None, "existing users keep their DMs");
         for peer in [ravi, BOB] {
             let room = RoomId::derive_direct(cluster, asha, peer);
             assert_eq!((room, room.slot() / 1_024), (RoomId::derive_direct(cluster, peer, asha), 1));

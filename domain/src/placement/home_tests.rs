@@ -1,4 +1,4 @@
-//! Shards come home, get their observers, and keep a copy outside on every way.
+//! Tests that shards move to their home office, get their observers, and keep an off-site replica at every step.
 
 use super::tests::{take, view};
 use super::*;
@@ -18,7 +18,8 @@ fn set_home(view: &mut MetaView, form: Option<Form>) {
     view.shards[..3].iter_mut().for_each(|place| place.home = form.map(|form| Home { site: HOME.to_owned(), form }));
 }
 
-/// Takes all steps. After each one every shard has three voters, and a copy outside its home.
+/// Applies steps until none is left. Checks after each step that every shard has three voters, and an off-site replica
+/// if it has a home.
 fn settle(view: &mut MetaView, up: Up) {
     for _ in 0..1_000 {
         let Some(step) = next_step(view, up) else { return };
@@ -31,7 +32,7 @@ fn settle(view: &mut MetaView, up: Up) {
     panic!("never settles");
 }
 
-/// How many voters and how many observers a shard has at a site.
+/// Returns a shard's numbers of voters and observers at a site.
 fn at(view: &MetaView, shard: usize, site: &str) -> (usize, usize) {
     let count = |nodes: &[NodeId]| nodes.iter().filter(|id| view.site_of(**id) == Some(site)).count();
     (count(&view.shards[shard].voters), count(&view.shards[shard].observers))
@@ -42,7 +43,7 @@ fn decommission(view: &mut MetaView, id: NodeId) {
 }
 
 #[test]
-fn shards_take_the_form_of_their_home_and_spread_again_without_one() {
+fn voters_follow_changes_of_home_form() {
     let mut view = company();
     let (near, inside) = (Some(Form::Near), Some(Form::Inside));
     for (form, voters, observers) in [(near, 2, 0), (inside, 3, 1), (near, 2, 0), (None, 1, 0), (inside, 3, 1)] {
@@ -56,7 +57,7 @@ fn shards_take_the_form_of_their_home_and_spread_again_without_one() {
 }
 
 #[test]
-fn an_office_has_one_replica_of_every_shard_unless_it_wants_none() {
+fn office_replicates_every_shard_unless_copies_are_disabled() {
     let mut view = company();
     set_home(&mut view, Some(Form::Inside));
     view.offices.extend(["boston", "denver"].map(|site| (site.to_owned(), Office::new(8))));
@@ -70,7 +71,7 @@ fn an_office_has_one_replica_of_every_shard_unless_it_wants_none() {
 }
 
 #[test]
-fn whichever_node_is_lost_its_place_is_taken_and_the_form_stays() {
+fn replacing_any_lost_node_preserves_home_form() {
     for (form, lost) in [Form::Near, Form::Inside].into_iter().flat_map(|form| (1..=8).map(move |id| (form, id))) {
         let mut view = company();
         set_home(&mut view, Some(form));
@@ -83,7 +84,7 @@ fn whichever_node_is_lost_its_place_is_taken_and_the_form_stays() {
 }
 
 #[test]
-fn the_last_copy_outside_stays_until_another_node_can_take_it() {
+fn last_offsite_replica_blocks_decommissioning() {
     let mut view = company();
     set_home(&mut view, Some(Form::Near));
     settle(&mut view, &|_| true);
@@ -93,12 +94,12 @@ fn the_last_copy_outside_stays_until_another_node_can_take_it() {
 }
 
 #[test]
-fn an_office_that_is_cut_off_holds_up_nothing_else() {
+fn isolated_office_does_not_block_other_shards() {
     let mut view = company();
     set_home(&mut view, Some(Form::Near));
     settle(&mut view, &|_| true);
     let homed = view.shards[..3].to_vec();
-    let leaving = homed[0].voters.iter().copied().find(|id| *id > 4).expect("a voter outside");
+    let leaving = homed[0].voters.iter().copied().find(|id| *id > 4).expect("an off-site voter");
     decommission(&mut view, leaving);
     settle(&mut view, &|id| id > 4);
     assert_eq!(view.shards[..3], homed);
@@ -106,7 +107,7 @@ fn an_office_that_is_cut_off_holds_up_nothing_else() {
 }
 
 #[test]
-fn leaders_come_home_and_stay_there() {
+fn leaders_move_to_home_office_and_stay() {
     let mut view = company();
     set_home(&mut view, Some(Form::Near));
     settle(&mut view, &|_| true);

@@ -1,4 +1,4 @@
-//! Decides where replicas and leaders should be: pure arithmetic over the cluster's view.
+//! Decides where replicas and leaders should be, as pure functions of the cluster view.
 
 mod births;
 mod observers;
@@ -12,53 +12,42 @@ use crate::limits::MAX_OBSERVERS;
 pub use crate::limits::REPLICAS;
 use crate::meta::{MetaView, NodeInfo, NodeState, ShardPlace, Shift};
 
-/// The next thing to do for balance; one at a time, each from a fresh view.
+/// The next rebalancing step. Steps are taken one at a time, each computed from a fresh view.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Step {
-    /// The shard should vote on `to` instead of `from`.
+    /// Replace the shard's voter on `from` with a voter on `to`.
     MoveReplica {
-        /// The shard.
         shard: ShardId,
-        /// The voter to retire.
         from: NodeId,
-        /// The node to take its place.
         to: NodeId,
     },
-    /// The shard has too few voters, and should vote on `to` as well.
+    /// Add a voter on `to`, because the shard has too few.
     AddReplica {
-        /// The shard.
         shard: ShardId,
-        /// The new voter.
         to: NodeId,
     },
-    /// The shard should vote on `from` no more, and there is no node to take its place.
+    /// Remove the voter on `from`, for which there is no replacement node.
     RemoveReplica {
-        /// The shard.
         shard: ShardId,
-        /// The voter to retire.
         from: NodeId,
     },
-    /// The shard should have a replica without a vote on `to`.
+    /// Add a non-voting replica on `to`.
     AddObserver {
-        /// The shard.
         shard: ShardId,
-        /// The new observer.
         to: NodeId,
     },
-    /// The shard needs its observer on `from` no more.
+    /// Remove the observer on `from`, which is no longer needed.
     RemoveObserver {
-        /// The shard.
         shard: ShardId,
-        /// The observer to retire.
         from: NodeId,
     },
-    /// The node has no replicas left: it can be retired.
+    /// Retire a node that has no replicas left.
     Retire(NodeId),
 }
 
 impl Step {
-    /// The shard's place after this step; `None` if the step is about no shard. An observer that gets a vote is one no
-    /// more, and a voter that loses its vote stays as an observer where its copy is needed.
+    /// Returns the shard's placement after this step, or `None` if the step concerns no shard. A promoted observer
+    /// stops being an observer. A removed voter becomes an observer if its replica is still needed.
     pub fn place_after(&self, view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<ShardPlace> {
         let (Self::MoveReplica { shard, .. }
         | Self::AddReplica { shard, .. }
@@ -87,8 +76,9 @@ impl Step {
     }
 }
 
-/// The first placement of `shards` shards: for each its voters, the preferred leader first. Voters are spread over
-/// sites before nodes; leaders and replicas are balanced within 1. Panics without nodes.
+/// Computes the initial placement of `shards` shards. Returns each shard's voters, with the preferred leader first.
+/// Voters are spread over sites before nodes. Leader and replica counts are balanced to within 1. Panics if `nodes` is
+/// empty.
 pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
     assert!(!nodes.is_empty(), "a cluster has nodes");
     let mut nodes: Vec<&NodeInfo> = nodes.iter().collect();
@@ -117,10 +107,17 @@ pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
     places
 }
 
-/// What should be done next, if anything: first give voters to rescued shards, which stand still without them, then
-/// empty the nodes that go, then fill up shards, then bring voters home or spread them over sites, then see to
-/// observers, then even out. Nodes that are not `reachable` get nothing.
-/// Replicas that an operator has moved stay, unless their node goes.
+/// Returns the next step, if any, in this order of priority:
+///
+/// 1. Add voters to failed-over shards, which are unavailable without them.
+/// 2. Empty decommissioning nodes.
+/// 3. Add voters to other shards that have too few.
+/// 4. Move voters to their home office, or spread them over sites.
+/// 5. Add and remove observers.
+/// 6. Balance the replica counts.
+///
+/// Nodes that are not `reachable` get no replicas. Replicas that an operator has moved stay, unless their node is
+/// decommissioned.
 pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Step> {
     let up = &reachable;
     fill(view, up, |shard| view.awaits_voters(shard))
@@ -135,9 +132,9 @@ pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<
 /// Whether a node can be reached.
 type Up<'a> = &'a dyn Fn(NodeId) -> bool;
 
-/// Empties a decommissioning node, a lost one first. While a node that could take its place is out of reach, the shard
-/// keeps its voter: with one fewer, the loss of any other would stop it. So it does while too few of the others answer:
-/// they could decide nothing, and the change would never end.
+/// Empties a decommissioning node, unreachable nodes first. A shard keeps its voter while a possible replacement is
+/// unreachable, because with one voter fewer, any further failure would stop the shard. It also keeps the voter while
+/// the remaining voters lack a reachable majority, because the membership change could never finish.
 fn leave(view: &MetaView, up: Up) -> Option<Step> {
     let leaving = view.nodes.values().filter(|node| node.state == NodeState::Decommissioning);
     let mut leaving: Vec<NodeId> = leaving.map(|node| node.info.id).collect();
@@ -162,7 +159,7 @@ fn leave(view: &MetaView, up: Up) -> Option<Step> {
     None
 }
 
-/// Adds voters to those of the `chosen` shards that have too few.
+/// Adds a voter to a shard that matches `chosen` and has too few.
 fn fill(view: &MetaView, up: Up, chosen: impl Fn(ShardId) -> bool) -> Option<Step> {
     let short = view.places().filter(|place| place.voters.len() < REPLICAS && !is_cut_off(view, place, up));
     short.filter(|place| chosen(place.shard)).find_map(|place| {
@@ -171,12 +168,13 @@ fn fill(view: &MetaView, up: Up, chosen: impl Fn(ShardId) -> bool) -> Option<Ste
     })
 }
 
-/// Moves a voter to where it fits better: home, or from a site that it shares to one without a voter.
+/// Moves a voter to a better location: into its home office, or from a shared site to a site without a voter.
 fn spread(view: &MetaView, up: Up) -> Option<Step> {
     let free = |place: &&ShardPlace| place.orders.votes.is_empty() || place.home.is_some();
     view.places().filter(free).filter(|place| !is_cut_off(view, place, up)).find_map(|place| {
         let misplaced = place.voters.iter().copied().filter(|voter| own_misfit(view, place, *voter) > 0);
-        // A shard that comes home keeps the voters that answer, and its copy outside with them.
+        // When a shard moves to its home office, move unreachable voters first. This keeps the reachable voters,
+        // including an off-site replica.
         let from = misplaced.max_by_key(|voter| place.home.is_some() && !up(*voter))?;
         let to = best_target(view, up, place, Some(from))?;
         let better = misfit(view, place, to, from) < own_misfit(view, place, from);
@@ -184,7 +182,8 @@ fn spread(view: &MetaView, up: Up) -> Option<Step> {
     })
 }
 
-/// Moves a replica from the fullest node to one with at least two fewer, if that does not crowd a site.
+/// Moves a replica from the fullest node to a node with at least two fewer, unless that worsens the shard's spread over
+/// sites.
 fn even(view: &MetaView, up: Up) -> Option<Step> {
     let mut pairs: Vec<(usize, NodeId, NodeId)> = Vec::new();
     let there = || active(view).filter(|id| up(*id));
@@ -208,17 +207,17 @@ fn even(view: &MetaView, up: Up) -> Option<Step> {
     })
 }
 
-/// The best node for another voter of a shard: where it fits best, then one that has the rows already, then the fewest
-/// replicas.
+/// Returns the best node for a new voter. Prefers the lowest misfit, then a node that already has an observer, then the
+/// fewest replicas.
 fn best_target(view: &MetaView, up: Up, place: &ShardPlace, instead_of: Option<NodeId>) -> Option<NodeId> {
     let free = active(view).filter(|id| up(*id) && !place.voters.contains(id));
     let without = instead_of.unwrap_or_default();
     free.min_by_key(|id| (misfit(view, place, *id, without), !place.observers.contains(id), load(view, *id), *id))
 }
 
-/// How many room shards vote on a node. The meta group does little, and sees to its own voters: were it counted, a
-/// replica that an operator has moved would be moved back. What an operator has moved counts where it was: else others
-/// would come in its place.
+/// Counts the room shards that have a voter on `node`. `meta` is left out: it has little load and manages its own
+/// voters, and counting it would undo an operator's move. A replica that an operator has moved counts for its original
+/// node, or else other replicas would be moved there.
 fn load(view: &MetaView, node: NodeId) -> usize {
     let counts_here = |place: &&ShardPlace| {
         let mut voters = place.voters.iter();
@@ -227,19 +226,20 @@ fn load(view: &MetaView, node: NodeId) -> usize {
     view.shards.iter().filter(counts_here).count()
 }
 
-/// Where something counts that `now` does: where it was before an operator moved it, as long as that node has its share
-/// of the cluster.
+/// Returns the node for which a replica or leadership on `now` is counted: the node that an operator moved it from, if
+/// that is still active, and otherwise `now`.
 fn origin(view: &MetaView, moved: Option<&Shift>, now: NodeId) -> NodeId {
     moved.map(|shift| shift.from).filter(|from| is_active(view, *from)).unwrap_or(now)
 }
 
-/// How badly a voter fits where it is.
+/// Returns the misfit of an existing voter.
 fn own_misfit(view: &MetaView, place: &ShardPlace, voter: NodeId) -> usize {
     misfit(view, place, voter, voter)
 }
 
-/// How badly a voter on `node` would fit the shard, if `without` is not counted; 0 if it fits. In a spread shard that is
-/// the number of voters at its site. A shard with a home has so many places at home and so many outside.
+/// Scores how badly a voter on `node` would fit the shard, ignoring the voter `without`. 0 is a perfect fit. For a
+/// spread shard, the score is the number of voters at the node's site. A shard with a home has a fixed number of
+/// positions at home and off-site.
 fn misfit(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) -> usize {
     let others = || place.voters.iter().copied().filter(|voter| *voter != without);
     let crowd = others().filter(|voter| view.site_of(*voter) == view.site_of(node)).count();
@@ -251,32 +251,37 @@ fn misfit(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) ->
     if outside < REPLICAS - home.form.voters() { 0 } else { 1 + crowd }
 }
 
-/// Whether moving a voter keeps a shard in the form of its home. The controller would undo a move that does not.
+/// Whether moving a voter preserves the shard's home form. The controller would undo a move that does not.
 pub fn keeps_form(view: &MetaView, place: &ShardPlace, from: NodeId, to: NodeId) -> bool {
     place.home.is_none() || misfit(view, place, to, from) <= own_misfit(view, place, from)
 }
 
-/// Whether the shard has a home, and this node is elsewhere.
+/// Whether the shard has a home office and `node` is outside it.
 fn is_away(view: &MetaView, place: &ShardPlace, node: NodeId) -> bool {
     place.home.as_ref().is_some_and(|home| view.site_of(node) != Some(&home.site))
 }
 
-/// Whether enough of a shard's voters answer to change its members.
+/// Whether a majority of the shard's voters is reachable, as a membership change requires.
 fn can_change(place: &ShardPlace, up: Up) -> bool {
     place.voters.iter().filter(|voter| up(**voter)).count() > place.voters.len() / 2
 }
 
-/// Whether the shard's majority may be in an office that is cut off. That may last for days, and a step that can't be
-/// taken would hold up all others.
+/// Whether the shard's majority may be in an isolated office. Isolation can last for days, and a step that cannot be
+/// taken would block all other steps.
 fn is_cut_off(view: &MetaView, place: &ShardPlace, up: Up) -> bool {
     (!view.offices.is_empty() && !can_change(place, up)) || view.awaits_rescue(place.shard)
 }
 
-/// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; to
-/// the shard's home; or from one that leads at least two more than another voter of the shard. `leaders` are those known now; only
-/// `reachable` nodes get anything. Whom an operator has relieved of a shard gets it back only if nobody else could lead
-/// it, and so it is with all shards while the node that was to take over is away. Where leaderships can't be shared
-/// evenly, a relieved node has the smaller share.
+/// Returns the next leadership transfer, as the shard and its new leader. A leadership moves:
+///
+/// - to the node that an operator chose,
+/// - away from a node that is no longer active,
+/// - to the shard's home office, or
+/// - away from a node that leads at least two more shards than another voter.
+///
+/// `leaders` are the currently known leaders. Only `reachable` nodes become leaders. A node that an operator has
+/// relieved of a shard gets it back only if no other node can lead it. While the operator's chosen node is unreachable,
+/// the same applies to all shards. If leaderships cannot be divided evenly, a relieved node gets the smaller share.
 pub fn next_handover(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,
@@ -286,7 +291,8 @@ pub fn next_handover(
     let mut led: BTreeMap<NodeId, usize> = BTreeMap::new();
     for place in view.places() {
         let Some(leader) = leaders.get(&place.shard) else { continue };
-        // What an operator took from a node counts there: else it would be given others instead.
+        // A leadership that an operator moved counts for its original node, or else that node would be given others
+        // instead.
         let taken = place.orders.lead.as_ref().filter(|shift| shift.to == *leader && reachable(shift.from));
         *led.entry(origin(view, taken, *leader)).or_default() += 1;
     }
@@ -326,7 +332,7 @@ pub fn next_handover(
     best.map(|(_, shard, to)| (shard, to))
 }
 
-/// The order by which an operator has taken the shard's leadership from one node, and given it to another.
+/// Returns the operator's order that moved the shard's leadership from one node to another, if any.
 fn relief(place: &ShardPlace) -> Option<Shift> {
     place.orders.lead.filter(|shift| shift.from != shift.to)
 }

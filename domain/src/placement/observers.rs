@@ -1,12 +1,12 @@
-//! Decides which replicas without a vote a shard has: one in each office that wants copies and has no voter, and one
-//! outside its home if no voter is there.
+//! Decides which observers a shard needs: one in each office that wants copies and has no voter, and one off-site if no
+//! voter is off-site.
 
 use super::{Step, Up, active, can_change, is_active, is_away};
 use crate::base::ids::NodeId;
 use crate::limits::MAX_OBSERVERS;
 use crate::meta::{MetaView, ShardPlace};
 
-/// Adds a missing observer, on the node with the fewest replicas. Copies outside of homes come first.
+/// Adds a missing observer, on the node with the fewest replicas. Off-site replicas have priority.
 pub(super) fn add(view: &MetaView, up: Up) -> Option<Step> {
     let open = || view.shards.iter().filter(|place| place.observers.len() < MAX_OBSERVERS && can_change(place, up));
     let add_among = |place: &ShardPlace, wanted: &dyn Fn(NodeId) -> bool| {
@@ -25,7 +25,7 @@ pub(super) fn add(view: &MetaView, up: Up) -> Option<Step> {
     })
 }
 
-/// Removes an observer that is not needed, those of nodes that go first.
+/// Removes an observer that is not needed, starting with those on decommissioning nodes.
 pub(super) fn remove(view: &MetaView, up: Up) -> Option<Step> {
     view.shards.iter().filter(|place| !place.observers.is_empty() && can_change(place, up)).find_map(|place| {
         let spare = place.observers.iter().copied().filter(|id| !is_needed(view, up, place, *id));
@@ -34,8 +34,8 @@ pub(super) fn remove(view: &MetaView, up: Up) -> Option<Step> {
     })
 }
 
-/// Whether the shard must keep a replica on this node, beside its other ones. The last copy outside its home stays even
-/// on a node that goes, until one that answers has taken its place.
+/// Whether the shard must keep a replica on `node`, given its other replicas. The last off-site replica stays even on a
+/// decommissioning node, until a reachable node has replaced it.
 pub(super) fn is_needed(view: &MetaView, up: Up, place: &ShardPlace, node: NodeId) -> bool {
     let others = || place.replicas().filter(|id| *id != node && is_active(view, *id));
     let is_last_outside = is_away(view, place, node) && !others().any(|id| is_away(view, place, id) && up(id));

@@ -10,7 +10,7 @@ pub(super) fn view(nodes: &[(NodeId, &str, NodeState)], shards: usize) -> MetaVi
     let infos: Vec<_> = active.map(|(id, site, _)| info(*id, site)).collect();
     let mut places = initial(&infos, shards + 1).into_iter().zip(0u8..);
     let mut place = || {
-        let (voters, at) = places.next().expect("as many as asked for");
+        let (voters, at) = places.next().expect("one placement per shard");
         ShardPlace::new(ShardId::from_bytes([at; 16]), &voters)
     };
     let meta = Some(place());
@@ -72,13 +72,13 @@ fn voters_are_spread_over_sites_before_nodes() {
 }
 
 #[test]
-fn a_fresh_cluster_needs_nothing() {
+fn initial_placement_needs_no_steps() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active)], 12);
     assert_eq!(settle(&mut view), 0);
 }
 
 #[test]
-fn a_standby_gets_nothing_until_it_is_activated_then_its_share() {
+fn standby_node_gets_replicas_only_after_activation() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active), (4, "a", Standby)], 12);
     assert_eq!(settle(&mut view), 0);
     view.nodes.get_mut(&4).expect("node 4").state = Active;
@@ -90,7 +90,7 @@ fn a_standby_gets_nothing_until_it_is_activated_then_its_share() {
 }
 
 #[test]
-fn equal_sites_are_evened_out_within_one() {
+fn replica_counts_in_one_site_differ_by_at_most_one() {
     let mut view =
         view(&[(1, "a", Active), (2, "a", Active), (3, "a", Active), (4, "a", Standby), (5, "a", Standby)], 12);
     for id in [4, 5] {
@@ -101,7 +101,7 @@ fn equal_sites_are_evened_out_within_one() {
 }
 
 #[test]
-fn a_node_that_goes_is_emptied_and_retired() {
+fn decommissioning_node_is_emptied_and_retired() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Decommissioning), (4, "c", Active)], 12);
     settle(&mut view);
     assert_eq!(view.nodes[&3].state, Decommissioned);
@@ -109,7 +109,7 @@ fn a_node_that_goes_is_emptied_and_retired() {
 }
 
 #[test]
-fn a_node_that_goes_without_a_successor_is_emptied_too() {
+fn decommissioning_node_without_replacement_is_emptied() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Decommissioning)], 12);
     settle(&mut view);
     assert_eq!(view.nodes[&3].state, Decommissioned);
@@ -117,7 +117,7 @@ fn a_node_that_goes_without_a_successor_is_emptied_too() {
 }
 
 #[test]
-fn a_node_that_goes_waits_for_a_successor_that_is_out_of_reach() {
+fn decommissioning_waits_for_unreachable_replacement() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Decommissioning), (4, "c", Active)], 2);
     for place in view.meta.iter_mut().chain(&mut view.shards) {
         place.voters = vec![1, 2, 3];
@@ -128,14 +128,14 @@ fn a_node_that_goes_waits_for_a_successor_that_is_out_of_reach() {
 }
 
 #[test]
-fn no_node_goes_whom_the_others_need_to_decide() {
+fn voter_is_not_removed_if_rest_lack_quorum() {
     let mut view = view(&[(1, "a", Active), (2, "b", Decommissioning), (3, "c", Decommissioning)], 2);
     for place in view.meta.iter_mut().chain(&mut view.shards) {
         place.voters = vec![1, 2, 3];
     }
     let lost = |id| id != 3;
     for _ in 0..3 {
-        let step = next_step(&view, lost).expect("the lost one goes first");
+        let step = next_step(&view, lost).expect("the unreachable node is removed first");
         assert!(matches!(step, Step::RemoveReplica { from: 3, .. }), "{step:?}");
         take(&mut view, &step);
     }
@@ -144,7 +144,7 @@ fn no_node_goes_whom_the_others_need_to_decide() {
         place.voters = vec![1, 2, 3];
     }
     view.nodes.get_mut(&3).expect("known").state = Active;
-    assert_eq!(next_step(&view, lost), None, "1 and 3 could decide nothing while 3 is out of reach");
+    assert_eq!(next_step(&view, lost), None, "nodes 1 and 3 have no quorum while 3 is unreachable");
 }
 
 #[test]
@@ -161,13 +161,13 @@ fn leaders_are_handed_over_until_they_are_balanced() {
 }
 
 #[test]
-fn a_replica_that_an_operator_has_moved_stays_where_it_is_though_meta_has_a_voter_there() {
+fn meta_voters_do_not_count_towards_node_load() {
     let nodes = [(1, "boston", Active), (2, "denver", Active), (3, "bangalore", Active), (4, "boston", Active)];
     let mut view = view(&nodes, 1);
     for (here, there) in [(1, 4), (4, 1)] {
         view.shards[0].voters = vec![here, 2, 3];
         for meta in [here, there] {
-            view.meta.as_mut().expect("it has one").voters = vec![meta, 2, 3];
+            view.meta.as_mut().expect("the view has meta").voters = vec![meta, 2, 3];
             assert_eq!(next_step(&view, |_| true), None);
         }
     }
@@ -175,7 +175,7 @@ fn a_replica_that_an_operator_has_moved_stays_where_it_is_though_meta_has_a_vote
 
 // Promise moves-are-online.
 #[test]
-fn leaderships_that_an_operator_has_taken_from_a_node_stay_where_they_are() {
+fn balancer_does_not_undo_operator_leader_moves() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active)], 12);
     let mut leaders: BTreeMap<_, _> = view.places().map(|place| (place.shard, place.voters[0])).collect();
     for place in view.meta.iter_mut().chain(&mut view.shards) {
@@ -184,11 +184,11 @@ fn leaderships_that_an_operator_has_taken_from_a_node_stay_where_they_are() {
             place.orders.lead = Some(Shift { from: 1, to: 2 });
         }
     }
-    assert_eq!(next_handover(&view, &leaders, |_| true), None, "the first gets no others instead");
+    assert_eq!(next_handover(&view, &leaders, |_| true), None, "node 1 gets no other leaderships instead");
     let led_by = |leaders: &BTreeMap<ShardId, NodeId>, id| leaders.values().filter(|leader| **leader == id).count();
     assert_eq!(led_by(&leaders, 1), 0);
 
-    // While the second is away the others lead; the third what the first was relieved of.
+    // While node 2 is down, the others lead its shards. Node 3 gets those that node 1 was relieved of.
     let settle = |leaders: &mut BTreeMap<ShardId, NodeId>, up: &dyn Fn(NodeId) -> bool| {
         for _ in 0..100 {
             let Some((shard, to)) = next_handover(&view, leaders, up) else { return };
@@ -202,18 +202,18 @@ fn leaderships_that_an_operator_has_taken_from_a_node_stay_where_they_are() {
     for place in view.places().filter(|place| place.orders.lead.is_some()) {
         assert_eq!(leaders[&place.shard], 3);
     }
-    // Alone, the relieved one leads: no shard is without a leader.
+    // If the relieved node is the only one left, it leads all shards.
     leaders.values_mut().for_each(|leader| *leader = 1);
     settle(&mut leaders, &|id| id == 1);
     assert_eq!(led_by(&leaders, 1), 13);
     settle(&mut leaders, &|_| true);
     for place in view.places().filter(|place| place.orders.lead.is_some()) {
-        assert_eq!(leaders[&place.shard], 2, "it is back, and leads what it was given");
+        assert_eq!(leaders[&place.shard], 2, "node 2 leads its assigned shards again");
     }
 }
 
 #[test]
-fn a_relieved_node_keeps_nothing_that_it_has_won_while_another_was_away() {
+fn relieved_node_hands_back_leaderships_won_during_outage() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active)], 12);
     let shards: Vec<ShardId> = view.places().map(|place| place.shard).collect();
     for place in view.meta.iter_mut().chain(&mut view.shards).take(4) {
@@ -226,7 +226,7 @@ fn a_relieved_node_keeps_nothing_that_it_has_won_while_another_was_away() {
         }
         panic!("never settles");
     };
-    // The second has died, and elections have given the first any number of shards.
+    // Node 2 has failed, and elections have given node 1 any number of shards.
     for won in 0..=shards.len() {
         let elected = shards.iter().rev().enumerate().map(|(at, shard)| (*shard, if at < won { 1 } else { 3 }));
         let (mut while_away, mut when_back): (BTreeMap<_, _>, BTreeMap<_, _>) =
@@ -239,18 +239,18 @@ fn a_relieved_node_keeps_nothing_that_it_has_won_while_another_was_away() {
 
 // Promise moves-are-online.
 #[test]
-fn replicas_that_an_operator_has_moved_stay_until_their_node_goes() {
+fn operator_moved_replica_stays_until_node_is_decommissioned() {
     let nodes = [(1, "boston", Active), (2, "denver", Active), (3, "bangalore", Active), (4, "bangalore", Active)];
     let mut view = view(&nodes, 8);
     settle(&mut view);
-    let place = view.shards.iter_mut().find(|place| !place.voters.contains(&4)).expect("node 4 has not all of them");
+    let place = view.shards.iter_mut().find(|place| !place.voters.contains(&4)).expect("a shard without a voter on node 4");
     let shard = place.shard;
     place.voters = vec![2, 3, 4];
     place.orders.votes = vec![Shift { from: 1, to: 4 }];
     assert_eq!(
         next_step(&view, |_| true),
         None,
-        "two in one office, as the operator wants it, and nothing else instead"
+        "the operator's two voters in one office stay, and no other replica moves"
     );
     view.nodes.get_mut(&4).expect("known").state = Decommissioning;
     settle(&mut view);
