@@ -1,5 +1,5 @@
-//! Daily quotas on what a person creates in the lists of others (rooms, invitations, people, messages held for review),
-//! so that one person cannot flood those lists. Only a person who creates one of these has a row.
+//! Daily quotas on the items that a user adds to other users' lists (rooms, invitations, new users, messages held for
+//! review), so that one user cannot flood those lists. Only users who create such items have a row.
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
@@ -11,10 +11,10 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Table, expect_intact};
 
 const VERSION: u8 = 1;
-/// Microseconds of a day. Days are those of UTC.
+/// Microseconds per day. Quotas reset at midnight UTC.
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// What is counted. The number is the position of the count in the row.
+/// A kind of counted item. Its number is the count's position in the row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Quota {
     Room = 0,
@@ -24,10 +24,10 @@ pub(crate) enum Quota {
     Held = 3,
 }
 
-/// The most of each in a day.
+/// The daily limit for each [`Quota`].
 const DAILY_LIMITS: [u64; 4] = [MAX_ROOMS_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_HELD_A_DAY];
 
-/// A row of [`Table::Made`]: the day on which the person last made something, and how much of each.
+/// A row of [`Table::Made`]: the last day on which the user created a counted item, and that day's counts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct DailyCounts {
     number: i64,
@@ -51,8 +51,8 @@ impl DailyCounts {
     }
 }
 
-/// Counts one more, unless the person has made as many of these today as one person may. The record's time says what
-/// day it is, so that replicas agree; `stamp_us` is the command's.
+/// Counts one item against the user's quota, or refuses if today's limit is reached. The day is taken from the audit
+/// log's time, so that replicas agree. `stamp_us` is the command's timestamp.
 pub(crate) fn count(
     stage: &mut Stage<'_>,
     person: PersonId,
@@ -93,10 +93,9 @@ mod tests {
         Command { level, ..command(number, person, CLAIM, &Content::default()) }
     }
 
-    // Promise resources-are-bounded: What one person creates in a day is bounded, and whoever is refused is told until
-    // when.
+    // Promise resources-are-bounded: A user's creations per day are limited, and the refusal says until when.
     #[test]
-    fn the_room_after_the_last_of_a_day_is_refused_until_the_next_day_to_this_person_alone() {
+    fn room_quota_is_per_user_and_resets_next_day() {
         let mut world = World::empty();
         let outcomes = world.apply((0..=MAX_ROOMS_A_DAY).map(|number| claim(number, 2, ANN)).collect());
         let (last, quota) = outcomes.split_last().expect("some");
@@ -112,7 +111,7 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[test]
-    fn who_has_invited_as_many_as_one_may_begins_no_direct_talk_either_and_still_speaks() {
+    fn invitation_quota_blocks_new_dms_but_not_messages() {
         let mut world = World::with_bob(Role::Member);
         let number = command(1, ANN, CLAIM, &Content::default()).stamp_us.div_euclid(DAY_US);
         let full = DailyCounts { number, counts: [0, MAX_INVITATIONS_A_DAY, 0, 0] };
@@ -129,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_level_has_no_bounds() {
+    fn level_1_has_no_daily_quotas() {
         let mut world = World::empty();
         let outcomes = world.apply((0..=MAX_ROOMS_A_DAY).map(|number| claim(number, 1, ANN)).collect());
         assert!(outcomes.iter().all(|outcome| matches!(outcome, Outcome::Committed { .. })));

@@ -23,35 +23,35 @@ use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::overlay::Overlay;
 use crate::store::rows::{Change, Key, Rows, Table};
 
-/// A room shard: its head, its record's tree, and the rooms and members that were lately used.
+/// A room shard's in-memory state: its head, its audit log's Merkle tree, and recently used rooms and members.
 pub struct Shard {
     id: ShardId,
     warm: WarmState,
-    /// A batch failed half-way: the memory may be ahead of the rows.
+    /// Whether a batch failed half-way, so that the memory may be ahead of the rows.
     torn: bool,
 }
 
-/// What batches did.
+/// The result of applying batches.
 #[derive(Debug, Default)]
 pub struct Applied {
-    /// One for each command, in their order.
+    /// One outcome per command, in order.
     pub outcomes: Vec<Outcome>,
-    /// To be committed, all at once, before anything else is applied. One for each row.
+    /// One change per row. They must be committed atomically before anything else is applied.
     pub changes: Vec<Change>,
-    /// To be sent to followers once the changes are committed, and only by a serving replica.
+    /// The new entries. Only a serving replica sends them to followers, after the changes are committed.
     pub news: News,
-    /// The rows from which something was erased. Their old versions must leave the disk in time, and so must the log up
-    /// to here.
+    /// The rows from which content was erased. Their old versions, and the log up to this point, must be removed from
+    /// disk within the deadline.
     pub erased: Vec<(Table, Key)>,
 }
 
 impl Shard {
-    /// The shard as its rows say.
+    /// Loads a shard from its rows.
     pub fn load<R: Rows>(id: ShardId, rows: &R) -> Result<Self, R::Error> {
         Self::load_with_caches(id, rows, CACHED_ROOMS, CACHED_MEMBERS)
     }
 
-    /// The same, with other bounds on what it remembers, in rows.
+    /// Like [`Self::load`], with cache capacities given as numbers of rows.
     pub fn load_with_caches<R: Rows>(id: ShardId, rows: &R, rooms: usize, members: usize) -> Result<Self, R::Error> {
         let (head, tail) = load_head(id, rows)?;
         let mut warm = WarmState::new(head, tail, rooms, members);
@@ -60,40 +60,42 @@ impl Shard {
         Ok(Self { id, warm, torn: false })
     }
 
-    /// Its id.
     pub fn id(&self) -> ShardId {
         self.id
     }
 
-    /// The tree over its record.
+    /// The audit log's Merkle tree.
     pub fn record(&self) -> &Frontier {
         &self.warm.head.frontier
     }
 
-    /// How many entries its record has.
+    /// The number of entries in the audit log.
     pub fn record_size(&self) -> u64 {
         self.warm.head.frontier.size()
     }
 
-    /// The RFC 6962 root of its record.
+    /// The RFC 6962 root of the audit log.
     pub fn record_root(&self) -> [u8; 32] {
         self.warm.head.frontier.root()
     }
 
-    /// The feature level in force in it.
+    /// The shard's current feature level.
     pub fn level(&self) -> u64 {
         self.warm.head.level.max(FIRST)
     }
 
-    /// The time of its newest entry, microseconds UTC.
+    /// The time of the newest entry, in microseconds UTC.
     pub fn last_us(&self) -> i64 {
         self.warm.head.last_us
     }
 
-    /// Applies batches, in order, to `rows`, which must hold the changes of all earlier batches. It is deterministic:
-    /// the same commands in the same order give the same outcomes however they are cut into batches, and the same
-    /// batches give the same rows however many are applied together. The one exception is a repeated read mark, which
-    /// may get a newer outcome. After an error a further call panics: call [`Shard::load`] again.
+    /// Applies batches in order to `rows`, which must contain the changes of all earlier batches.
+    ///
+    /// The result is deterministic. The same commands in the same order give the same outcomes however they are split
+    /// into batches. The same batches give the same rows however many are applied together. The one exception is a
+    /// repeated read mark, which may get a newer outcome.
+    ///
+    /// After an error, a further call panics: call [`Shard::load`] again.
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&Batch]) -> Result<Applied, R::Error> {
         assert!(!self.torn, "a batch failed half-way: load the shard again");
         self.torn = true;
@@ -122,7 +124,8 @@ impl Shard {
         Ok(Applied { changes: overlay.finish(), ..all })
     }
 
-    /// `first`: the number of the first batch among those that are committed together.
+    /// Applies batches in one stage. `first` is the first batch's position among the batches that are committed
+    /// together.
     fn apply_together(&mut self, rows: DynRows<'_>, batches: &[&Batch], first: u32) -> Result<Applied, ReadFailed> {
         let commands = batches.iter().map(|batch| batch.commands.len()).sum();
         let mut stage = Stage::new(self.id, rows, &mut self.warm, commands);
@@ -141,7 +144,8 @@ impl Shard {
         Ok(Applied { outcomes, changes, news, erased })
     }
 
-    /// Erases what was said at a seq, outside of any command: for tests of what forgets it. Replicas do it by one.
+    /// Erases the content at `seq` without a command, for tests of erasure's cleanup. Real replicas erase only by
+    /// command.
     #[doc(hidden)]
     pub fn erase_for_tests<R: Rows>(&mut self, rows: &R, room: RoomId, seq: u64) -> Result<Applied, R::Error> {
         let guard = ErrorTrap::new(rows);
@@ -172,7 +176,8 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         }
         return Ok(outcome);
     }
-    // A barrier or the first command after it raises the level. It never falls, whatever level the proposer knew.
+    // The barrier command, or the first command after it, raises the level. A command with a lower level never lowers
+    // it.
     if command.level > stage.warm.head.level {
         stage.warm.head.level = command.level;
         commands::time_index::start_if_empty(stage);
@@ -207,7 +212,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
     Ok(outcome)
 }
 
-/// Loads what a command in a room is about.
+/// Loads the room and memberships that a command refers to, if it runs in a room.
 fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, ReadFailed> {
     let Some(room) = command.action.place() else { return Ok(None) };
     let room = stage.load_room(room)?;
@@ -219,13 +224,13 @@ fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, Read
     Ok(Some(Loaded { room, actor, subject }))
 }
 
-/// Checks again what may have changed since the permit; says by which rule it is still allowed.
+/// Authorises the command again, since the state may have changed after the permit. Returns the rule that allows it.
 fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Result<Result<RuleId, Refusal>, ReadFailed> {
     let level = stage.warm.head.level;
     let Some(Loaded { room, actor, subject }) = loaded else {
         return Ok(authorize(command.actor, &command.action, &Facts { level, ..Facts::default() }));
     };
-    // The rule book does not apply to the cluster itself, to its workers, or to what officers and reviewers do.
+    // The policy does not apply to the cluster itself, its workers, or the actions of records officers and reviewers.
     let judged = || {
         let keeps_record = matches!(
             command.action,
@@ -242,22 +247,22 @@ fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Resul
     };
     let facts = Facts {
         level,
-        // Replicas see no tokens: the permit's rule says that policy has seen an operator's.
+        // Replicas see no tokens. The permit's rule shows that the proposer saw an operator's token.
         operator: command.rule == RuleId::OperatorsOperate.number(),
         room: stage.room(room),
         actor: stage.member(actor),
         subject: subject.and_then(|subject| stage.member(subject)),
         target,
-        // Nor do they know people: the rule says what the book has said of them.
+        // Replicas do not know users' groups either. The rule carries the policy's verdict.
         meeting: Meeting::of_rule(command.rule),
         book: command.book,
         redacts: command.rule == RuleId::OperatorsRedact.number(),
     };
     Ok(match authorize(command.actor, &command.action, &facts) {
-        // The book was not consulted for a command that policy refused. If it is allowed by now, the book must be
-        // consulted first.
+        // The proposer refused this command without consulting the policy. If the room's rules now allow it, it must be
+        // retried so that the policy is consulted.
         Ok(_) if command.rule == 0 && command.book > 0 => Err(Refusal::PolicyChanged),
-        // Replicas do not count what goes where, nor do they know whose files may go to whom.
+        // Replicas cannot evaluate the spam throttle or the file rules, so the rule carries those refusals.
         Ok(rule) => RuleId::refuses(command.rule).map_or(Ok(rule), Err),
         refused => refused,
     })

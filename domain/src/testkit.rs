@@ -1,4 +1,4 @@
-//! A room shard on rows in memory, for the tests beneath the commands.
+//! A room shard with in-memory rows, for the commands' unit tests.
 
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
@@ -30,7 +30,7 @@ pub(crate) struct World {
     drawn: u64,
 }
 
-/// A command whose dice are its number.
+/// Builds a command whose request id, salt and timestamp are derived from `number`.
 pub(crate) fn command(drawn: u64, actor: PersonId, action: Action, content: &Content) -> Command {
     let mut request = [0; 16];
     request[8..].copy_from_slice(&drawn.to_be_bytes());
@@ -52,7 +52,7 @@ pub(crate) fn command(drawn: u64, actor: PersonId, action: Action, content: &Con
     }
 }
 
-/// The stored form of a message.
+/// Builds the stored form of a message.
 pub(crate) fn row(content: &Content) -> EventRow {
     EventRow {
         index: 1,
@@ -85,7 +85,7 @@ impl World {
         Self { shard, rows, events: Vec::new(), drawn: 0 }
     }
 
-    /// With `ROOM`, owned by Ann.
+    /// Creates a shard with `ROOM`, owned by Ann.
     pub(crate) fn with_room(visibility: Visibility) -> Self {
         let mut world = Self::empty();
         let create = Action::CreateRoom { room: ROOM, visibility, peer: None };
@@ -93,7 +93,7 @@ impl World {
         world
     }
 
-    /// With a private `ROOM`, owned by Ann, where Bob has this role from seq 2 on.
+    /// Creates a shard with a private `ROOM`, owned by Ann, which Bob joins with `role` at seq 2.
     pub(crate) fn with_bob(role: Role) -> Self {
         let mut world = Self::with_room(Visibility::Private);
         assert_eq!(world.act(ANN, Action::Invite { room: ROOM, person: BOB, role }), Ok(2));
@@ -108,12 +108,12 @@ impl World {
         applied.outcomes
     }
 
-    /// Runs one command alone; says the seq, or why not.
+    /// Applies one command in its own batch, and returns its seq or its refusal.
     pub(crate) fn run(&mut self, actor: PersonId, action: Action, content: &Content) -> Result<u64, Refusal> {
         self.run_at(1, actor, action, content)
     }
 
-    /// The same, proposed at a feature level.
+    /// Like [`Self::run`], at the given feature level.
     pub(crate) fn run_at(
         &mut self,
         level: u64,
@@ -125,19 +125,19 @@ impl World {
         let outcome = self.apply(vec![Command { level, ..command(self.drawn, actor, action, content) }])[0];
         match outcome {
             Outcome::Committed { seq, repeated, .. } => {
-                assert!(!repeated || matches!(action, Action::CreateRoom { .. }), "a new request is new");
+                assert!(!repeated || matches!(action, Action::CreateRoom { .. }), "a new request is not reported as a retry");
                 Ok(seq)
             }
             Outcome::Refused(refusal) => Err(refusal),
         }
     }
 
-    /// The same at the third level, without content.
+    /// Like [`Self::run`], at feature level 3 and without content.
     pub(crate) fn act_third(&mut self, actor: PersonId, action: Action) -> Result<u64, Refusal> {
         self.run_at(3, actor, action, &Content::default())
     }
 
-    /// Lets time pass for the commands that follow, and says the time.
+    /// Advances the timestamps of later commands, and returns the new time.
     pub(crate) fn pass_hours(&mut self, hours: u64) -> i64 {
         self.drawn += hours * 360_000_000;
         command(self.drawn, ANN, Action::ForgetMarks {}, &Content::default()).stamp_us
@@ -169,7 +169,7 @@ impl World {
         Content::decode(&self.entry(person, seq).content).expect("content").text
     }
 
-    /// The shard as one who starts now finds it.
+    /// Reloads the shard from its rows, as after a restart.
     pub(crate) fn reload(&mut self) {
         let Ok(shard) = Shard::load(SHARD, &self.rows);
         assert_eq!(shard.record_root(), self.shard.record_root());

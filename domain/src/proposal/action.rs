@@ -22,31 +22,30 @@ use crate::model::room::{Notify, Role, Visibility};
 use crate::proposal::action_table::{about, actions, entry, number};
 
 actions! {
-    /// Creates a room; direct rooms name the other person.
+    /// Creates a room.
     CreateRoom(room) {
-        /// Who may find and enter it.
         visibility: Visibility,
-        /// Direct: the other person.
+        /// The other user of a DM.
         peer: Option<PersonId>,
     } makes RoomCreated, takes if matches!(visibility, Visibility::Direct | Visibility::Group) { NOTHING } else { NAME_AND_TOPIC },
         since if matches!(visibility, Visibility::Group) { 3 } else { 1 };
 
-    /// Says something.
+    /// Posts a message.
     SendMessage(room) {} makes Message, takes MESSAGE, since 1;
 
-    /// Says something in reply to a message. What replies to a reply is in the same thread.
+    /// Posts a reply to a message. A reply to a reply joins the same thread.
     Reply(room) {
         /// The message's seq.
         target: u64,
     } makes Reply, takes MESSAGE, since 2;
 
-    /// Puts a new text in the place of an own message.
+    /// Replaces the text of the actor's own message.
     EditMessage(room) {
         /// The message's seq.
         target: u64,
     } makes Edit, takes EDITED, since 1;
 
-    /// Hides a message.
+    /// Deletes a message, which hides it from members.
     RedactMessage(room) {
         /// The message's seq.
         target: u64,
@@ -58,115 +57,109 @@ actions! {
         target: u64,
     } makes Reaction, takes REACTION, since 2;
 
-    /// Takes one's own reaction to a message away.
+    /// Removes the actor's reaction from a message.
     Unreact(room) {
         /// The message's seq.
         target: u64,
     } makes ReactionEnded, takes REACTION, since 2;
 
-    /// Pins a message to the room, for everybody in it.
+    /// Pins a message for all members of the room.
     Pin(room) {
         /// The message's seq.
         target: u64,
     } makes Pinned, takes NOTHING, since 2;
 
-    /// Takes a pin away.
+    /// Unpins a message.
     Unpin(room) {
         /// The message's seq.
         target: u64,
     } makes Unpinned, takes NOTHING, since 2;
 
-    /// Enters a public room, or comes back into one by an invitation; or wants a room to be shown that was hidden by
-    /// leaving it.
+    /// Joins a public room, rejoins a room by invitation, or unhides a room that `Leave` has hidden.
     Join(room) {} makes Joined, takes NOTHING, since 1;
 
-    /// Leaves a room. One that stays the person's, as it is direct or closed, is hidden and muted.
+    /// Leaves a room. A DM or a closed room is hidden and muted instead.
     Leave(room) {} makes Left, takes NOTHING, since 1;
 
-    /// Makes somebody a member; who left by their own wish is asked to come back.
+    /// Adds a user to the room. A user who left voluntarily is only invited to rejoin.
     Invite(room) {
-        /// Whom.
         person: PersonId,
-        /// As what.
         role: Role,
     } makes Invited, takes NOTHING, since 1;
 
     /// Removes a member.
     Remove(room) {
-        /// Whom.
         person: PersonId,
     } makes Removed, takes MAYBE_REASON, since 1;
 
     /// Changes a member's role.
     SetRole(room) {
-        /// Whose.
         person: PersonId,
-        /// To what.
         role: Role,
     } makes Role, takes NOTHING, since 1;
 
     /// Changes the topic.
     SetTopic(room) {} makes Topic, takes TOPIC, since 1;
 
-    /// Gives a room another name, or a group talk its first.
+    /// Renames a room, or gives a group DM its first name.
     Rename(room) {} makes Renamed, takes NEW_NAME, since 3;
 
     /// Archives a room.
     Archive(room) {} makes Archived, takes NOTHING, since 3;
 
-    /// Brings an archived room back.
+    /// Reactivates an archived room.
     Unarchive(room) {} makes Unarchived, takes NOTHING, since 3;
 
-    /// Makes a public room private, for good.
+    /// Makes a public room private, permanently.
     MakePrivate(room) {} makes MadePrivate, takes NOTHING, since 3;
 
     /// Lets new members of a private room read as far back as the actor does.
     ShareHistory(room) {} makes HistoryShared, takes NOTHING, since 3;
 
-    /// Ends that.
+    /// Stops sharing the room's history with new members.
     UnshareHistory(room) {} makes HistoryUnshared, takes NOTHING, since 3;
 
-    /// Lets only owners post. The others still reply in threads.
+    /// Allows only owners to post. Other members can still reply in threads.
     RestrictPosting(room) {} makes PostingRestricted, takes NOTHING, since 3;
 
     /// Lets all members post again.
     OpenPosting(room) {} makes PostingOpened, takes NOTHING, since 3;
 
-    /// Goes to the call that a message has started.
+    /// Joins the call that a message started.
     JoinCall(room) {
         /// The message's seq.
         target: u64,
     } makes CallJoined, takes NOTHING, since 3;
 
-    /// Asks the readers of an own message to confirm it.
+    /// Requests read confirmations for the actor's own message.
     AskAcknowledgement(room) {
         /// The message's seq.
         target: u64,
     } makes AcknowledgementAsked, takes DUE, since 3;
 
-    /// Confirms a message.
+    /// Confirms that the actor has read a message.
     Acknowledge(room) {
         /// The message's seq.
         target: u64,
     } makes Acknowledged, takes NOTHING, since 3;
 
-    /// Reminds those whom the command mentions to confirm a message. A large room takes several of these.
+    /// Reminds the users in the command's `mentioned` to confirm a message. A large room needs several such commands.
     Remind(room) {
         /// The message's seq.
         target: u64,
     } makes nothing as REMIND, takes NOTHING, since 3;
 
-    /// Ends a round of such reminders.
+    /// Ends a round of `Remind` commands.
     EndReminding(room) {
         /// The message's seq.
         target: u64,
-        /// Whether anybody was reminded. If not, no entry is made.
+        /// Whether any user was reminded. If not, no entry is added.
         anybody: bool,
     } makes AcknowledgementReminded, takes NOTHING, since 3;
 
-    /// Writes a message that the shard's leader is to send later.
+    /// Schedules a message for the shard's leader to send later.
     Schedule(room) {
-        /// The seq of the message that it is to reply to; 0 for none.
+        /// The seq of the message to reply to; 0 for none.
         target: u64,
     } makes Scheduled, takes SCHEDULED, since 3;
 
@@ -178,141 +171,139 @@ actions! {
         token: TokenHash,
     } makes ScheduledWithToken, takes SCHEDULED, since 4;
 
-    /// Takes an own scheduled message back.
+    /// Cancels the actor's own scheduled message.
     CancelScheduled(room) {
-        /// The seq of its entry.
+        /// The seq of the `scheduled` entry.
         seq: u64,
     } makes ScheduleCancelled, takes NOTHING, since 3;
 
-    /// Notes what has come of a scheduled message. An entry is made only if it was not sent.
+    /// Records the result of sending a scheduled message. Adds an entry only if it was not sent.
     SettleScheduled(room) {
-        /// Its author.
+        /// The message's author.
         person: PersonId,
-        /// The seq of its entry.
+        /// The seq of the `scheduled` entry.
         seq: u64,
-        /// The number of the refusal that the leader has met; 0 for none.
+        /// The number of the `Refusal` that the leader got; 0 for none.
         refusal: u16,
     } makes ScheduleFailed, takes MAYBE_REASON, since 3;
 
-    /// Marks a room as unread, for the actor alone. Replicated, but no record entry.
+    /// Marks a room as unread for the actor. Replicated, but adds no audit log entry.
     MarkUnread(room) {
-        /// From here on; 0 clears the mark.
+        /// The first unread seq; 0 clears the mark.
         seq: u64,
     } makes nothing as MARK_UNREAD, takes NOTHING, since 3;
 
-    /// Marks replies in the actor's inbox as read. Replicated, but no record entry.
+    /// Marks replies in the actor's inbox as read. Replicated, but adds no audit log entry.
     MarkRepliesRead(room) {
-        /// The message that began their thread; 0 for all threads.
+        /// The seq of the thread's first message; 0 for all threads.
         root: u64,
-        /// Up to here.
+        /// The last seq to mark as read.
         seq: u64,
     } makes nothing as MARK_REPLIES_READ, takes NOTHING, since 3;
 
-    /// Marks a mention of the actor as read, ahead of the read mark. Replicated, but no record entry.
+    /// Marks a mention of the actor as read, ahead of the read mark. Replicated, but adds no audit log entry.
     MarkMentionRead(room) {
         /// The message's seq.
         seq: u64,
     } makes nothing as MARK_MENTION_READ, takes NOTHING, since 3;
 
-    /// Brings a thread's replies into the actor's inbox. Replicated, but no record entry.
+    /// Adds a thread's replies to the actor's inbox. Replicated, but adds no audit log entry.
     FollowThread(room) {
-        /// The message that began it.
+        /// The seq of the thread's first message.
         target: u64,
-        /// Takes them out instead.
+        /// Unfollows the thread instead.
         stop: bool,
     } makes nothing as FOLLOW_THREAD, takes NOTHING, since 3;
 
-    /// Makes the reminder to confirm an own message due at once. The entry follows when people have been reminded.
+    /// Makes the confirmation reminder for the actor's own message due now. `EndReminding` adds the entry.
     RemindNow(room) {
         /// The message's seq.
         target: u64,
     } makes nothing as REMIND_NOW, takes NOTHING, since 3;
 
-    /// Closes a room for good, by an operator.
+    /// Closes a room permanently. For operators.
     Close(room) {} makes Closed, takes MAYBE_REASON, since 2;
 
-    /// Makes a member an owner, by an operator.
+    /// Makes a member an owner. For operators.
     NameOwner(room) {
-        /// Whom.
         person: PersonId,
     } makes OwnerNamed, takes MAYBE_REASON, since 2;
 
-    /// Opens a branch of a room that is out of reach. The proposer has found the actor among that room's members.
+    /// Creates a branch of an unreachable room. The proposer has checked that the actor is a member of that room.
     CreateBranch(room) {
-        /// The room that it branches from.
+        /// The unreachable room.
         origin: RoomId,
-        /// The newest seq of it that the office has.
+        /// The origin's newest seq that the office has.
         since: u64,
-        /// The actor's role there.
+        /// The actor's role in the origin.
         role: Role,
     } makes BranchCreated, takes NAME_AND_ORIGIN, since 3;
 
-    /// Enters a branch. The proposer has found the actor among the members of its origin.
+    /// Joins a branch. The proposer has checked that the actor is a member of its origin.
     JoinBranch(room) {
-        /// The actor's role there.
+        /// The actor's role in the origin.
         role: Role,
-        /// The actor sees in the origin what was said when the branch began, and so sees all of the branch.
+        /// Whether the actor can see the origin as of the branch's start, and so may see the entire branch.
         from_start: bool,
     } makes BranchJoined, takes NOTHING, since 3;
 
-    /// Tells a room of a branch of it.
+    /// Adds a link in a room to one of its branches.
     LinkBranch(room) {} makes BranchLinked, takes NAME_AND_BRANCH, since 3;
 
-    /// Notes in a branch that its origin has been reached.
+    /// Records in a branch that its origin is reachable again.
     RejoinBranch(room) {} makes BranchRejoined, takes NOTHING, since 3;
 
-    /// Moves the actor's read mark; never back. Replicated, but no record entry.
+    /// Advances the actor's read mark, which never moves back. Replicated, but adds no audit log entry.
     MarkRead(room) {
-        /// All up to here is read.
+        /// The last seq that was read.
         seq: u64,
     } makes nothing as MARK_READ, takes NOTHING, since 1;
 
-    /// Says of what in the room the actor wants to be notified. Replicated, but no record entry.
+    /// Changes the actor's notification setting for the room. Replicated, but adds no audit log entry.
     SetNotify(room) {
-        /// None: as if it had never been said.
+        /// `None` clears the setting.
         notify: Option<Notify>,
     } makes nothing as SET_NOTIFY, takes NOTHING, since 2;
 
-    /// Keeps a message for later, for the actor alone. Replicated, but no record entry.
+    /// Adds a message to the actor's saved messages. Replicated, but adds no audit log entry.
     Save(room) {
         /// The message's seq.
         target: u64,
-        /// When to be reminded, microseconds UTC; 0 for never.
+        /// The reminder time in microseconds UTC; 0 for none.
         remind_us: i64,
     } makes nothing as SAVE, takes NOTHING, since 3;
 
-    /// Takes a message off the actor's saved ones.
+    /// Removes a message from the actor's saved messages.
     Unsave(room) {
         /// The message's seq.
         seq: u64,
     } makes nothing as UNSAVE, takes NOTHING, since 3;
 
-    /// A worker is about to send a reminder that is due, which no other may send for a while.
+    /// Reserves a due reminder for a worker, so that no other worker sends it for a while.
     ClaimReminder(room) {
-        /// Whose it is.
+        /// The user to remind.
         person: PersonId,
         /// The message's seq.
         seq: u64,
-        /// The worker is done with the reminder that it has claimed.
+        /// Whether the worker has finished with the reminder that it reserved.
         end: bool,
     } makes nothing as CLAIM_REMINDER, takes NOTHING, since 3;
 
-    /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part
-    /// at a time.
+    /// Deletes, in steps, the deduplication rows of read marks from before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS).
     ForgetMarks {} makes nothing as FORGET_MARKS, takes NOTHING, since 3;
 
     /// Adds a part of the existing data to the time index.
     BuildTimeIndex {} makes nothing as BUILD_TIME_INDEX, takes NOTHING, since 4;
 
-    /// Takes a request id in the person's own scope.
+    /// Reserves a request id in the user's own request scope.
     Claim {
-        /// What the id is used for.
+        /// The purpose for which the id is reserved.
         method: u16,
     } makes Claimed, takes Takes::ANYTHING, since 1;
 
-    /// Takes a request id for a new room, as [`Action::Claim`] does, and keeps the room's slot with the first answer.
+    /// Like [`Action::Claim`] for a new room, but also stores the room's slot in the outcome.
     ClaimSlot {
-        /// Where the room begins. It is not compared when the request is repeated.
+        /// The new room's slot. It is not compared when the request is repeated.
         slot: u16,
     } makes SlotClaimed, takes Takes::ANYTHING, since 3;
     /// Binds a request id to an existing group DM, so that a retry does not create another one.
@@ -320,154 +311,148 @@ actions! {
         /// The group DM.
         existing: RoomId,
     } makes nothing as REUSE_ROOM, takes Takes::ANYTHING, since 4;
-    /// Keeps a command for `meta`, which is its content, while the office is cut off.
+    /// Queues a command for `meta` while the office is isolated. The content is the command.
     Defer {
-        /// The kind of entry that it is to make there.
+        /// The kind of entry that the command will add in `meta`.
         kind: u16,
-        /// The rule that permitted it.
+        /// The rule that permitted the command.
         rule: u16,
-        /// Whom it is about.
+        /// The user that the command concerns.
         holder: Option<PersonId>,
-        /// Their epoch.
+        /// The user's token epoch.
         epoch: u64,
-        /// What they signed in by.
+        /// A fingerprint of the user's last revocation, passwords and passkeys.
         standing: u64,
     } makes Deferred, takes Takes::only(&[Value::Text], &[]), since 3;
 
-    /// Lets go of a deferred command, which `meta` has answered.
+    /// Removes a deferred command after `meta` has responded to it.
     PassOn {
-        /// The index of its entry.
+        /// The index of the `deferred` entry.
         index: u64,
     } makes PassedOn, takes NOTHING, since 3;
 
-    /// Notes that somebody was revoked while the office was cut off, and spoke in this shard in that time.
+    /// Records that a user was revoked while the office was isolated, and posted in this shard during that time.
     NoteRevokedSpoke {
-        /// Who.
         person: PersonId,
     } makes RevokedSpoke, takes NOTHING, since 3;
 
     /// Records refusals that a proposer or a router has counted.
     Refused {
-        /// The room that it was about, if one.
+        /// The room that the refused requests concerned, if any.
         room: Option<RoomId>,
-        /// The refusal's number.
+        /// The number of the `Refusal`.
         reason: u16,
-        /// How many.
         count: u64,
-        /// The first, microseconds UTC.
+        /// The time of the first refusal, in microseconds UTC.
         first_us: i64,
-        /// The last, microseconds UTC.
+        /// The time of the last refusal, in microseconds UTC.
         last_us: i64,
     } makes Refused, takes NOTHING, since 1;
 
-    /// The shard goes on at a higher feature level: a barrier for replicas that cannot serve it.
+    /// Raises the shard's feature level. Replicas that do not support the level stop at this command.
     RaiseLevel {
-        /// The level.
         level: u64,
     } makes LevelRaised, takes NOTHING, since 2;
 
-    /// The shard goes on by another version of the rule book: a barrier for what was judged by the one before.
+    /// Switches the shard to another policy version. Commands that were checked against an earlier version are refused
+    /// afterwards.
     TakeBook {
-        /// The version.
         version: u64,
     } makes BookTaken, takes NOTHING, since 2;
 
-    /// Says how far a worker has come with a record. The worker is the actor.
+    /// Stores a worker's position in an audit log. The worker is the actor.
     MoveCursor {
-        /// Whose record it is.
+        /// The shard whose audit log the worker reads.
         of: ShardId,
-        /// The first entry that it has not done.
+        /// The index of the first unprocessed entry.
         index: u64,
     } makes CursorBegun, takes NAME, since 2;
 
-    /// Forgets a worker's cursor: the worker is to come no more.
+    /// Deletes the cursor of a worker that will not return.
     EndCursor {
-        /// Whose record it followed.
+        /// The shard whose audit log the worker read.
         of: ShardId,
     } makes CursorEnded, takes NAME, since 2;
 
-    /// Erases contents for good, on a legal ground.
+    /// Permanently erases content for a legal reason.
     Erase(room) {
-        /// The revision of the holds that were looked at; if others are heeded by now, nothing is erased.
+        /// The revision of the legal holds that were checked. If the shard has another by now, nothing is erased.
         holds: u64,
-        /// The seq of the newest change of these messages that was looked at; if one was changed since, nothing is
-        /// erased.
+        /// The seq of the newest checked change to these messages. If any changed later, nothing is erased.
         changed: u64,
     } makes Erased, takes ERASED, since 2;
 
-    /// Erases contents for good whose time is over.
+    /// Permanently erases content whose retention period has ended.
     Expire(room) {
-        /// As of [`Action::Erase`].
+        /// See [`Action::Erase`].
         holds: u64,
-        /// Likewise.
+        /// See [`Action::Erase`].
         changed: u64,
     } makes Expired, takes EXPIRED, since 2;
 
-    /// Erases texts for good that were held and never said: rejected, or judged by nobody. On a legal ground, or as
-    /// their time is over.
+    /// Permanently erases held texts that were rejected or never reviewed, for a legal reason or for retention.
     EraseUnsaid {
-        /// As of [`Action::Erase`].
+        /// See [`Action::Erase`].
         holds: u64,
     } makes UnsaidErased, takes UNSAID, since 2;
 
-    /// Says what a scanner has found in a file of a message. The worker is the actor.
+    /// Records a virus scanner's verdict on a message's file. The worker is the actor.
     JudgeFile(room) {
         /// The message's seq.
         target: u64,
     } makes FileJudged, takes VERDICT, since 2;
 
-    /// A reviewer rejects something that is held, or has seen what was let pass.
+    /// Rejects a held text, or marks a posted text as seen by a reviewer.
     Review(room) {
-        /// Its number in the shard's queue.
+        /// The item's number in the shard's review queue.
         item: u64,
-        /// It was held, and stays unsaid.
+        /// Whether the text was held and is rejected.
         rejected: bool,
     } makes Reviewed, takes MAYBE_REASON, since 2;
 
-    /// Releases a file that no scanner can look into, so that people can open it.
+    /// Releases a file that cannot be scanned, so that users can open it.
     ReleaseFile(room) {
         /// The message's seq.
         target: u64,
     } makes FileReleased, takes VERDICT, since 2;
 
-    /// The shard heeds these holds from now on: whoever has looked at earlier ones only erases nothing any more.
+    /// Switches the shard to a revision of the legal holds. Erasures checked against an earlier one are refused.
     FollowHolds {
-        /// Their revision.
         revision: u64,
     } makes HoldsFollowed, takes NOTHING, since 2;
 
-    /// The shard's home office gets no answer from outside, and goes on alone. Its reason says which, and why.
+    /// Records that the shard's home office is isolated. The content's reason names the office and the cause.
     OfficeAlone {
-        /// Since when, microseconds UTC.
+        /// The start of the isolation, in microseconds UTC.
         since_us: i64,
-        /// The revision of `meta` that it goes by.
+        /// The revision of `meta` that the office uses.
         revision: u64,
     } makes OfficeAlone, takes REASON, since 3;
 
-    /// The shard's home office is not alone any more.
+    /// Records that the shard's home office is no longer isolated.
     OfficeBack {
-        /// The revision of `meta` that it goes by now.
+        /// The revision of `meta` that the office now uses.
         revision: u64,
     } makes OfficeBack, takes NOTHING, since 3;
 
-    /// Tells later leaders how the shard's lease stands. Replicated, but no record entry.
+    /// Stores the state of the shard's lease for later leaders. Replicated, but adds no audit log entry.
     NoteLease {
-        /// When the leader asked `meta` for the last time that was answered, microseconds UTC.
+        /// When the leader sent its last successful request to `meta`, in microseconds UTC.
         heard_us: i64,
-        /// For how long the lease runs from then on, in seconds; 0 if the shard has none any more.
+        /// The lease's length from that time, in seconds; 0 if the shard no longer has a lease.
         alone_s: u64,
-        /// The revision of `meta` by which that is so.
+        /// The revision of `meta` that these terms come from.
         revision: u64,
     } makes nothing as NOTE_LEASE, takes NOTHING, since 3;
 
-    /// The record goes on after a restore: see [`crate::restored::Statement`], which is its reason.
+    /// Continues the audit log after a restore. The content's reason is a [`crate::restored::Statement`].
     Restore {} makes Restored, takes REASON, since 2;
 
-    /// A room goes on after a restore, at a seq beyond all that may have been given out since.
+    /// Continues a room after a restore, at a seq above all that may have been assigned before.
     Resume(room) {
-        /// The newest seq that is left.
+        /// The newest surviving seq.
         kept: u64,
-        /// The seq that it goes on with.
+        /// The seq at which the room continues.
         seq: u64,
     } makes RoomRestored, takes LOSS, since 2;
 
@@ -479,15 +464,15 @@ actions! {
 
     /// Repeats the name or the topic with which a room was created.
     Restate(room) {
-        /// Its author.
+        /// The original author.
         person: PersonId,
     } makes Restated, takes NAME_OR_TOPIC, since 4;
 
     /// Erases the text that a refusal or a claim of feature level 1 has stored.
     EraseEntry {
-        /// Its index in the audit log.
+        /// The entry's index in the audit log.
         index: u64,
-        /// As of [`Action::Erase`].
+        /// See [`Action::Erase`].
         holds: u64,
     } makes EntryErased, takes REASON, since 4;
 }

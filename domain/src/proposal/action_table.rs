@@ -1,6 +1,6 @@
-//! The macros that make the type `Action`, its accessors and its bytes of the table in `action`.
+//! The macros that generate the `Action` type, its accessors and its encoding from the table in `action`.
 
-/// The kind of entry that an action makes, as expression and as pattern.
+/// Expands to the kind of entry that an action adds. Usable as an expression or a pattern.
 macro_rules! entry {
     (nothing) => {
         None
@@ -10,7 +10,7 @@ macro_rules! entry {
     };
 }
 
-/// Its stable number.
+/// Expands to an action's stable number.
 macro_rules! number {
     (nothing $number:ident) => {
         $number
@@ -20,8 +20,8 @@ macro_rules! number {
     };
 }
 
-/// The field that says the room, the person or the seq that an action is about, if it has one. Fields come as pairs: a
-/// name to compare, and the variable.
+/// Expands to the field that holds an action's room, user, target or visibility, or to `None`. Each field is passed
+/// twice: as a name to match, and as the variable.
 macro_rules! about {
     (room [$room:ident] $($rest:tt)*) => { Some($room) };
     (room [] room $room:ident $($rest:tt)*) => { $room };
@@ -43,7 +43,7 @@ macro_rules! actions {
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         pub enum Action {
             $($(#[$doc])* $name {
-                $(/// The room.
+                $(
                 $room: RoomId,)?
                 $($(#[$field_doc])* $field: $type,)*
             },)*
@@ -51,81 +51,81 @@ macro_rules! actions {
 
         #[allow(unused_variables, reason = "each use needs only some of the fields")]
         impl Action {
-            /// One of each.
+            /// One example of each action.
             pub const EXAMPLES: &'static [Self] =
                 &[$(Self::$name { $($room: Field::EXAMPLE,)? $($field: Field::EXAMPLE,)* },)*];
 
-            /// The kind of entry that it makes.
+            /// The kind of entry that the action adds, if any.
             pub const fn kind(&self) -> Option<Kind> {
                 match self {
                     $(Self::$name { .. } => entry!($kind),)*
                 }
             }
 
-            /// Its stable number: that of the kind of entry that it makes, or one above them.
+            /// The action's stable number: that of its entry's kind, or a number above all kinds if it adds no entry.
             pub const fn number(&self) -> u16 {
                 match self {
                     $(Self::$name { .. } => number!($kind $($number)?),)*
                 }
             }
 
-            /// The feature level that brought it.
+            /// The feature level that introduced the action.
             pub const fn level(&self) -> u64 {
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => $level,)*
                 }
             }
 
-            /// The content that it takes.
+            /// The content values that the action requires and allows.
             pub const fn takes(&self) -> Takes {
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => $takes,)*
                 }
             }
 
-            /// The room that it is about.
+            /// The room that the action refers to.
             pub const fn room(&self) -> Option<RoomId> {
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => about!(room [$($room)?] $($field $field)*),)*
                 }
             }
 
-            /// The room that it is done in: most actions have one, and say it before their other fields.
+            /// The room in which the action runs. Most actions have one, and encode it before their other fields.
             pub const fn place(&self) -> Option<RoomId> {
                 match *self {
                     $(Self::$name { $($room,)? .. } => about!(room [$($room)?]),)*
                 }
             }
 
-            /// The person whom it is about, besides the actor.
+            /// The user that the action refers to, other than the actor.
             pub const fn person(&self) -> Option<PersonId> {
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => about!(person [$($room)?] $($field $field)*),)*
                 }
             }
 
-            /// The seq that it is about.
+            /// The seq that the action refers to.
             pub const fn target(&self) -> Option<u64> {
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => about!(target [$($room)?] $($field $field)*),)*
                 }
             }
 
-            /// The visibility that it gives.
+            /// The room visibility that the action sets.
             pub const fn visibility(&self) -> Option<Visibility> {
                 match *self {
                     $(Self::$name { $($room,)? $($field,)* } => about!(visibility [$($room)?] $($field $field)*),)*
                 }
             }
 
-            /// The fields besides number and room: what must be the same when a request id comes again.
+            /// Appends the fields other than the number and the room. A retry must have the same fields.
             pub(crate) fn encode_fields(&self, out: &mut Vec<u8>) {
                 match self {
                     $(Self::$name { $($field,)* .. } => { $($field.put(out);)* })*
                 }
             }
 
-            /// `room`: that of the command before, if it is this one's too.
+            /// Decodes an action. `room` is the previous command's room, if this command shares it.
             pub(crate) fn decode_from(room: Option<RoomId>, r: &mut Reader<'_>) -> Result<Self, CodecError> {
                 let read_room = |r: &mut Reader<'_>| room.map_or_else(|| Field::read(r), Ok);
                 let number = r.u16()?;

@@ -7,7 +7,7 @@ use crate::level::FIRST;
 use crate::limits::MAX_BATCH_COMMANDS;
 use crate::proposal::command::{Command, MIN_COMMAND_BYTES};
 
-/// Of the first feature level. 1 had no bytes of bits: each command named all that it has.
+/// The format version at feature level 1. Version 1 had no flags byte, so each command stored all its fields.
 const FIRST_VERSION: u8 = 2;
 
 /// Commands, in the order in which they are applied.
@@ -24,7 +24,7 @@ impl AsRef<Batch> for Batch {
 }
 
 impl Batch {
-    /// The versioned bytes.
+    /// Encodes the batch, starting with its format version.
     pub fn encode(&self) -> Bytes {
         let len = self.commands.iter().map(Command::encoded_len).sum::<usize>();
         let mut out = Vec::with_capacity(len + 16);
@@ -38,7 +38,7 @@ impl Batch {
         out.into()
     }
 
-    /// Reads what `encode` wrote; the contents share `bytes`.
+    /// Decodes the output of `encode`. The contents share the `bytes` buffer.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut reader = Reader::sharing(bytes, "batch");
         let level = reader.level(FIRST_VERSION)?;
@@ -52,7 +52,7 @@ impl Batch {
         if batch.level() == level { Ok(batch) } else { Err(reader.malformed()) }
     }
 
-    /// The highest feature level that a command was made at: it says the form of them all.
+    /// Returns the highest feature level of any command, which determines the batch's format.
     fn level(&self) -> u64 {
         self.commands.iter().map(|command| command.level).fold(FIRST, u64::max)
     }
@@ -68,7 +68,7 @@ mod tests {
     use crate::testkit::{ANN, BOB, ROOM, command};
 
     #[test]
-    fn what_a_command_has_in_common_with_the_one_before_is_not_repeated() {
+    fn fields_shared_with_previous_command_are_omitted() {
         let other = RoomId::from_bytes([0x11; 16]);
         let send = |n, actor, room, stamp_us| Command {
             stamp_us,
@@ -94,11 +94,11 @@ mod tests {
 
     // Promise rolling-upgrades.
     #[test]
-    fn programs_stop_at_the_first_batch_of_a_level_that_they_cannot_serve() {
+    fn batch_of_unsupported_level_fails_to_decode() {
         let at = |level| Batch {
             commands: vec![Command { level, ..command(1, ANN, Action::Leave { room: ROOM }, &Content::default()) }],
         };
-        assert_eq!(at(1).encode()[0], 2, "what programs of the first level read");
+        assert_eq!(at(1).encode()[0], 2, "the version that level 1 programs read");
         assert_eq!(at(2).encode()[..2], [3, 2]);
         assert_eq!(Batch::decode(&at(2).encode()), Ok(at(2)));
         let later = Batch::decode(&at(NEWEST + 1).encode());
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_one_way_to_write_a_batch() {
+    fn decode_rejects_invalid_flags_on_first_command() {
         let refused = Action::Refused { room: Some(ROOM), reason: 3, count: 1, first_us: 1, last_us: 2 };
         let commands = vec![
             command(1, ANN, refused, &Content::default()),
@@ -120,7 +120,7 @@ mod tests {
         for bits in 1..=u8::MAX {
             let mut damaged = bytes.clone();
             damaged[2] = bits;
-            assert!(Batch::decode(&damaged.into()).is_err(), "the first command has none before it: {bits}");
+            assert!(Batch::decode(&damaged.into()).is_err(), "the first command has no predecessor: {bits}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What is proposed to a room shard's log, and the outcome that comes back.
+//! The commands that are proposed to a room shard's log, and their outcomes.
 
 pub(crate) mod action;
 mod action_table;

@@ -5,24 +5,24 @@ use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
 
-/// What became of one command. (A client's third case, unknown, is the lack of an outcome.)
+/// The result of one command. For a client, the third case, "unknown", is the absence of an outcome.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// It is in the record, for good.
+    /// The command took effect permanently.
     Committed {
-        /// The room's seq that it made; the mark for a read mark; 0 for what is not in a room.
+        /// The new entry's seq in its room, the mark for a read mark, or 0 outside a room.
         seq: u64,
         /// The entry's time, microseconds UTC.
         time_us: i64,
-        /// The request was done before: this is the first answer.
+        /// Whether the request was a retry, and this is the original outcome.
         repeated: bool,
     },
-    /// It has no effect.
+    /// The command had no effect.
     Refused(Refusal),
 }
 
 impl Outcome {
-    /// The versioned bytes.
+    /// Encodes the outcome, starting with its format version.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(20);
         out.put_u8(VERSION);
@@ -30,7 +30,7 @@ impl Outcome {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes, "outcome");
         reader.version(VERSION)?;
@@ -73,14 +73,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn outcomes_come_back(seq: u64, time_us: i64, repeated: bool, at in 0..Refusal::ALL.len()) {
+        fn outcomes_round_trip(seq: u64, time_us: i64, repeated: bool, at in 0..Refusal::ALL.len()) {
             for outcome in [Outcome::Committed { seq, time_us, repeated }, Outcome::Refused(Refusal::ALL[at])] {
                 prop_assert_eq!(Outcome::decode(&outcome.encode()), Ok(outcome));
             }
         }
 
         #[test]
-        fn arbitrary_bytes_are_read_or_refused(bytes: Vec<u8>) {
+        fn decode_never_panics_on_arbitrary_bytes(bytes: Vec<u8>) {
             let _ = Outcome::decode(&bytes);
         }
     }

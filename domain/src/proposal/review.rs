@@ -10,29 +10,29 @@ use crate::limits::{MAX_FOUND_RULES_BYTES, MAX_REASON_BYTES, MAX_SEALED_BYTES};
 use crate::proposal::action::Action;
 
 const VERSION: u8 = 1;
-/// Bytes of an action, at most: fields of each have far less.
+/// A generous upper bound on the size of an encoded action.
 const MAX_ACTION_BYTES: usize = 256;
 
-/// What a command says of reviewers.
+/// A command's effect on the review queue.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Review {
-    /// Content rules have found something in it: their names, a line each.
+    /// Content rules matched the text. Holds their names, one per line.
     Found(String),
-    /// It was drawn, by this part of the rule book.
+    /// The text was sampled for review by the named policy rule.
     Drawn(String),
-    /// A reviewer lets pass what was held.
+    /// A reviewer releases a held text.
     Release {
-        /// Its number in the shard's queue.
+        /// The item's number in the shard's review queue.
         item: u64,
-        /// Who.
+        /// The reviewer.
         by: PersonId,
-        /// Why.
+        /// The reviewer's reason.
         note: String,
     },
 }
 
 impl Review {
-    /// A bound on its bytes.
+    /// Returns an upper bound on the encoded size.
     pub(crate) fn encoded_len(&self) -> usize {
         match self {
             Self::Found(rules) | Self::Drawn(rules) => 4 + rules.len(),
@@ -73,68 +73,66 @@ impl Review {
     }
 }
 
-/// Why something is in the queue.
+/// The reason why an item is in the review queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum ReviewReason {
-    /// Nobody sees it before a reviewer has let it pass.
+    /// The text is not posted until a reviewer releases it.
     Held = 1,
-    /// A content rule has found something, and it has passed.
+    /// A content rule flagged the text, which was posted anyway.
     Found = 2,
-    /// It was drawn, whatever it says.
+    /// The text was sampled, regardless of its content.
     Drawn = 3,
 }
 
-/// What a reviewer has decided.
+/// A reviewer's decision.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Decision {
-    /// What was held is said.
+    /// The held text is posted.
     Released = 1,
-    /// What was held stays unsaid.
+    /// The held text is not posted.
     Rejected = 2,
-    /// What had passed was seen.
+    /// The reviewer has seen a text that was already posted.
     Seen = 3,
 }
 
-/// By whom it was decided, and why.
+/// A reviewer's decision on an item, with its details.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Decided {
-    /// What.
     pub decision: Decision,
-    /// Who.
+    /// The reviewer.
     pub by: PersonId,
-    /// The request by which it was, so that a repeated one is known.
+    /// The deciding request, stored to recognise a retry.
     pub request: RequestId,
-    /// When, microseconds UTC.
+    /// In microseconds UTC.
     pub time_us: i64,
-    /// Why, as the reviewer said.
+    /// The reviewer's reason.
     pub note: String,
 }
 
-/// Something in the queue; a row of [`crate::Table::Review`].
+/// An item of the review queue, stored as a row of [`crate::Table::Review`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReviewItem {
-    /// Why it is there.
     pub why: ReviewReason,
-    /// What was wanted.
+    /// The action that the author requested.
     pub action: Action,
-    /// Who wanted it.
+    /// The author of the text.
     pub writer: PersonId,
-    /// When, microseconds UTC.
+    /// In microseconds UTC.
     pub written_us: i64,
-    /// The room's seq that it has; 0 if it has none.
+    /// The text's seq in its room, or 0 if it has none.
     pub seq: u64,
-    /// The parts of the rule book that speak of it, a line each.
+    /// The names of the policy rules that matched, one per line.
     pub rules: String,
-    /// What was held; else the room has it, and here it is empty.
+    /// The held content. Empty if the content is stored in the room.
     pub held: Bytes,
-    /// None while it waits.
+    /// `None` while the item is pending.
     pub decided: Option<Decided>,
 }
 
 impl ReviewItem {
-    /// The row's bytes. What people have written stands in an envelope of its own.
+    /// Encodes the row. The held content is wrapped in its own envelope.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION, self.why as u8];
         out.put_blob(&self.action.encode());
@@ -156,10 +154,10 @@ impl ReviewItem {
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// When it is something else.
+    /// Fails if the input is not a valid row.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let r = &mut Reader::new(bytes, "review queue row");
         r.version(VERSION)?;
@@ -190,7 +188,7 @@ impl ReviewItem {
             }),
         };
         r.end()?;
-        // There is one way to write it.
+        // Accept only the plaintext envelope that `encode` writes.
         if held.scheme != 0 {
             return Err(r.malformed());
         }

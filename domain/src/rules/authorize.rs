@@ -1,5 +1,5 @@
-//! The rules of rooms: who may do what. They are checked twice: by policy before a proposal, and again by apply, whose
-//! result is final.
+//! The permission rules of rooms. They are checked twice: by the policy layer before a proposal, and again by `apply`,
+//! whose result is final.
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
@@ -13,41 +13,39 @@ use crate::rules::{branch, room_settings};
 
 pub use crate::rules::rule_id::RuleId;
 
-/// A message that an action is about.
+/// The entry that an action refers to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Target {
-    /// Who said it.
     pub author: PersonId,
-    /// What it is; only messages can be changed.
+    /// The entry's kind. Only messages can be changed.
     pub kind: Kind,
-    /// Whether it is redacted.
+    /// Whether the entry's content was deleted or erased.
     pub redacted: bool,
 }
 
-/// What the rules ask about, borrowed.
+/// The inputs to [`authorize`], borrowed.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Facts<'a> {
-    /// The feature level in force; 0 counts as the first.
+    /// The current feature level. 0 counts as level 1.
     pub level: u64,
-    /// The actor's token has the role "operator".
+    /// Whether the actor's token has the role "operator".
     pub operator: bool,
     /// The action's room, if there is one.
     pub room: Option<&'a Room>,
     /// The actor's membership, past or present.
     pub actor: Option<&'a Member>,
-    /// The membership of the person whom the action is about.
+    /// The membership of the user that the action refers to.
     pub subject: Option<&'a Member>,
-    /// The entry that the action is about.
     pub target: Option<Target>,
-    /// What the rule book says of those whom the action would bring together.
+    /// The policy's verdict on the users that the action would bring together.
     pub meeting: Meeting,
-    /// The version of the rule book that says so; 0 without one.
+    /// The policy version that gave the verdict, or 0 without a policy.
     pub book: u64,
-    /// An operator redacts what somebody has sent: nobody can ask for that in a room.
+    /// Whether an operator is deleting a user's sent messages. No request in a room can set this.
     pub redacts: bool,
 }
 
-/// What the rules ask about, owned: see [`crate::read::facts`].
+/// The inputs to [`authorize`] that come from rows, owned. See [`crate::read::facts`].
 #[derive(Clone, Default, Debug)]
 pub struct LoadedFacts {
     /// See [`Facts::room`].
@@ -61,7 +59,7 @@ pub struct LoadedFacts {
 }
 
 impl LoadedFacts {
-    /// The facts, borrowed; at the first feature level, unless the caller says another.
+    /// Borrows the facts, with the feature level set to 1. The caller may override it.
     pub fn facts(&self) -> Facts<'_> {
         Facts {
             level: FIRST,
@@ -75,7 +73,7 @@ impl LoadedFacts {
     }
 }
 
-/// Whether `actor` may do this now.
+/// Checks whether `actor` may perform `action` now, and returns the rule that allows it.
 pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     if action.level() > facts.level.max(FIRST) {
         return Err(Refusal::LevelTooLow);
@@ -121,7 +119,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             (Some(_), _) => Err(Refusal::TargetUnknown),
         },
         Action::Review { .. } => Ok(RuleId::ReviewersDecide),
-        // While the cluster is down, by who restores it.
+        // Only the restore procedure issues these, while the cluster is down.
         Action::Restore {} | Action::Resume { .. } if actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
         Action::Restore {} => Ok(RuleId::OperatorsRestore),
         Action::Resume { kept, seq, .. } => match facts.room {
@@ -150,7 +148,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             read(facts)?;
             message(facts.actor.ok_or(Refusal::RoomUnknown)?, target, facts).map(|_| RuleId::MembersMark)
         }
-        // Those who have left a room can still clear their list of it.
+        // Former members can still remove the room's messages from their own lists.
         Action::Unsave { .. } if facts.actor.is_some() => Ok(RuleId::MembersMark),
         Action::Unsave { .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::CancelScheduled { .. } if facts.actor.is_some() => Ok(RuleId::AuthorsCancel),
@@ -174,7 +172,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
     }
 }
 
-/// What only a room's present members do.
+/// Authorises the actions that require current membership of the room.
 fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let (room, member) = inside(facts)?;
     match *action {
@@ -213,13 +211,13 @@ fn as_member(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<Rule
     }
 }
 
-/// Whether the cluster acts in a branch for its origin's sake, and not for the rule book's.
+/// Whether the cluster is mirroring a change from a branch's origin, as opposed to enforcing the policy.
 fn follows_origin(actor: PersonId, facts: &Facts<'_>) -> bool {
     let is_branch = facts.room.is_some_and(|room| room.origin.is_some());
     actor == PersonId::SYSTEM && is_branch && facts.meeting != Meeting::Never
 }
 
-/// The room and the actor's present membership; else the refusal that tells no more than the actor may know.
+/// Returns the room and the actor's current membership, or a refusal that reveals only what the actor may know.
 fn inside<'a>(facts: &Facts<'a>) -> Result<(&'a Room, &'a Member), Refusal> {
     let room = facts.room.ok_or(Refusal::RoomUnknown)?;
     let member = facts.actor.filter(|m| m.is_current());
@@ -231,9 +229,9 @@ fn inside<'a>(facts: &Facts<'a>) -> Result<(&'a Room, &'a Member), Refusal> {
     }
 }
 
-/// What a stranger is told: of a room that the rule book keeps from them no more than of none.
+/// Returns the refusal for a non-member. A room that the policy hides from the actor appears not to exist.
 fn turned_away(room: &Room, facts: &Facts<'_>) -> Refusal {
-    // A room that only asks for an approval is found.
+    // Since `TWO_PERSON_RULE`, a room that only requires an approved contact is not hidden.
     let hidden = match facts.meeting {
         Meeting::Ask => facts.level < SECOND_PEOPLE,
         meeting => meeting.bars(),
@@ -244,11 +242,12 @@ fn turned_away(room: &Room, facts: &Facts<'_>) -> Refusal {
     }
 }
 
-/// Whether the rule book lets those meet whom the action would bring together; by which rule they do.
+/// Applies the policy's verdict on the users that the action would bring together, and returns the rule to record.
 fn met(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let is_shared = facts.room.is_some_and(|room| room.settings.shared_from.is_some());
     match facts.meeting {
-        // Under a book the proposer must have said so: it may have judged before the history was shared.
+        // Under a policy, the proposer must have allowed the shared history explicitly, because its check may predate
+        // the sharing.
         Meeting::FromStart if is_shared => Ok(RuleId::ReadsSharedHistory),
         Meeting::Free if is_shared && facts.book == 0 => Ok(RuleId::ReadsSharedHistory),
         Meeting::Free | Meeting::FromStart => Ok(rule),
@@ -259,12 +258,12 @@ fn met(rule: RuleId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     }
 }
 
-/// What somebody who is not a member is told about a room.
+/// Returns the refusal for a non-member, according to the room's visibility.
 pub(crate) fn outside(room: &Room, actor: Option<&Member>) -> Refusal {
     match room.visibility {
         Visibility::Public if actor.is_some_and(|m| m.removed) => Refusal::Removed,
         Visibility::Public => Refusal::NotMember,
-        // Only the rule book ends a direct talk.
+        // Only the policy can end the membership of a DM.
         Visibility::Direct if actor.is_some() => Refusal::KeptApart,
         Visibility::Private | Visibility::Direct | Visibility::Group => Refusal::RoomUnknown,
     }
@@ -281,7 +280,7 @@ fn create(
         return Err(Refusal::InvalidAction);
     }
     match facts.room {
-        // The other of the two was first: the room is there, and creating it again changes nothing.
+        // The peer created the DM first. Creating it again changes nothing.
         Some(room) if direct && room.pair.is_some() && room.peer(actor) == peer => {
             met(RuleId::AnyoneOpensDirect, facts)
         }
@@ -300,18 +299,18 @@ fn join(actor: PersonId, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     match if invited { Refusal::NotMember } else { turned_away(room, facts) } {
         Refusal::NotMember if room.closed => Err(Refusal::ClosedForGood),
         Refusal::NotMember if !room.open => Err(Refusal::RoomClosed),
-        // Whoever enters an empty room owns it, and can bring it back.
+        // A user who joins an empty room becomes its owner, and can unarchive it.
         Refusal::NotMember if room.settings.archived && room.members > 0 => Err(Refusal::RoomArchived),
         Refusal::NotMember if actor == PersonId::SYSTEM => Err(Refusal::NotAllowed),
         Refusal::NotMember if invited => room_settings::has_seat(room).and(met(RuleId::InvitedReturn, facts)),
         Refusal::NotMember => room_settings::has_seat(room).and(met(RuleId::AnyoneJoinsPublic, facts)),
-        // No owner can bring back whom a wall has parted from others in the room.
+        // An owner cannot readmit a user whom an information barrier separates from other members.
         Refusal::Removed if facts.level >= SECOND_PEOPLE && facts.meeting == Meeting::Never => Err(Refusal::KeptApart),
         refusal => Err(refusal),
     }
 }
 
-/// A message that the member sees, be it redacted or not: it keeps its thread.
+/// Returns the target if it is a message that the member may see. A deleted message counts, since it keeps its thread.
 fn said(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Target, Refusal> {
     let found = facts.target.filter(|t| t.kind.is_message() && member.sees(target));
     found.ok_or(Refusal::TargetUnknown)
@@ -322,7 +321,7 @@ fn message(member: &Member, target: u64, facts: &Facts<'_>) -> Result<Target, Re
     if found.redacted { Err(Refusal::TargetRedacted) } else { Ok(found) }
 }
 
-/// Pins are for everybody in the room, so guests leave them alone.
+/// Pins affect all members, so guests may not change them.
 fn pin(member: &Member, target: u64, facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     message(member, target, facts)?;
     if member.role == Role::Guest { Err(Refusal::NotAllowed) } else { Ok(RuleId::MembersPin) }
@@ -341,7 +340,7 @@ fn redact(actor: PersonId, member: &Member, target: u64, facts: &Facts<'_>) -> R
     owner(member, RuleId::OwnersRedact)
 }
 
-/// An operator need not be in the room, which may be closed by now.
+/// Authorises an operator's deletion of a message. The operator need not be a member, and the room may be closed.
 fn redact_sent(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let room = facts.room.ok_or(Refusal::RoomUnknown)?;
     match facts.target.filter(|target| target.kind.is_message()) {
@@ -357,15 +356,15 @@ fn owner(member: &Member, rule: RuleId) -> Result<RuleId, Refusal> {
 }
 
 fn leave(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
-    // A branch needs no owner of its own: those of its origin can come in.
+    // A branch needs no owner of its own, because the origin's owners can join it.
     let last = member.role == Role::Owner && room.owners == 1 && room.members > 1 && room.origin.is_none();
     if last { Err(Refusal::LastOwner) } else { Ok(RuleId::MembersLeave) }
 }
 
-/// Nobody is kept in a room: what stays the person's is hidden. What is hidden already can be hidden again.
+/// Authorises leaving a room. A DM or a closed room is hidden instead, even if it is already hidden.
 fn leave_by_own_wish(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     let stays = |room: &&Room| room.closed || room.visibility == Visibility::Direct;
-    // A direct talk that the rule book has ended stays to be read.
+    // A DM that the policy has ended remains readable, so a former member can hide it.
     let direct = facts.room.is_some_and(|room| room.visibility == Visibility::Direct);
     match facts.room.filter(stays).zip(facts.actor.filter(|m| direct || m.is_current())) {
         Some(_) => Ok(RuleId::MembersHide),
@@ -373,7 +372,7 @@ fn leave_by_own_wish(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     }
 }
 
-/// A closed room is still read.
+/// Checks that the actor is a current member. A permanently closed room can still be read.
 fn read(facts: &Facts<'_>) -> Result<(), Refusal> {
     match inside(facts) {
         Ok(_) | Err(Refusal::ClosedForGood) => Ok(()),
@@ -381,7 +380,7 @@ fn read(facts: &Facts<'_>) -> Result<(), Refusal> {
     }
 }
 
-/// The room, for an operator, who need not be in it.
+/// Returns the room for an operator's action. The operator need not be a member.
 fn operate<'a>(facts: &Facts<'a>) -> Result<&'a Room, Refusal> {
     match facts.room {
         _ if !facts.operator => Err(Refusal::NotOperator),
@@ -401,7 +400,7 @@ fn name_owner(actor: PersonId, person: PersonId, facts: &Facts<'_>) -> Result<Ru
         return Err(Refusal::BranchRoom);
     }
     current(facts.subject)?;
-    // Nobody takes a room from its owners by operating the cluster.
+    // An operator may not take over a room that still has owners.
     let takes = facts.level >= SECOND_PEOPLE && person == actor && room.owners > 0;
     if takes { Err(Refusal::AboutYou) } else { Ok(RuleId::OperatorsOperate) }
 }
@@ -413,7 +412,7 @@ fn invite(room: &Room, member: &Member, person: PersonId, role: Role, facts: &Fa
     }
     let rule = match member.role {
         Role::Owner => RuleId::OwnersInvite,
-        // What an owner has undone, only an owner brings back.
+        // Only an owner can invite a user who was removed.
         Role::Member if role != Role::Owner && !subject.is_some_and(|s| s.removed) => RuleId::MembersInvite,
         Role::Member | Role::Guest => return Err(Refusal::NotAllowed),
     };
@@ -429,17 +428,17 @@ fn invite(room: &Room, member: &Member, person: PersonId, role: Role, facts: &Fa
 fn remove(actor: PersonId, member: &Member, person: PersonId, subject: Option<&Member>) -> Result<RuleId, Refusal> {
     owner(member, RuleId::OwnersRemove)?;
     if person == actor {
-        // Leaving is another thing: who leaves may come back.
+        // Owners must leave instead of removing themselves. Unlike removal, leaving allows a return.
         return Err(Refusal::InvalidAction);
     }
-    // An invitation can be taken back.
+    // Removing an invited user withdraws the invitation.
     if subject.is_none_or(|s| s.invited.is_none()) {
         current(subject)?;
     }
     Ok(RuleId::OwnersRemove)
 }
 
-/// The cluster removes whom the rule book keeps apart from others in the room.
+/// Authorises the cluster to remove a user whom the policy separates from other members.
 fn part(facts: &Facts<'_>) -> Result<RuleId, Refusal> {
     match facts.room {
         _ if facts.meeting != Meeting::Never => Err(Refusal::NotAllowed),

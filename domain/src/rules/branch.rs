@@ -1,5 +1,5 @@
-//! The rules of branches. A shard does not have the rows of a branch's origin, so who is a member there is the
-//! proposer's word, and nobody can ask for these actions as for others.
+//! The rules of branches. A shard does not have the rows of a branch's origin, so it trusts the proposer about
+//! membership there. Clients therefore cannot request these actions directly.
 
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_ROOM_MEMBERS;
@@ -9,7 +9,7 @@ use crate::proposal::command::Action;
 use crate::rules::rule_id::RuleId;
 
 pub(super) fn create(room: Option<&Room>) -> Result<RuleId, Refusal> {
-    // A colleague was first. That is not final: the same request joins the branch when it comes again.
+    // Another user created the branch first. The refusal is not final: a retry of the request joins the branch.
     if room.is_some() { Err(Refusal::PolicyChanged) } else { Ok(RuleId::MembersBranch) }
 }
 
@@ -27,7 +27,7 @@ pub(super) fn link(origin: Option<&Room>) -> Result<RuleId, Refusal> {
     writable(origin).map(|_| RuleId::BranchFollowsOrigin)
 }
 
-/// A branch that an operator has closed rejoins too, so that its origin tells of it.
+/// A branch that an operator has closed also rejoins, so that its origin links to it.
 pub(super) fn rejoin(room: Option<&Room>) -> Result<RuleId, Refusal> {
     match room.and_then(|room| Some((room.open, room.origin?.rejoined))) {
         None => Err(Refusal::RoomUnknown),
@@ -37,7 +37,7 @@ pub(super) fn rejoin(room: Option<&Room>) -> Result<RuleId, Refusal> {
     }
 }
 
-/// The cluster removes a member, changes a role or closes the branch, as it was done in the origin.
+/// Authorises the cluster to mirror a change from the origin: a removal, a role change or a closure.
 pub(super) fn follow(action: &Action, room: Option<&Room>, subject: Option<&Member>) -> Result<RuleId, Refusal> {
     writable(room)?;
     match action.person() {

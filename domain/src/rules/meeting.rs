@@ -1,33 +1,34 @@
-//! The rule book's verdict on the people whom an action would bring together.
+//! The policy's verdict on the users that an action would bring together.
 
 use crate::rules::rule_id::RuleId;
 
-/// Whether people may meet. The proposer looks it up in the rule book; replicas go by the rule that the command names.
+/// Whether users may communicate. The proposer evaluates the policy, and replicas derive the verdict from the command's
+/// rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[repr(u8)]
 pub enum Meeting {
-    /// They may; so it is without a book.
+    /// Allowed. This is always the verdict without a policy.
     #[default]
     Free = 1,
-    /// They may, as an approved contact.
+    /// Allowed, because the users are an approved contact.
     Contact = 2,
-    /// They may once somebody has approved it.
+    /// Allowed only after an approval.
     Ask = 3,
-    /// They may not.
+    /// Forbidden.
     Never = 4,
-    /// They may, and what was said in the room before is not for whoever comes in. Since the third feature level.
+    /// Allowed, but the joining user may not see the room's earlier history. Since feature level 3.
     FromNow = 5,
-    /// They may, and whoever comes in may read the history that a private room shares. Likewise.
+    /// Allowed, and the joining user may read a private room's shared history. Since feature level 3.
     FromStart = 6,
 }
 
 impl Meeting {
-    /// Whether they may not, or not yet.
+    /// Whether communication is forbidden, or still needs an approval.
     pub const fn bars(self) -> bool {
         matches!(self, Self::Ask | Self::Never)
     }
 
-    /// The rule by which a command says it; none where there is nothing to say.
+    /// Returns the rule with which a command carries this verdict. `Free` needs none.
     pub const fn rule(self) -> Option<RuleId> {
         match self {
             Self::Free => None,
@@ -39,7 +40,7 @@ impl Meeting {
         }
     }
 
-    /// What a command says by the number of its rule.
+    /// Returns the verdict that a command's rule number carries.
     pub(crate) fn of_rule(number: u16) -> Self {
         let said =
             [Self::Contact, Self::Ask, Self::Never, Self::FromNow, Self::FromStart].into_iter().find(|meeting| {

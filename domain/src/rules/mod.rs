@@ -1,4 +1,4 @@
-//! Authorization in rooms: who may do what, and by which rule.
+//! Authorisation in rooms: which rule, if any, allows a user's action.
 
 pub mod authorize;
 mod branch;

@@ -1,4 +1,4 @@
-//! Who may change what a room is, and what follows from its form.
+//! The rules for changing a room's settings, and the restrictions that the settings impose.
 
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_GROUP_TALK, MAX_ROOM_MEMBERS};
@@ -7,7 +7,7 @@ use crate::model::room::{Role, Room, RoomSettings, Visibility};
 use crate::proposal::command::Action;
 use crate::rules::rule_id::RuleId;
 
-/// Whether a present member may change the settings of a room that is not direct.
+/// Checks whether a current member may change the settings of a room other than a DM.
 pub(super) fn change(action: &Action, room: &Room, member: &Member) -> Result<RuleId, Refusal> {
     let RoomSettings { archived, posting_restricted, shared_from, .. } = room.settings;
     let changes = match action {
@@ -30,8 +30,8 @@ pub(super) fn change(action: &Action, room: &Room, member: &Member) -> Result<Ru
     if changes { Ok(RuleId::OwnersChangeRoom) } else { Err(Refusal::NothingToChange) }
 }
 
-/// Whether an archived room still takes an action of a member. Nothing is added there, but its owners go on governing
-/// it, and what should not be read can be hidden.
+/// Whether a member's action is allowed in an archived room. Nothing can be added there, but owners can still manage
+/// the room, and messages can be deleted.
 pub(super) fn passes_archive(action: &Action) -> bool {
     matches!(
         action,
@@ -44,13 +44,13 @@ pub(super) fn passes_archive(action: &Action) -> bool {
     )
 }
 
-/// Whether a member may say something outside threads.
+/// Checks whether a member may post outside threads.
 pub(super) fn post(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
     let is_barred = room.settings.posting_restricted && member.role != Role::Owner;
     if is_barred { Err(Refusal::OnlyOwnersPost) } else { Ok(RuleId::MembersSpeak) }
 }
 
-/// Whether one more person fits in.
+/// Checks whether the room has space for another member.
 pub(super) fn has_seat(room: &Room) -> Result<(), Refusal> {
     match room.visibility {
         Visibility::Group if room.members >= MAX_GROUP_TALK => Err(Refusal::GroupTalkFull),

@@ -1,131 +1,130 @@
-//! The numbered rules that record entries name as the reason why something was allowed or refused.
+//! The numbered rules that audit log entries cite as the reason why an action was allowed or refused.
 
 use crate::base::refusal::Refusal;
 
-/// The rule that allows something; its number is part of the record.
+/// The rule that allows or refuses an action. Its number is stored in the audit log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[repr(u16)]
 pub enum RuleId {
-    /// Everybody creates rooms.
+    /// Any user may create a room.
     AnyoneCreates = 1,
-    /// Everybody opens a direct room with everybody.
+    /// Any user may open a DM with any other user.
     AnyoneOpensDirect = 2,
-    /// Members speak.
+    /// Members may post.
     MembersSpeak = 3,
-    /// Authors edit their messages.
+    /// Authors may edit their messages.
     AuthorsEdit = 4,
-    /// Authors redact their messages.
+    /// Authors may delete their messages.
     AuthorsRedact = 5,
-    /// Owners redact any message.
+    /// Owners may delete any message.
     OwnersRedact = 6,
-    /// Everybody who was not removed enters public rooms.
+    /// Any user who was not removed may join a public room.
     AnyoneJoinsPublic = 7,
-    /// Members leave.
+    /// Members may leave.
     MembersLeave = 8,
-    /// Members invite members and guests.
+    /// Members may invite users as members or guests.
     MembersInvite = 9,
-    /// Owners invite everybody, as anything.
+    /// Owners may invite any user, with any role.
     OwnersInvite = 10,
-    /// Owners remove.
+    /// Owners may remove members.
     OwnersRemove = 11,
-    /// Owners set roles.
+    /// Owners may change roles.
     OwnersSetRoles = 12,
-    /// Owners set the topic.
+    /// Owners may set the topic.
     OwnersSetTopic = 13,
-    /// Members mark what they have read.
+    /// Members may set their read marks and other personal marks.
     MembersMark = 14,
-    /// People take request ids.
+    /// Users may reserve request ids.
     PeopleClaim = 15,
-    /// Refusals are recorded.
     RefusalsAreRecorded = 16,
-    /// Operators operate: the cluster, and rooms without reading them.
+    /// Operators may administer the cluster, and rooms without reading them.
     OperatorsOperate = 17,
-    /// meta: the cluster keeps itself.
+    /// The cluster performs its own maintenance.
     ClusterKeepsItself = 18,
-    /// Members react to what they see.
+    /// Members may react to messages that they can see.
     MembersReact = 19,
-    /// Members hide rooms that stay theirs, and have them shown again.
+    /// Members may hide and unhide DMs and closed rooms.
     MembersHide = 20,
-    /// Who left comes back by an invitation.
+    /// A user who left may rejoin by invitation.
     InvitedReturn = 21,
-    /// Members pin what they see.
+    /// Members may pin messages that they can see.
     MembersPin = 22,
-    /// Members say of what they want to be notified.
+    /// Members may change their notification setting.
     MembersSetNotify = 23,
-    /// Approved contacts talk, though a rule asks for somebody's yes.
+    /// Approved contacts may communicate where the policy requires an approval.
     ContactsTalk = 25,
-    /// The rule book parts people.
+    /// The policy separates the users.
     BookParts = 26,
-    /// The rule book asks for somebody's yes: only refusals name it.
+    /// The policy requires an approved contact. Appears only in refusals.
     ContactsAreAsked = 27,
-    /// Members of a room that is out of reach talk on in a branch of it, and the others may join them later.
+    /// Members of an unreachable room may continue in a branch, which other members may join later.
     MembersBranch = 160,
     /// A branch is linked to its origin, and has no members or roles that the origin does not have.
     BranchFollowsOrigin = 161,
-    /// Owners rename and archive a room, make it private, and share its history.
+    /// Owners may rename and archive a room, make it private, and share its history.
     OwnersChangeRoom = 170,
-    /// Each member of a group talk may name it.
+    /// Any member of a group DM may name it.
     MembersNameTalk = 171,
-    /// Somebody comes into a private room, and may read the history that it shares.
+    /// A user joins a private room, and may read its shared history.
     ReadsSharedHistory = 172,
-    /// Authors ask for their messages to be confirmed.
+    /// Authors may request read confirmations for their messages.
     AuthorsAsk = 173,
-    /// Members confirm what they see.
+    /// Members may confirm messages that they can see.
     MembersAcknowledge = 174,
-    /// Authors take back what they have scheduled.
+    /// Authors may cancel their scheduled messages.
     AuthorsCancel = 175,
-    /// Members join the calls that they see.
+    /// Members may join calls that they can see.
     MembersJoinCalls = 176,
-    /// meta: records officers keep cases, scopes, holds and retention.
+    /// `meta`: records officers may manage cases, scopes, legal holds and retention.
     OfficersKeepRecords = 30,
-    /// meta: auditors look at what their scopes show.
+    /// `meta`: auditors may access the data within their scopes.
     AuditorsLook = 31,
-    /// meta: people accept the notice, for themselves and their bots.
+    /// `meta`: users may accept the notice, for themselves and their bots.
     PeopleAccept = 32,
-    /// Records officers erase on legal grounds.
+    /// Records officers may erase content for legal reasons.
     OfficersErase = 33,
-    /// What is older than its time is erased.
+    /// Content is erased when its retention period ends.
     RetentionEnds = 34,
-    /// meta: people keep their own accounts, and those of their bots.
+    /// `meta`: users may manage their own accounts and those of their bots.
     PeopleKeepAccounts = 40,
-    /// meta: the company's directory says who is there.
+    /// `meta`: the company's directory may manage users.
     DirectoryKeepsPeople = 41,
-    /// meta: who is invited comes in.
+    /// `meta`: an invited user may accept the invitation.
     InvitedEnter = 42,
-    /// meta: whom the rule book names approves contacts.
+    /// `meta`: the approvers named in the policy may approve contacts.
     ApproversDecide = 43,
-    /// Two operators have the cluster restored.
+    /// Two operators may restore the cluster.
     OperatorsRestore = 47,
-    /// Workers say how far they have come with the record.
+    /// Workers may store their positions in the audit log.
     WorkersMark = 48,
-    /// Scanners say what is in files.
+    /// Virus scanners may record verdicts on files.
     ScannersJudge = 49,
-    /// A content rule has found something, and lets it pass.
+    /// A content rule matched, but allows the text.
     ContentPasses = 50,
-    /// A content rule asks whoever wrote it: only refusals name it.
+    /// A content rule requires the author's confirmation. Appears only in refusals.
     ContentIsAsked = 51,
-    /// A content rule has it looked at first: only refusals name it.
+    /// A content rule holds the text for review. Appears only in refusals.
     ContentIsHeld = 52,
-    /// A content rule forbids it: only refusals name it.
+    /// A content rule forbids the text. Appears only in refusals.
     ContentIsRefused = 53,
-    /// Reviewers decide about what waits for them.
+    /// Reviewers may decide the items in the review queue.
     ReviewersDecide = 54,
-    /// Records officers release files that no scanner can look into.
+    /// Records officers may release files that cannot be scanned.
     OfficersRelease = 60,
-    /// The rule book keeps such files out of the room: only refusals name it.
+    /// The policy forbids such files in the room. Appears only in refusals.
     FilesAreBarred = 61,
-    /// What one account suddenly sends to many goes no further: only refusals name it.
+    /// The spam throttle blocks content that an account suddenly sends to many users. Appears only in refusals.
     BrakeStops = 116,
-    /// Whose messages were stopped speaks in few talks: only refusals name it.
+    /// The spam throttle limits a blocked account to a few conversations. Appears only in refusals.
     BrakeSlows = 117,
-    /// Operators redact what somebody has sent whom they cut off.
+    /// Operators may delete the messages of a user whom they suspend.
     OperatorsRedact = 118,
-    /// Whoever comes in sees what is said from now on: the rule book keeps from them what was said before.
+    /// A joining user sees only new messages, because the policy withholds the earlier history.
     SeenFromNow = 130,
 }
 
 impl RuleId {
-    /// Its number in the record.
+    /// Returns the number stored in the audit log.
     pub const fn number(self) -> u16 {
         self as u16
     }

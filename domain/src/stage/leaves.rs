@@ -1,4 +1,5 @@
-//! The leaves that a batch adds to the record's tree. They are hashed together when the batch ends, which is cheaper.
+//! The leaves that a batch adds to the audit log's Merkle tree. They are hashed in bulk when the batch ends, which is
+//! faster.
 
 use crate::audit_log::record::Header;
 use crate::audit_log::subtree::{STORED_EVERY, key};
@@ -10,25 +11,25 @@ use crate::limits::LEAVES_PER_ROW;
 use crate::store::changes::Changes;
 use crate::store::rows::Table;
 
-/// Leaves on their way into the tree and into rows.
+/// The leaves that are not yet added to the tree or stored in a row.
 #[derive(Default)]
 pub(crate) struct Leaves {
-    /// The hashes since the last full row of them.
+    /// The leaf hashes after the last full row.
     tail: Vec<Hash>,
-    /// What those of the batch under way are hashes of, one behind the other, and where each ends.
+    /// The concatenated preimages of the current batch's leaves. `ends` holds the end offset of each.
     unhashed: Vec<u8>,
     ends: Vec<usize>,
-    /// Empty between batches: its memory is used again.
+    /// A scratch buffer, empty between batches.
     hashes: Vec<Hash>,
 }
 
 impl Leaves {
-    /// Those since the last full row of them are known.
+    /// `tail` holds the leaf hashes after the last full row.
     pub(crate) fn new(tail: Vec<Hash>) -> Self {
         Self { tail, ..Self::default() }
     }
 
-    /// Adds an entry of the batch under way.
+    /// Adds an entry of the current batch.
     pub(crate) fn push(&mut self, header: &Header, commitment: &Commitment) {
         self.unhashed.put_u8(LEAF);
         header.encode_to(&mut self.unhashed);
@@ -36,7 +37,8 @@ impl Leaves {
         self.ends.push(self.unhashed.len());
     }
 
-    /// Ends a batch: its entries become leaves of the tree, and full rows; `provable`: with what proofs are made of.
+    /// Ends a batch: appends its leaves to `tree`, and writes every row of leaf hashes that is now full. If `provable`
+    /// is set, also writes the subtree hashes for proofs.
     pub(crate) fn end_batch(&mut self, tree: &mut Frontier, changes: &mut Changes, provable: bool) {
         let mut start = 0;
         let entries = self.ends.iter().map(|end| &self.unhashed[std::mem::replace(&mut start, *end)..*end]);

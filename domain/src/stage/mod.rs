@@ -39,7 +39,7 @@ use crate::store::rows::{Change, Key, Rows, Table, expect_intact};
 /// A cached row, or the cached fact that there is none.
 pub(crate) struct CachedRow<T> {
     value: Option<T>,
-    /// An uncommitted batch has changed it.
+    /// Whether an uncommitted batch has changed the row.
     dirty: bool,
 }
 
@@ -79,7 +79,7 @@ impl MemberAt {
 /// The state that stays in memory from one commit to the next.
 pub(crate) struct WarmState {
     pub(crate) head: Head,
-    /// The version of the rule book that the shard goes by; 0 without one.
+    /// The policy version that the shard enforces, or 0 without a policy.
     pub(crate) book: u64,
     /// Whether commands maintain the time index, which may still be incomplete.
     pub(crate) has_time_index: bool,
@@ -91,14 +91,14 @@ pub(crate) struct WarmState {
     blocks: RoomBlocks,
     requests: Requests,
     record: RecordBlock,
-    /// The commitments to the contents of those commands of the current batch that make an entry.
+    /// The content commitments of the current batch's commands that add an entry.
     commitments: Vec<Commitment>,
     /// A buffer in which deduplication rows are encoded.
     scratch: Vec<u8>,
 }
 
 impl WarmState {
-    /// Starts with empty caches, which hold at most so many `rooms` and `members`.
+    /// Starts with empty caches, whose capacities are `rooms` and `members`.
     pub(crate) fn new(head: Head, tail: Vec<Hash>, rooms: usize, members: usize) -> Self {
         let (rooms, owner_cache, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
         Self {
@@ -131,7 +131,7 @@ pub(crate) struct Stage<'a> {
     /// How many of the batch's commitments are used, including the current command's.
     committed: usize,
     news: News,
-    /// Rows from which something was erased.
+    /// The rows from which content was erased.
     erased: Vec<(Table, Key)>,
     /// Blocks of requests to be replaced by smaller ones, or deleted.
     forgotten: Vec<(Key, Option<Vec<u8>>)>,
@@ -154,7 +154,7 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Begins a batch; the one before must have been ended. Its commitments are hashed together here, which is cheaper.
+    /// Begins a batch, and computes its commitments in bulk, which is faster. The previous batch must have ended.
     pub(crate) fn begin_batch(&mut self, number: u32, commands: &[Command]) {
         let commitments = &mut self.warm.commitments;
         commitments.clear();
@@ -169,7 +169,7 @@ impl<'a> Stage<'a> {
         self.committed += usize::from(is_recorded(command));
     }
 
-    /// The commitment to the content of the command under way.
+    /// Returns the commitment to the current command's content.
     pub(crate) fn commitment(&self, command: &Command) -> Commitment {
         match is_recorded(command) {
             true => self.warm.commitments[self.committed - 1],
@@ -205,39 +205,40 @@ impl<'a> Stage<'a> {
         Ok(MemberAt { person, index })
     }
 
-    /// The room, if there is one.
+    /// Returns the room, if it exists.
     pub(crate) fn room(&self, at: RoomAt) -> Option<&Room> {
         self.warm.rooms.at(at.index).row.value.as_ref()
     }
 
-    /// The room, for changing it. Panics if there is none: authorization must have checked that.
+    /// Returns the room and marks it as changed. Panics if it does not exist, which authorisation must have ruled out.
     pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
         let cached = change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
         cached.as_mut().expect("authorisation found the room")
     }
 
-    /// Puts a room where none is.
+    /// Stores a new room.
     pub(crate) fn put_room(&mut self, at: RoomAt, room: Room) {
         *change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms) = Some(room);
     }
 
-    /// The membership, past or present, if there is one.
+    /// Returns the current or former membership, if there is one.
     pub(crate) fn member(&self, at: MemberAt) -> Option<&Member> {
         self.warm.members.at(at.index).value.as_ref()
     }
 
-    /// The membership, for changing it. Panics if there is none: authorization must have checked that.
+    /// Returns the membership and marks it as changed. Panics if it does not exist, which authorisation must have ruled
+    /// out.
     pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
         let cached = change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
         cached.as_mut().expect("authorisation found the member")
     }
 
-    /// Puts a membership where none is.
+    /// Stores a new membership.
     pub(crate) fn put_member(&mut self, at: MemberAt, member: Member) {
         *change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members) = Some(member);
     }
 
-    /// A row of any other table, as these batches have left it.
+    /// Reads a row of a table without its own accessor, including these batches' changes.
     pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadFailed> {
         match self.changes.get(table, key) {
             Some(value) => Ok(value),
@@ -245,31 +246,31 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// The keys of the rows that these batches change in a table, in no order. A scan of the table must take them into
-    /// account, since other replicas may have committed the earlier batches already.
+    /// Returns the keys that these batches change in a table, unordered. A scan of the table must include them, since
+    /// other replicas may already have committed the earlier batches.
     pub(crate) fn changed(&self, table: Table) -> impl Iterator<Item = &[u8]> {
         self.changes.keys(table)
     }
 
-    /// Changes such a row; the last value of a batch counts.
+    /// Writes a row that [`Stage::get`] can read, or deletes it if `value` is `None`. The last write wins.
     pub(crate) fn put(&mut self, table: Table, key: &[u8], value: Option<Vec<u8>>) {
         self.changes.put(table, key, value);
     }
 
-    /// Moves to another version of the rule book. The version never decreases.
+    /// Switches to another policy version. The version never decreases.
     pub(crate) fn take_book(&mut self, version: u64) {
         self.warm.book = version;
         let row = BookHead { in_force: version, ..BookHead::default() };
         self.put(Table::Book, &HEAD, Some(row.encode()));
     }
 
-    /// The first answer to a request, if there was one.
+    /// Returns the stored outcome of a request, if its id was used before.
     pub(crate) fn first_answer(&mut self, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, ReadFailed> {
         let WarmState { owner_cache, requests, .. } = &mut *self.warm;
         requests.find(&self.rows, owner_cache, owner, id)
     }
 
-    /// Keeps the first answer to a request that has none yet.
+    /// Stores the outcome of a new request. `write` encodes the deduplication row.
     pub(crate) fn keep_answer(
         &mut self,
         owner: &Owner,
@@ -282,7 +283,7 @@ impl<'a> Stage<'a> {
         requests.keep(&self.rows, owner_cache, owner, id, scratch)
     }
 
-    /// The entry at a seq.
+    /// Returns the room's entry at `seq`, including these batches' changes.
     pub(crate) fn event(&self, room: RoomAt, seq: u64) -> Result<Option<EventRow>, ReadFailed> {
         let number = self.warm.rooms.at(room.index).blocks;
         match number.and_then(|number| self.warm.blocks.near(number, seq)) {
@@ -291,14 +292,14 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Puts another row in the place of an entry that is there.
+    /// Replaces an existing entry.
     pub(crate) fn replace_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
         let number = self.blocks_of(room);
         self.warm.blocks.replace(&self.rows, number, seq, row).map(drop)
     }
 
-    /// The entries of a room from this seq on that stand in one block with it, as the batches have left them; none
-    /// where the room has no such seq.
+    /// Returns the room's entries from `seq` to the end of its block, including these batches' changes. Empty if the
+    /// room has no such seq.
     pub(crate) fn events_from(&self, room: RoomAt, seq: u64) -> Result<Vec<(u64, EventRow)>, ReadFailed> {
         let number = self.warm.rooms.at(room.index).blocks;
         let block = match number.and_then(|number| self.warm.blocks.near_block(number, seq)) {
@@ -308,7 +309,7 @@ impl<'a> Stage<'a> {
         Ok(block.into_iter().skip_while(|(at, _)| *at < seq).collect())
     }
 
-    /// Replaces an entry whose content was erased, and notes that the old bytes must leave the disk.
+    /// Replaces an entry whose content was erased, and notes that the old bytes must be removed from disk.
     pub(crate) fn erase_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
         let number = self.blocks_of(room);
         let last = self.warm.blocks.replace(&self.rows, number, seq, row)?;
@@ -316,7 +317,7 @@ impl<'a> Stage<'a> {
         Ok(())
     }
 
-    /// Notes that something was erased from a row, or with it.
+    /// Notes that a row was erased in part or entirely, so that its old bytes are removed from disk.
     pub(crate) fn erased(&mut self, table: Table, key: &[u8]) {
         self.erased.push((table, Key::new(key)));
     }
@@ -326,7 +327,7 @@ impl<'a> Stage<'a> {
         *rooms.at_mut(room.index).blocks.get_or_insert_with(|| blocks.begin(room.id, room.index))
     }
 
-    /// Adds a room's next entry; it is the record's next entry too.
+    /// Appends an entry to a room and to the audit log.
     pub(crate) fn add_event(&mut self, room: RoomAt, seq: u64, row: &EventRow, commitment: &Commitment) {
         let number = self.blocks_of(room);
         let WarmState { blocks, record, .. } = &mut *self.warm;
@@ -336,7 +337,7 @@ impl<'a> Stage<'a> {
         self.news.push(self.at, seq, row);
     }
 
-    /// Adds the next entry to the record: one that is in no room.
+    /// Appends an audit log entry that belongs to no room.
     pub(crate) fn record(&mut self, header: &Header, commitment: &Commitment, salt: &Salt, content: &Sealed) {
         self.warm.record.push_whole(header, salt, content);
         self.push_leaf(header, commitment);
@@ -355,7 +356,8 @@ impl<'a> Stage<'a> {
         leaves.push(header, commitment);
     }
 
-    /// Changes a committed block of requests, unless the batch under way adds a late one to it.
+    /// Replaces a committed request block with `lighter`, or deletes it. Skipped if these batches insert a request into
+    /// the same block.
     pub(crate) fn forget_requests(&mut self, key: Key, lighter: Option<Vec<u8>>) {
         self.forgotten.push((key, lighter));
     }
@@ -377,8 +379,8 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Ends the last batch. Returns the changes, one for each row, the news, and the rows from which something was
-    /// erased.
+    /// Ends the last batch. Returns one change per row, the new entries for followers, and the rows from which content
+    /// was erased.
     pub(crate) fn finish(mut self) -> (Vec<Change>, News, Vec<(Table, Key)>) {
         self.end_record();
         let Self { warm, mut changes, forgotten, .. } = self;
@@ -411,12 +413,12 @@ impl<'a> Stage<'a> {
     }
 }
 
-/// Whether a command makes an entry of the record whether or not it is refused.
+/// Whether a command's action has a kind, so that it adds an audit log entry even if it is refused.
 fn is_recorded(command: &Command) -> bool {
     command.action.kind().is_some()
 }
 
-/// Notes that a row will be changed.
+/// Marks a cached row as dirty, and returns its value for changing.
 fn change<'a, T>(cached: &'a mut CachedRow<T>, index: CacheIndex, dirty: &mut Vec<CacheIndex>) -> &'a mut Option<T> {
     if !std::mem::replace(&mut cached.dirty, true) {
         dirty.push(index);

@@ -33,23 +33,22 @@ impl News {
         Self { entries: Vec::with_capacity(entries) }
     }
 
-    /// Adds what a command, the `at.1`th of batch `at.0`, has added to its room.
+    /// Records the entry that a command added. `at` is the batch's number and the command's position in the batch.
     pub(crate) fn push(&mut self, at: (u32, u32), seq: u64, row: &EventRow) {
         let EventRow { time_us, kind, role, visibility, target, .. } = *row;
         self.entries.push(AddedEntry { batch: at.0, command: at.1, seq, time_us, kind, role, visibility, target });
     }
 
-    /// Adds what later batches have added.
+    /// Appends the entries of later batches.
     pub(crate) fn append(&mut self, later: Self) {
         self.entries.extend(later.entries);
     }
 
-    /// Whether nothing was added.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// The events, in order, of the batches that were applied.
+    /// Builds the room events, in order. `batches` must be the batches that were applied.
     pub fn events<B: AsRef<Batch>>(&self, batches: &[B]) -> impl Iterator<Item = RoomEvent> {
         self.entries.iter().map(|added| {
             let command = &batches[added.batch as usize].as_ref().commands[added.command as usize];

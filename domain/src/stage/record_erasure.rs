@@ -1,4 +1,4 @@
-//! Erases the contents of audit log entries that are in no room.
+//! Erases the content of audit log entries that belong to no room.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 impl Stage<'_> {
-    /// The entry with an index, if it is in no room and an earlier batch has added it.
+    /// Returns the entry at `index`, if it belongs to no room and was added by an earlier batch.
     pub(crate) fn whole_entry(&mut self, index: u64) -> Result<Option<(Header, Body)>, ReadFailed> {
         Ok(self.block_with(index)?.1.into_iter().find_map(|entry| match entry {
             Recorded::Whole { header, body } if header.index == index => Some((header, body)),
@@ -19,7 +19,8 @@ impl Stage<'_> {
         }))
     }
 
-    /// Replaces the content and salt of an entry that [`Stage::whole_entry`] has found with its commitment.
+    /// Replaces the content and salt of an entry with its commitment. [`Stage::inline_entry`] must have found the
+    /// entry.
     pub(crate) fn withhold(&mut self, index: u64) -> Result<(), ReadFailed> {
         let (key, entries) = self.block_with(index)?;
         let (mut block, mut places, mut row) = (RecordBlock::default(), BTreeMap::new(), Vec::new());
@@ -41,7 +42,7 @@ impl Stage<'_> {
         Ok(())
     }
 
-    /// The key and the entries of the block with an index. Both are empty if there is none.
+    /// Returns the key and entries of the block that contains `index`. Both are empty if there is none.
     fn block_with(&mut self, index: u64) -> Result<(Vec<u8>, Vec<Recorded>), ReadFailed> {
         let from = index.to_be_bytes();
         let mut key = self.changed(Table::Record).filter(|key| *key >= &from[..]).min().map(<[u8]>::to_vec);

@@ -13,15 +13,15 @@ use crate::store::rows::{Rows, Table, expect_intact};
 #[derive(Default)]
 pub(crate) struct RoomBlocks {
     rooms: Vec<PendingRoom>,
-    /// Those with entries in the batch under way.
+    /// The numbers of the rooms with new entries in the current batch.
     in_batch: Vec<u32>,
     /// The buffers of finished blocks, for reuse.
     spare: Vec<Vec<u8>>,
 }
 
-/// Buffers that are kept for later, of at most a full block each: those of the rooms of a large batch.
+/// The maximum number of spare buffers: enough for the rooms of a large batch.
 const SPARE: usize = 32;
-/// Of a buffer that is kept: a full block's, but for the entry that crosses its bound.
+/// The maximum capacity of a spare buffer: a full block plus the entry that exceeds its size limit.
 const SPARE_BYTES: usize = 64 * 1_024;
 
 /// A room's uncommitted blocks.
@@ -29,11 +29,11 @@ struct PendingRoom {
     room: RoomId,
     /// The room's index in the cache of rooms.
     index: CacheIndex,
-    /// Its place in the list of the record's block, if it is there yet.
+    /// The room's position in the current audit log block's room list, once it is listed.
     listed: Option<u64>,
-    /// Entries that the batch under way adds.
+    /// The open block, to which the current batch adds entries.
     fresh: Option<EventBlock>,
-    /// Blocks that were added or changed, ascending.
+    /// The closed blocks that were added or changed, in ascending order.
     ended: Vec<EventBlock>,
 }
 
@@ -56,21 +56,21 @@ impl PendingRoom {
 }
 
 impl RoomBlocks {
-    /// Begins with a room. From now on it is known by this number.
+    /// Registers a room, and returns the number that identifies it in later calls.
     pub(crate) fn begin(&mut self, room: RoomId, index: CacheIndex) -> u32 {
         self.rooms.push(PendingRoom { room, index, listed: None, fresh: None, ended: Vec::new() });
         self.rooms.len() as u32 - 1
     }
 
-    /// Adds a room's next entry. Says where the room stands in the list of the record's block; `list` gives it a place
-    /// there.
+    /// Appends a room's next entry. Returns the room's position in the audit log block's room list, calling `list` to
+    /// add the room if needed.
     pub(crate) fn push(&mut self, number: u32, seq: u64, row: &EventRow, list: impl FnOnce(RoomId) -> u64) -> u64 {
         let room = &mut self.rooms[number as usize];
         let listed = *room.listed.get_or_insert_with(|| {
             self.in_batch.push(number);
             list(room.room)
         });
-        // After a restore a room goes on further up; what is in a block has no holes.
+        // A room skips seqs after a restore. A block must have no holes, so start a new one.
         if let Some(before) = room.fresh.take_if(|fresh| fresh.last() + 1 != seq) {
             room.add(before);
         }
@@ -85,17 +85,17 @@ impl RoomBlocks {
         listed
     }
 
-    /// A room's entry, if a batch under way has added or changed its block.
+    /// Returns a room's entry, if an uncommitted batch has added or changed its block.
     pub(crate) fn near(&self, number: u32, seq: u64) -> Option<EventRow> {
         self.rooms[number as usize].near(seq).map(|block| expect_intact(block.get(seq), Table::Event))
     }
 
-    /// The entries of the block that holds a seq, if a batch under way has added or changed it.
+    /// Returns the entries of the block that contains `seq`, if an uncommitted batch has added or changed it.
     pub(crate) fn near_block(&self, number: u32, seq: u64) -> Option<Vec<(u64, EventRow)>> {
         self.rooms[number as usize].near(seq).map(|block| expect_intact(block.entries(), Table::Event))
     }
 
-    /// Puts another row in the place of an entry that is there. Says with which seq its block ends for now.
+    /// Replaces an existing entry, and returns the current last seq of its block.
     pub(crate) fn replace<R: Rows>(
         &mut self,
         rows: &R,
@@ -110,7 +110,7 @@ impl RoomBlocks {
         }
         let mut block = match room.near(seq) {
             Some(block) => block.clone(),
-            None => events::block(rows, room.room, seq)?.expect("the entry is there"),
+            None => events::block(rows, room.room, seq)?.expect("the entry exists"),
         };
         expect_intact(block.replace(seq, row), Table::Event);
         let last = block.last();
@@ -118,7 +118,7 @@ impl RoomBlocks {
         Ok(last)
     }
 
-    /// Ends a batch, and with it the blocks of its entries.
+    /// Ends the current batch and closes its blocks.
     pub(crate) fn end_batch(&mut self) {
         for number in self.in_batch.drain(..) {
             self.rooms[number as usize].end_batch();

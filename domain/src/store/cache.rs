@@ -12,7 +12,7 @@ pub(crate) struct Cache<K, V> {
     indexes: HashMap<K, CacheIndex, KeyedHashing>,
     entries: Vec<CacheEntry<K, V>>,
     capacity: usize,
-    /// Counts the uses.
+    /// A logical clock that advances with each use.
     now: u64,
     /// The most recent hit, since most keys are looked up several times in a row.
     last: Option<(K, CacheIndex)>,
@@ -21,7 +21,7 @@ pub(crate) struct Cache<K, V> {
 struct CacheEntry<K, V> {
     key: K,
     value: V,
-    /// When it was last used.
+    /// The logical time of the last use.
     used: u64,
 }
 
@@ -30,7 +30,7 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
         Self { indexes: HashMap::default(), entries: Vec::new(), capacity, now: 0, last: None }
     }
 
-    /// Looks a value up, which counts as use.
+    /// Looks up a key, and marks it as recently used.
     pub(crate) fn find(&mut self, key: &K) -> Option<CacheIndex> {
         if let Some((last, index)) = &self.last
             && last == key
@@ -57,13 +57,13 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
         (key, value)
     }
 
-    /// Keeps a value whose key is new.
+    /// Inserts a value. Panics if the key is already present.
     pub(crate) fn put(&mut self, key: K, value: V) -> CacheIndex {
         let index = CacheIndex::try_from(self.entries.len()).expect("cache size is bounded");
         self.now += 1;
         self.entries.push(CacheEntry { key, value, used: self.now });
         let before = self.indexes.insert(key, index);
-        assert!(before.is_none(), "a key has one place");
+        assert!(before.is_none(), "the key is new");
         self.last = Some((key, index));
         index
     }
@@ -83,8 +83,8 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
     }
 }
 
-/// Hashes keys that consist of ids, with one multiplication for 16 bytes. Ids are random or hashes, but a client can
-/// search for room ids that share bits, so each map has a secret key.
+/// A hasher for keys that consist of ids, with one multiplication per 16 bytes. Ids are random or hashes, but a client
+/// could search for colliding room ids, so each map has a secret key.
 #[derive(Clone)]
 struct KeyedHashing([u64; 2]);
 
@@ -129,7 +129,7 @@ impl Hasher for IdHasher {
         }
     }
 
-    /// The lengths of arrays, which all keys of a map have in common.
+    /// Ignores array lengths, since they are the same for all keys of a map.
     #[inline]
     fn write_usize(&mut self, _: usize) {}
 
@@ -144,11 +144,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bounded_and_the_last_used_stay() {
+    fn trim_keeps_recently_used_entries_within_capacity() {
         let mut cache = Cache::new(8);
         for n in 0..100u8 {
             cache.put([n; 16], n);
-            assert!(cache.find(&[0; 16]).is_some(), "it is used all the time");
+            assert!(cache.find(&[0; 16]).is_some(), "a key in constant use is never evicted");
             cache.trim();
             assert!(cache.entries.len() <= 8 && cache.indexes.len() == cache.entries.len());
             for recent in n.saturating_sub(2)..=n {
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_kept_beyond_a_trim_where_nothing_may_be() {
+    fn trim_empties_a_zero_capacity_cache() {
         let mut cache = Cache::new(0);
         cache.put([1; 16], 1);
         assert!(cache.find(&[1; 16]).is_some());

@@ -7,17 +7,17 @@ use bytes::Bytes;
 
 use crate::store::rows::{Change, Key, MAX_KEY_BYTES, Table};
 
-/// How many rooms or owners the lists of pending blocks keep memory for from one commit to the next.
+/// The capacity, in rooms or owners, that the lists of pending blocks retain between commits.
 pub(crate) const RETAINED_CAPACITY: usize = 1_024;
 
-/// A key, padded with zeros: unambiguous, as all keys of a table are equally long.
+/// A key padded with zeros. This is unambiguous, because all keys of a table have the same length.
 type IndexKey = (Table, [u8; MAX_KEY_BYTES]);
 
 #[derive(Default)]
 pub(crate) struct Changes {
     rows: Vec<(Table, Key, Value)>,
     short: Vec<u8>,
-    /// Rows that may be read or changed again.
+    /// The positions of the rows that may be read or changed again.
     index: HashMap<IndexKey, usize>,
 }
 
@@ -27,14 +27,14 @@ enum Value {
     Long(Vec<u8>),
 }
 
-/// Bytes and rows of short messages, a command each, rounded up; and what a batch costs besides.
+/// Size estimates for a commit, as (per command, fixed overhead). They assume short messages, and are rounded up.
 const BYTES: (usize, usize) = (448, 4 * 1_024);
 const ROWS: (usize, usize) = (2, 8);
-/// Of this no more is expected, however many commands there are.
+/// The maximum preallocation, regardless of the number of commands.
 const EXPECTED_BYTES: usize = 512 * 1_024;
 
 impl Changes {
-    /// Room for what so many commands are expected to change.
+    /// Preallocates for the expected changes of `commands` commands.
     pub(crate) fn with_capacity(commands: usize) -> Self {
         let bytes = (BYTES.0 * commands + BYTES.1).min(EXPECTED_BYTES);
         let rows = (ROWS.0 * commands + ROWS.1).min(EXPECTED_BYTES / BYTES.0);
@@ -48,12 +48,12 @@ impl Changes {
         self.rows.push((table, Key::new(key), Value::Short(start..self.short.len())));
     }
 
-    /// The same, with a value that is there already and need not be copied.
+    /// Like [`Self::put_new`], but takes an existing value without copying it.
     pub(crate) fn put_long(&mut self, table: Table, key: &[u8], value: Vec<u8>) {
         self.rows.push((table, Key::new(key), Value::Long(value)));
     }
 
-    /// Changes a row; its last value counts.
+    /// Writes a row, or deletes it if `value` is `None`. The last write wins.
     pub(crate) fn put(&mut self, table: Table, key: &[u8], value: Option<Vec<u8>>) {
         let value = value.map_or(Value::None, Value::Long);
         let at = *self.index.entry(index_key(table, key)).or_insert(self.rows.len());
@@ -63,14 +63,14 @@ impl Changes {
         }
     }
 
-    /// Lets a row that [`Changes::put_new`] wrote be read and changed after all.
+    /// Makes a row that [`Changes::put_new`] wrote readable and changeable again.
     pub(crate) fn reopen(&mut self, table: Table, key: &[u8]) {
         if let Some(at) = self.rows.iter().position(|(of, found, _)| *of == table && **found == *key) {
             self.index.insert(index_key(table, key), at);
         }
     }
 
-    /// A row that was changed by [`Changes::put`]; the inner none: it was deleted.
+    /// Returns the value that [`Changes::put`] wrote. `Some(None)` means that the row was deleted.
     pub(crate) fn get(&self, table: Table, key: &[u8]) -> Option<Option<Bytes>> {
         let at = *self.index.get(&index_key(table, key))?;
         Some(match &self.rows[at].2 {
@@ -80,12 +80,12 @@ impl Changes {
         })
     }
 
-    /// The keys of a table's rows that will be changed, in no order.
+    /// Returns the keys of a table's changed rows, unordered.
     pub(crate) fn keys(&self, table: Table) -> impl Iterator<Item = &[u8]> {
         self.rows.iter().filter(move |(of, ..)| *of == table).map(|(_, key, _)| &**key)
     }
 
-    /// All of them, one for each row.
+    /// Returns the changes, one per row.
     pub(crate) fn finish(self) -> Vec<Change> {
         let short = Bytes::from(self.short);
         let change = |(table, key, value)| {
@@ -100,8 +100,8 @@ impl Changes {
     }
 }
 
-/// Puts a pending block into a list that ascends by the blocks' `last` keys, in place of a block with the same key.
-/// Nearly all blocks go to the end, so that case needs no search.
+/// Inserts a pending block into a list sorted by `last`, replacing a block with the same key. Nearly all blocks go to
+/// the end, so that case needs no search.
 #[inline]
 pub(crate) fn put_block<B, K: Ord>(blocks: &mut Vec<B>, block: B, last: impl Fn(&B) -> K) {
     match blocks.last() {

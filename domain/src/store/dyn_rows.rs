@@ -30,7 +30,7 @@ impl<'a, R: Rows> ErrorTrap<'a, R> {
 
     fn keep<T>(&self, result: Result<T, R::Error>) -> Result<T, ReadFailed> {
         result.map_err(|error| {
-            // The first one counts: nothing is read after it.
+            // Keep the first error. Nothing is read after it.
             let _ = self.error.set(error);
             ReadFailed
         })

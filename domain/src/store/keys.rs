@@ -17,12 +17,12 @@ pub(crate) fn member(room: RoomId, person: PersonId) -> [u8; 32] {
     pair(room.as_bytes(), person.as_bytes())
 }
 
-/// Of `PersonRoom` and `ReadMark`.
+/// The key in `PersonRoom` and `ReadMark`.
 pub(crate) fn person_room(person: PersonId, room: RoomId) -> [u8; 32] {
     pair(person.as_bytes(), room.as_bytes())
 }
 
-/// Of the block whose last entry has this seq.
+/// The key of the event block whose last entry has this seq.
 pub(crate) fn event(room: RoomId, seq: u64) -> [u8; 24] {
     let mut key = [0; 24];
     key[..16].copy_from_slice(room.as_bytes());
@@ -30,7 +30,7 @@ pub(crate) fn event(room: RoomId, seq: u64) -> [u8; 24] {
     key
 }
 
-/// Of a person's reactions to a message.
+/// The key of a user's reactions to a message.
 pub(crate) fn reacted(room: RoomId, person: PersonId, seq: u64) -> [u8; 40] {
     let mut key = [0; 40];
     key[..32].copy_from_slice(&member(room, person));
@@ -38,7 +38,7 @@ pub(crate) fn reacted(room: RoomId, person: PersonId, seq: u64) -> [u8; 40] {
     key
 }
 
-/// Of a person's confirmation of a message.
+/// The key of a user's confirmation of a message.
 pub(crate) fn acknowledgement(room: RoomId, seq: u64, person: PersonId) -> [u8; 40] {
     let mut key = [0; 40];
     key[..24].copy_from_slice(&event(room, seq));
@@ -46,7 +46,7 @@ pub(crate) fn acknowledgement(room: RoomId, seq: u64, person: PersonId) -> [u8; 
     key
 }
 
-/// Of a reply in a thread.
+/// The key of a reply in a thread.
 pub(crate) fn reply(room: RoomId, root: u64, seq: u64) -> [u8; 32] {
     let mut key = [0; 32];
     key[..24].copy_from_slice(&event(room, root));
@@ -54,21 +54,21 @@ pub(crate) fn reply(room: RoomId, root: u64, seq: u64) -> [u8; 32] {
     key
 }
 
-/// Of something that reviewers look at.
+/// The key of a review queue item.
 pub(crate) fn review(decided: bool, item: u64) -> [u8; 9] {
     let mut key = [u8::from(decided); 9];
     key[1..].copy_from_slice(&item.to_be_bytes());
     key
 }
 
-/// Of a branch among those of its shard.
+/// The key of a branch in its shard's list of branches.
 pub(crate) fn branch(rejoined: bool, room: RoomId) -> [u8; 17] {
     let mut key = [u8::from(rejoined); 17];
     key[1..].copy_from_slice(room.as_bytes());
     key
 }
 
-/// Of a file of a message, by its place.
+/// The key of a message's file, by its position in the message.
 pub(crate) fn file(room: RoomId, seq: u64, place: usize) -> [u8; 25] {
     let mut key = [0; 25];
     key[..24].copy_from_slice(&event(room, seq));
@@ -76,18 +76,18 @@ pub(crate) fn file(room: RoomId, seq: u64, place: usize) -> [u8; 25] {
     key
 }
 
-/// What [`file`] was given.
+/// Splits a key from [`file`] into its parts.
 pub(crate) fn file_of(key: &[u8]) -> (RoomId, u64, usize) {
     let room = *key.first_chunk().expect("file keys begin with a room");
     (RoomId::from_bytes(room), last_seq(&key[..24]), usize::from(key[24]))
 }
 
-/// The seq of the last entry of an event block, or of a message with reactions; or of a reply.
+/// Returns the seq at the end of a key, as in the keys of event blocks, reactions and replies.
 pub(crate) fn last_seq(key: &[u8]) -> u64 {
     u64::from_be_bytes(*key.last_chunk().expect("event keys end with a seq"))
 }
 
-/// Of the block of a person's and scope's requests that ends with this one.
+/// The key of the owner's request block whose last id is `request`.
 pub(crate) fn dedup(owner: &[u8; 32], request: RequestId) -> [u8; 48] {
     let mut key = [0; 48];
     key[..32].copy_from_slice(owner);
@@ -95,12 +95,12 @@ pub(crate) fn dedup(owner: &[u8; 32], request: RequestId) -> [u8; 48] {
     key
 }
 
-/// The last request of such a block.
+/// Returns the last request id from the key of a request block.
 pub(crate) fn last_request(key: &[u8]) -> RequestId {
-    RequestId::from_bytes(*key.last_chunk().expect("they end with a request"))
+    RequestId::from_bytes(*key.last_chunk().expect("dedup keys end with a request id"))
 }
 
-/// The key right after this one, and after no other: where a scan goes on after a page.
+/// Returns the smallest key above `key`, at which a scan resumes after a page.
 pub(crate) fn after(key: &[u8]) -> Vec<u8> {
     let mut next = Vec::with_capacity(key.len() + 1);
     next.extend_from_slice(key);
@@ -108,7 +108,7 @@ pub(crate) fn after(key: &[u8]) -> Vec<u8> {
     next
 }
 
-/// The first key after all that begin with `prefix`.
+/// Returns the first key after all keys that start with `prefix`.
 pub(crate) fn end_of(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.last_mut() {
@@ -118,7 +118,7 @@ pub(crate) fn end_of(prefix: &[u8]) -> Vec<u8> {
         }
         end.pop();
     }
-    // All ones: no key of ours is longer than this.
+    // The prefix is empty or all 0xff. This key is longer than any real key, so it sorts after all of them.
     vec![0xff; 65]
 }
 
@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ends_are_after_all_keys_with_the_prefix() {
+    fn end_of_sorts_after_all_keys_with_prefix() {
         assert_eq!(end_of(&[1, 2]), [1, 3]);
         assert_eq!(end_of(&[1, 0xff]), [2]);
         assert!(end_of(&[0xff; 16]) > [0xff; 48].to_vec());

@@ -1,4 +1,4 @@
-//! The seam to storage: tables, keys and pending changes. Nothing here knows what the value of a row means.
+//! The interface to storage: tables, keys and pending changes. Row values are opaque at this layer.
 
 pub(crate) mod cache;
 pub(crate) mod changes;

@@ -25,12 +25,12 @@ impl<'a> Overlay<'a> {
         DynRows(self)
     }
 
-    /// Makes further changes.
+    /// Adds changes on top of the earlier ones.
     pub(crate) fn add(&mut self, changes: Vec<Change>) {
         self.changes.extend(changes.into_iter().map(|Change { table, key, value }| ((table, key.to_vec()), value)));
     }
 
-    /// All of them, one for each row.
+    /// Returns the accumulated changes, one per row.
     pub(crate) fn finish(self) -> Vec<Change> {
         let change = |((table, key), value): ((Table, Vec<u8>), _)| Change { table, key: Key::new(&key), value };
         self.changes.into_iter().map(change).collect()
@@ -111,7 +111,7 @@ mod tests {
         Change { table: Table::Dedup, key: Key::new(&[key]), value: value.map(|value| vec![value].into()) }
     }
 
-    /// Up to `count` keys with their values.
+    /// Scans keys 2 to 8, and returns up to `count` of them with their values.
     fn scanned(rows: &impl Rows, reverse: bool, count: usize) -> Vec<(u8, u8)> {
         let mut found = Vec::new();
         let scanned = rows.scan(Table::Dedup, &[2], &[9], reverse, &mut |key, value| {
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_ahead_are_those_that_will_be_committed() {
+    fn overlay_reads_match_committed_rows() {
         let mut rows = MemRows::default();
         rows.commit(&[1, 3, 4, 6, 8, 9].map(|key| change(key, Some(0))));
         let changes =

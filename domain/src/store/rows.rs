@@ -1,4 +1,4 @@
-//! The only seam between the rules and storage: tables of bytes in key order.
+//! The only interface between the rules and storage: tables of bytes, ordered by key.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -11,7 +11,7 @@ use crate::base::wire::CodecError;
 
 macro_rules! tables {
     ($($(#[$doc:meta])* $name:ident = $number:literal),* $(,)?) => {
-        /// A table of a shard. The numbers are part of storage's keys.
+        /// A table of a shard. The numbers are part of the storage keys.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[repr(u8)]
         pub enum Table {
@@ -26,8 +26,8 @@ macro_rules! tables {
 }
 
 impl Table {
-    /// Whether rows hold nothing but ids, numbers and hashes, so that a store that seals texts leaves them as they are.
-    /// Whatever is not named here is sealed.
+    /// Whether the table's rows hold only ids, numbers and hashes, so that an encrypting store leaves them unencrypted.
+    /// All other tables are encrypted.
     pub const fn is_bare(self) -> bool {
         matches!(
             self,
@@ -72,37 +72,37 @@ impl Table {
 }
 
 tables! {
-    /// One row: the record's size, frontier and last time.
+    /// One row: the audit log's size, Merkle frontier and latest time.
     Head = 0,
     /// room -> its state.
     Room = 1,
-    /// room, person -> membership.
+    /// room, user -> membership.
     Member = 2,
-    /// person, room -> nothing: the rooms of a person.
+    /// user, room -> nothing: the rooms of a user.
     PersonRoom = 3,
-    /// room, seq of the last of them -> entries and their contents, committed by one batch.
+    /// room, last seq -> a block of entries and their contents, added by one batch.
     Event = 4,
-    /// index of the last of them -> where record entries are, or all of them.
+    /// last index -> a block of audit log entries, each inline or a pointer into a room.
     Record = 5,
-    /// person, scope, last of the requests -> their first answers; in meta one request each.
+    /// user, scope, last request id -> a block of request outcomes. In `meta`, one request per row.
     Dedup = 6,
     /// index / 256 -> 256 leaf hashes.
     Leaves = 7,
-    /// person, room -> read mark.
+    /// user, room -> read mark.
     ReadMark = 8,
     /// room -> nothing: the public rooms.
     PublicRoom = 9,
-    /// room, seq of a message -> what was reacted with, and how often.
+    /// room, message seq -> the reactions and their counts.
     Reaction = 10,
-    /// room, person, seq of a message -> what the person reacted with.
+    /// room, user, message seq -> the user's reactions.
     Reacted = 11,
-    /// person, room -> nothing: the rooms that the person has left and is invited to come back to.
+    /// user, room -> nothing: the rooms that the user has left and is invited to rejoin.
     Invitation = 12,
-    /// person -> a day, and what the person made on it.
+    /// user -> a day, and the user's quota counts for that day.
     Made = 13,
-    /// meta: person -> issuer, subject, epoch.
+    /// meta: user -> issuer, subject, epoch.
     Person = 16,
-    /// meta: hash of issuer and subject -> person.
+    /// meta: hash of issuer and subject -> user.
     Subject = 17,
     /// meta: node -> name, site, address, state.
     Node = 18,
@@ -114,122 +114,121 @@ tables! {
     Moved = 21,
     /// meta: hash of a token's id -> token's id, expiry.
     Revoked = 22,
-    /// meta: person -> epoch, for those whose epoch is not 0.
+    /// meta: user -> token epoch, unless it is 0.
     Epoch = 23,
     /// meta: one row: cluster, feature level, revision.
     Cluster = 24,
-    /// room, seq of a message -> how many replies there are, and the newest.
+    /// room, message seq -> the number of replies, and the latest ones.
     Thread = 32,
-    /// room, seq of a message, seq of a reply to it -> whether it is redacted.
+    /// room, message seq, reply seq -> whether the reply is deleted.
     Reply = 33,
-    /// person, room -> the newest messages that mention the person; of the system: that mention everybody.
+    /// user, room -> the newest messages that mention the user. The system user's rows hold room-wide mentions.
     Mentioned = 34,
-    /// room, seq of a message -> whom it mentions.
+    /// room, message seq -> the mentioned users.
     Mentions = 35,
     /// room -> its pinned messages.
     Pins = 36,
-    /// meta: person -> revision, and what is known of them.
+    /// meta: user -> revision, attributes.
     Account = 40,
-    /// meta: hash of a user name, a group's name, or what the company's directory calls either -> whose it is.
+    /// meta: hash of a user name, a group name, or the company directory's id for either -> the user or group.
     Unique = 41,
-    /// meta: the beginning of a word, person -> nothing: by what people are found.
+    /// meta: word prefix, user -> nothing: the index for searching users.
     PersonWord = 42,
-    /// meta: person, kind -> revision, text.
+    /// meta: user, kind -> revision, text.
     Notes = 43,
-    /// meta: credential -> kind, person, time, what is known of it.
+    /// meta: credential -> kind, user, time, attributes.
     Credential = 44,
-    /// meta: person -> the person's credentials.
+    /// meta: user -> the user's credentials.
     Keyring = 45,
-    /// meta: group -> revision, count of members, what is known of it.
+    /// meta: group -> revision, member count, attributes.
     Group = 46,
-    /// meta: group, person -> nothing.
+    /// meta: group, user -> nothing.
     GroupMember = 47,
-    /// meta: person, group -> nothing.
+    /// meta: user, group -> nothing.
     PersonGroup = 48,
-    /// meta: number -> an act of two people.
+    /// meta: number -> an approval request.
     Act = 49,
-    /// meta: one row: operators, acts that wait.
+    /// meta: one row: the operators and the pending approval requests.
     Board = 50,
-    /// meta: version -> a rule book; 0 -> which one is in force. In a shard of rooms the latter alone: by which one it
-    /// goes.
+    /// meta: version -> a policy; 0 -> the active version. A room shard has only row 0, with the version that it
+    /// enforces.
     Book = 51,
-    /// meta: two people -> since and until when they are an approved contact.
+    /// meta: two users -> the period for which they are an approved contact.
     Contact = 52,
-    /// meta: number -> who asks for a contact.
+    /// meta: number -> a contact request.
     ContactAsk = 53,
-    /// meta: a case's number -> what it is about, who works on it.
+    /// meta: case number -> the case's subject and assigned users.
     Case = 54,
-    /// meta: scope -> what its auditor may read.
+    /// meta: scope -> the data that its auditor may read.
     Scope = 55,
-    /// worker, shard -> how far the worker has come with the shard's record.
+    /// worker, shard -> the worker's position in the shard's audit log.
     Cursor = 56,
-    /// meta: hold -> what must be kept.
+    /// meta: legal hold -> the content that it protects.
     Hold = 57,
-    /// meta: index of an entry -> its kind: what was done with the record.
+    /// meta: entry index -> the entry's kind: the index of audit events.
     Audited = 58,
-    /// meta: how long contents are kept, notices, who accepted them. One row also in the others: which holds are
-    /// heeded.
+    /// meta: retention periods, notices and their acceptances. A room shard also has a row for the legal holds that it
+    /// enforces.
     Keeping = 59,
-    /// Of no rule: room, seq of the last of an `Event` row, number -> the keys of its contents, where a store seals
-    /// them.
+    /// Used only by an encrypting store: room, last seq of an `Event` row, number -> the keys of that row's contents.
     ContentKey = 60,
-    /// height, index -> the hash of a complete subtree of the record's tree, at each eighth height above the leaves.
+    /// height, index -> the hash of a complete subtree of the Merkle tree, at every eighth height above the leaves.
     Subtree = 63,
-    /// meta: the beginning of a word, group -> nothing: by what groups are found.
+    /// meta: word prefix, group -> nothing: the index for searching groups.
     GroupWord = 65,
-    /// whether it is decided, number -> what reviewers look at.
+    /// whether decided, number -> a review queue item.
     Review = 66,
-    /// room, seq of a message, a file's place in it -> the seq of the verdict by which nobody can open it.
+    /// room, message seq, file position -> the seq of the verdict that blocks the file.
     Quarantine = 70,
-    /// meta: person, person -> nothing: the contacts of a person that last.
+    /// meta: user, user -> nothing: a user's current contacts.
     PersonContact = 80,
-    /// meta: time, two people -> nothing: when contacts that last are to end.
+    /// meta: time, two users -> nothing: the expiry times of current contacts.
     ContactEnd = 81,
-    /// meta: person -> what the brake has stopped of theirs.
+    /// meta: user -> the content that the spam throttle has blocked for the user.
     Stopped = 82,
-    /// person, room -> the messages that the person keeps for later.
+    /// user, room -> the user's saved messages.
     Saved = 83,
-    /// time, person, room, seq of a message -> the time that was chosen: when a worker may next send a reminder.
+    /// time at which a worker may next send the reminder, user, room, message seq -> the time that the user chose.
     Reminder = 84,
-    /// meta: site -> what the company has set for the office there.
+    /// meta: site -> the settings of the office at that site.
     Office = 85,
-    /// One row, in a shard with a home: its lease, and its newest cut.
+    /// One row, in a shard with a home office: its lease and its latest network partition.
     OfficeState = 88,
-    /// index of an `office_alone` -> since when the office was alone, and where its `office_back` is.
+    /// index of an `office_alone` entry -> the start of the isolation, and the position of its `office_back` entry.
     Cut = 89,
-    /// index of its entry -> a command that waits for `meta`, as the office is cut off.
+    /// entry index -> a command that is queued for `meta` because the office is isolated.
     Deferred = 91,
-    /// One row: how many such commands wait.
+    /// One row: the number of commands that are queued for `meta`.
     DeferredHead = 92,
-    /// meta: site -> its newest rescue.
+    /// meta: site -> its latest forced failover.
     Rescue = 94,
-    /// meta: shard -> the copy that it went on from at its newest rescue.
+    /// meta: shard -> the replica that it resumed from in its latest forced failover.
     RescuedShard = 95,
-    /// whether it has rejoined its origin, branch -> nothing: the branches in this shard.
+    /// whether rejoined with its origin, branch -> nothing: the branches in this shard.
     Branch = 97,
     /// room -> its newest branch in this shard.
     NewestBranch = 98,
-    /// person, room -> the seq from which on the person has marked the room as unread.
+    /// user, room -> the first seq that the user has marked as unread.
     UnreadMark = 100,
-    /// person, room -> the newest replies in the person's threads.
+    /// user, room -> the newest replies in the user's threads.
     Replied = 101,
-    /// room, seq of a message -> who follows its thread.
+    /// room, message seq -> the followers of its thread.
     Participants = 102,
-    /// time, room, seq -> what the leader has to do then.
+    /// time, task, room, seq -> a marker: the tasks that the leader must run at that time.
     Timer = 103,
-    /// person, room -> the person's messages that are to be sent later, or were refused then.
+    /// user, room -> the user's scheduled messages, pending or refused.
     Scheduled = 104,
-    /// room, seq of a message -> until when it is to be confirmed, and how many have.
+    /// room, message seq -> the confirmation deadline and the number of confirmations.
     AckRequest = 106,
-    /// room, seq of a message, person -> when the person confirmed it, or was reminded to.
+    /// room, message seq, user -> when the user confirmed the message, or was reminded to.
     Acknowledgement = 107,
-    /// person -> a day, and how often the person asked for confirmations on it.
+    /// user -> a day, and the number of the user's confirmation requests on that day.
     AckQuota = 108,
-    /// person, room -> the threads that the person follows.
+    /// user, room -> the threads that the user follows.
     Followed = 109,
-    /// person, room -> the mentions that the person has read one by one.
+    /// user, room -> the mentions that the user has individually marked as read.
     MentionsRead = 116,
-    /// meta: person -> their picture.
+    /// meta: user -> avatar.
     Face = 110,
     /// meta: custom group -> name, creator, members.
     CustomGroup = 111,
@@ -239,11 +238,11 @@ tables! {
     Emoji = 113,
     /// meta: hash of a custom emoji's name -> its picture.
     EmojiPicture = 114,
-    /// meta: person -> how many custom groups and emoji are theirs, and their changes of a day.
+    /// meta: user -> the number of the user's custom groups and emoji, and of the user's changes on one day.
     Usage = 115,
     /// meta: the push worker's public key, and the push services that it posts to.
     PushSender = 120,
-    /// meta: person -> their browsers that get pushes.
+    /// meta: user -> the user's push subscriptions.
     PushSubscriptions = 121,
     /// room, seq of a pending scheduled message -> hash of the id of the token that scheduled it.
     ScheduleToken = 130,
@@ -251,20 +250,19 @@ tables! {
     EverRevoked = 131,
     /// source table, user, time, room -> nothing: the items of users' lists. One more row tracks the initial build.
     TimeIndex = 135,
-    /// meta: shard -> how often it was rescued, and whether it still waits for voters.
+    /// meta: shard -> the number of its forced failovers, and whether it is still waiting for voters.
     RescueCount = 136,
 }
 
-/// Rows as they were after the last change that was committed.
+/// A read-only view of the committed rows.
 pub trait Rows {
-    /// Why rows can't be read; the caller can only stop.
+    /// A read failure, from which the caller cannot recover.
     type Error: std::error::Error + Send + Sync + 'static;
 
-    /// The row with this key.
+    /// Returns the value of the row with this key.
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Self::Error>;
 
-    /// Rows from `from` (included) to `to` (excluded), ascending, or descending if `reverse`; stops when `visit` says
-    /// false.
+    /// Visits the rows in `from..to`, in ascending order, or descending if `reverse`. Stops when `visit` returns false.
     fn scan(
         &self,
         table: Table,
@@ -275,18 +273,18 @@ pub trait Rows {
     ) -> Result<(), Self::Error>;
 }
 
-/// A row's key, in place: keys are short, and there is one for each row that changes.
+/// A row's key. It is stored inline, because keys are short and every changed row needs one.
 #[derive(Clone, Copy)]
 pub struct Key {
     len: u8,
     bytes: [u8; MAX_KEY_BYTES],
 }
 
-/// Bytes of the longest key: a person, a scope and a request.
+/// The size of the longest key: a user, a scope and a request id.
 pub const MAX_KEY_BYTES: usize = 48;
 
 impl Key {
-    /// The key with these bytes, at most [`MAX_KEY_BYTES`].
+    /// Copies a key. Panics if it is longer than [`MAX_KEY_BYTES`].
     #[inline]
     pub fn new(key: &[u8]) -> Self {
         let mut bytes = [0; MAX_KEY_BYTES];
@@ -321,11 +319,9 @@ impl fmt::Debug for Key {
 /// A row's new value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change {
-    /// The table.
     pub table: Table,
-    /// The key.
     pub key: Key,
-    /// The value; none deletes the row. The values of a commit may share memory.
+    /// `None` deletes the row. The values of one commit may share a buffer.
     pub value: Option<Bytes>,
 }
 
@@ -336,7 +332,7 @@ pub struct MemRows {
 }
 
 impl MemRows {
-    /// Makes the changes.
+    /// Applies the changes.
     pub fn commit(&mut self, changes: &[Change]) {
         for change in changes {
             let key = (change.table, change.key.to_vec());
@@ -347,12 +343,11 @@ impl MemRows {
         }
     }
 
-    /// How many rows there are.
+    /// The number of rows in all tables.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Whether there are none.
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }

@@ -5,7 +5,7 @@ use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};
 
 impl Action {
-    /// The scope of its request id: the room that it is done in, else the person.
+    /// Returns the scope of the request id: the room in which the action runs, or otherwise the actor.
     pub const fn scope(&self, actor: PersonId) -> [u8; 16] {
         match self.place() {
             Some(room) => *room.as_bytes(),
@@ -13,7 +13,7 @@ impl Action {
         }
     }
 
-    /// Number, room unless it is that of the command before, fields.
+    /// Appends the action's number, its room unless `same_room` is set, and its fields.
     pub(crate) fn encode_to(&self, same_room: bool, out: &mut Vec<u8>) {
         out.put_u16(self.number());
         if let Some(room) = self.place().filter(|_| !same_room) {
@@ -22,17 +22,17 @@ impl Action {
         self.encode_fields(out);
     }
 
-    /// Its bytes alone, as routers and nodes tell each other.
+    /// Encodes the action outside a batch, as routers and nodes exchange it.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(64);
         self.encode_to(false, &mut out);
         out
     }
 
-    /// Reads what `encode` wrote.
+    /// Decodes the output of `encode`.
     ///
     /// # Errors
-    /// It is no action, or one of a release that is newer.
+    /// Fails if the input is not a valid action, or comes from a newer release.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "action");
         let action = Self::decode_from(None, &mut r)?;

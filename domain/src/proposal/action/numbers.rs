@@ -1,6 +1,6 @@
-//! The numbers of the actions that make no entry in the record. The others have the number of their entry's kind.
+//! The numbers of the actions that add no audit log entry. Other actions have the number of their entry's kind.
 
-/// The number of [`super::Action::MarkRead`]. From it on, numbers are those of actions that make no entry in the record.
+/// The number of [`super::Action::MarkRead`], and the lowest number of an action that adds no audit log entry.
 pub const MARK_READ: u16 = 256;
 /// The number of [`super::Action::SetNotify`].
 pub const SET_NOTIFY: u16 = 257;

@@ -1,9 +1,9 @@
-//! The contents that actions take.
+//! The content values that each action requires and allows.
 
 use crate::model::content::{Takes, Value};
 
 pub(super) const NOTHING: Takes = Takes::only(&[], &[]);
-/// What is said, and whom it mentions.
+/// A text, with optional mentions, attachments and markers.
 pub(super) const MESSAGE: Takes = Takes::only(
     &[Value::Text],
     &[
@@ -29,10 +29,10 @@ pub(super) const TOPIC: Takes = Takes::only(&[Value::Topic], &[Value::Confirmed,
 pub(super) const NAME: Takes = Takes::only(&[Value::Name], &[]);
 pub(super) const REACTION: Takes = Takes::only(&[Value::Reaction], &[]);
 pub(super) const REASON: Takes = Takes::only(&[Value::Reason], &[]);
-/// Which contents go, and on what legal ground.
+/// The seqs to erase, and the legal reason.
 pub(super) const ERASED: Takes = Takes::only(&[Value::Gone, Value::Reason], &[]);
 pub(super) const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
-/// The same of what was never said, by its numbers in the review queue.
+/// The review queue numbers of held texts to erase, and an optional legal reason.
 pub(super) const UNSAID: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
 pub(super) const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
 pub(super) const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);

@@ -1,7 +1,7 @@
 use super::*;
 
 #[test]
-fn actions_come_back_alone_and_have_numbers_of_their_own() {
+fn actions_round_trip_and_have_unique_numbers() {
     for (at, action) in Action::EXAMPLES.iter().enumerate() {
         assert_eq!(Action::decode(&action.encode()), Ok(*action));
         assert!(Action::EXAMPLES[..at].iter().all(|other| other.number() != action.number()), "{action:?}");
@@ -10,7 +10,7 @@ fn actions_come_back_alone_and_have_numbers_of_their_own() {
 }
 
 #[test]
-fn fields_say_what_an_action_is_about() {
+fn accessors_return_room_person_and_target() {
     let (room, person) = (RoomId::from_bytes([7; 16]), PersonId::from_bytes([8; 16]));
     let about = |action: Action| (action.room(), action.place(), action.person(), action.target());
     assert_eq!(about(Action::Remove { room, person }), (Some(room), Some(room), Some(person), None));
