@@ -330,7 +330,7 @@ impl Content {
         ids(self.mentions.as_deref()).chain(ids(self.groups.as_deref()))
     }
 
-    /// The same content, mentioning only the users and groups that `keep` accepts.
+    /// Returns the content with only those mentions of users and groups that `keep` accepts.
     pub fn retain_mentions<E>(mut self, keep: impl Fn(&str) -> Result<bool, E>) -> Result<Self, E> {
         for value in [&mut self.mentions, &mut self.groups] {
             let mut kept = String::new();

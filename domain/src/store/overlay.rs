@@ -20,7 +20,7 @@ impl<'a> Overlay<'a> {
         Self { rows, changes: BTreeMap::new() }
     }
 
-    /// The same rows with their type erased, as a state machine takes them.
+    /// Returns the overlay with its type erased, as a state machine takes it.
     pub(crate) fn as_dyn(&self) -> DynRows<'_> {
         DynRows(self)
     }
