@@ -92,8 +92,8 @@ impl PendingAnswers {
         wait
     }
 
-    /// Releases the responses that `copied` covers, and drops those whose caller has given up. With `None`, all pending
-    /// responses fail with an unknown outcome.
+    /// Releases the responses that `progress` covers, and drops those whose caller has given up. With `None`, all
+    /// pending responses fail with an unknown outcome.
     fn release(&self, copied: Option<CopyProgress>) {
         let mut waiting = self.waiting.lock();
         while let Some(first) = waiting.entries.first_entry() {

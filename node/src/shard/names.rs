@@ -15,7 +15,7 @@ pub(crate) fn name_of(view: &MetaView, shard: ShardId) -> String {
     }
 }
 
-/// Looks up shard names in the current view of `meta`.
+/// Resolves shard names from the current view of `meta`.
 #[derive(Clone, Default)]
 pub(super) struct Names(Option<watch::Receiver<Arc<MetaView>>>);
 

@@ -1,8 +1,8 @@
-//! The lease of an office: for how long this node may go on since `meta` last answered it.
+//! The office lease: how long this node may keep accepting changes after its last contact with `meta`.
 //!
-//! The node notes a moment, asks `meta`'s quorum how far it has committed, and applies that far. Whatever fences the
-//! office is then either applied here, or was committed after that moment. So whoever waits for the length of the lease
-//! from the fence on knows that this node proposes nothing any more.
+//! To renew the lease, the node notes the time, asks a quorum of `meta` for its commit index, and applies up to that
+//! index. Any entry that fences the office is then either applied here, or was committed after the noted time. So one
+//! lease period after a fence, this node is certain to have stopped proposing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,40 +15,41 @@ use tokio::sync::watch;
 use crate::raft::NodeInfo;
 use crate::sync::Mutex;
 
-/// What cannot be undone is done only if `meta` has answered so recently. It is asked every second, and its leader and
-/// that one's quorum may each be an ocean away.
+/// Irreversible actions require contact with `meta` within this time. `meta` is polled every second, and both its
+/// leader and that leader's quorum may be on another continent.
 const RECENTLY: Duration = Duration::from_secs(3);
 
-/// After so long without `meta` an office counts as alone, whatever its lease: routers admit nobody from then on.
+/// After this long without contact to `meta`, an office counts as isolated whatever its lease, and routers admit no new
+/// clients.
 const ALONE_AFTER: Duration = Duration::from_secs(10);
 
-/// For how long an office with a lease of so many seconds may get no answer before it counts as alone.
+/// Returns how long an office with a lease of `lease_s` seconds may be without contact before it counts as isolated.
 pub(crate) fn silence(alone_s: u64) -> Duration {
     ALONE_AFTER.min(Duration::from_secs(alone_s) / 4)
 }
 
-/// How an office stands, for a node or for a shard. Times are microseconds UTC, and 0 where they are not known.
+/// The state of an office's lease, for a node or for a shard. Times are microseconds UTC, and 0 if unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// `meta` answers.
+    /// `meta` is reachable.
     Connected,
-    /// `meta` has not answered since this process began, and it is too soon to call that a cut.
+    /// `meta` has not responded since this process started, but it is too early to assume a network partition.
     Starting,
-    /// `meta` does not answer, and the lease runs.
+    /// `meta` is unreachable, but the lease is still valid.
     Alone {
-        /// When it was last heard.
+        /// The time of the last contact with `meta`.
         since_us: i64,
-        /// For how long the lease still runs.
+        /// The remaining lease time.
         left: Duration,
     },
-    /// The lease is over: nothing is proposed until `meta` answers again.
+    /// The lease has expired. Nothing is proposed until `meta` responds again.
     Over {
-        /// When it was last heard.
+        /// The time of the last contact with `meta`.
         since_us: i64,
     },
 }
 
-/// What this node has heard of `meta`, for all its shards.
+/// Tracks this node's last contact with `meta`, for all its shards.
 pub(crate) struct OfficeLease {
     local: NodeInfo,
     clock: Arc<dyn Clock>,
@@ -58,11 +59,11 @@ pub(crate) struct OfficeLease {
 
 #[derive(Clone, Copy, Default)]
 struct Questions {
-    /// When this process began to ask.
+    /// When this process first tried to renew the lease.
     first: Option<Moment>,
-    /// When the newest one was asked that has its answer.
+    /// When the latest successful renewal started.
     confirmed: Option<Moment>,
-    /// A lease that a shard's rows know of, while this node's replica of `meta` may not; in seconds.
+    /// The shortest lease, in seconds, found in a shard's rows. This node's replica of `meta` may not know of it.
     of_rows_s: Option<u64>,
 }
 
@@ -72,7 +73,7 @@ impl OfficeLease {
         Self { local, clock, view: Mutex::new(view), questions: Mutex::default() }
     }
 
-    /// Goes by this replica of `meta` from now on.
+    /// Uses `view` as the source of office settings from now on.
     pub(super) fn follow(&self, view: watch::Receiver<Arc<MetaView>>) {
         *self.view.lock() = view;
     }
@@ -89,25 +90,28 @@ impl OfficeLease {
         &*self.clock
     }
 
-    /// Has `meta` asked for the sake of a lease that a shard's rows name.
+    /// Registers a lease found in a shard's rows, so that `meta` is polled even if this node's view has no offices.
     pub(super) fn require(&self, alone_s: u64) {
         let mut questions = self.questions.lock();
         questions.of_rows_s = Some(questions.of_rows_s.map_or(alone_s, |known| known.min(alone_s)));
     }
 
-    /// The shortest time after which any office counts as alone. `None` without offices, where `meta` is not asked.
+    /// Returns the shortest time after which any office counts as isolated. Returns `None` without offices, in which
+    /// case `meta` is not polled.
     pub(crate) fn shortest_silence(&self) -> Option<Duration> {
         let of_rows_s = self.questions.lock().of_rows_s;
         self.view().offices.values().map(|office| office.alone_s).chain(of_rows_s).min().map(silence)
     }
 
-    /// The time after which this node's office counts as alone; outside of offices the shortest of all.
+    /// Returns the time after which this node's office counts as isolated. A node outside any office uses the shortest
+    /// time of all offices.
     fn own_silence(&self) -> Option<Duration> {
         let own = self.view().offices.get(self.site()).map(|office| silence(office.alone_s));
         own.or_else(|| self.shortest_silence())
     }
 
-    /// Renews the lease as of now, if `confirm` says that all is applied here which `meta` has committed so far.
+    /// Renews the lease as of the start of this call, if `confirm` reports that this node has applied everything that
+    /// `meta` has committed.
     pub(crate) async fn renew(&self, confirm: impl Future<Output = bool>) {
         let asked = Moment::now(self.clock());
         self.questions.lock().first.get_or_insert(asked);
@@ -116,22 +120,25 @@ impl OfficeLease {
         }
     }
 
-    /// How long ago `meta` was last heard, at most. `None` if it has not been since this process began.
+    /// Returns an upper bound on the time since the last contact with `meta`, or `None` if there has been no contact
+    /// since this process started.
     pub(crate) fn age(&self) -> Option<Duration> {
         let confirmed = self.questions.lock().confirmed;
         if bug::is(Bug::LeaseByWallClock) {
-            // This clock has no uptime.
+            // The deliberate bug: this clock has no uptime, so only wall-clock time counts.
             return confirmed.map(|confirmed| confirmed.elapsed(&ManualClock::new(self.clock.now_us())));
         }
         confirmed.map(|confirmed| confirmed.elapsed(self.clock()))
     }
 
-    /// Whether this node knows what `meta` had committed a moment ago. Without offices it is taken to.
+    /// Whether this node has very recently confirmed that its replica of `meta` is up to date. Always true without
+    /// offices.
     pub(crate) fn hears_meta(&self) -> bool {
         self.own_silence().is_none_or(|silence| self.age().is_some_and(|age| age < silence.min(RECENTLY)))
     }
 
-    /// Whether `meta` has not answered for so long that an office counts as alone. Never without offices.
+    /// Whether `meta` has been unreachable for long enough that the office counts as isolated. Always false without
+    /// offices.
     pub(crate) fn is_silent(&self) -> bool {
         self.own_silence().is_some_and(|silence| self.is_silent_for(silence))
     }
@@ -141,14 +148,15 @@ impl OfficeLease {
         confirmed.or(first).is_some_and(|last| last.elapsed(self.clock()) >= silence)
     }
 
-    /// Whether the cluster has given this node's office up, which is for good.
+    /// Whether the cluster has permanently fenced this node, by failing over its office or decommissioning it.
     pub(super) fn is_fenced(&self, view: &MetaView) -> bool {
         let is_gone = || view.nodes.get(&self.local.id).is_some_and(|node| node.state == NodeState::Decommissioned);
         (!view.offices.is_empty() && is_gone()) || view.is_fenced(self.local.id)
     }
 
-    /// How a lease of `alone_s` stands. `is_recorded` says that a shard's record calls the office alone already, and
-    /// `inherited` how long ago `meta` was heard according to its rows.
+    /// Returns the state of a lease of `lease_s` seconds. `is_recorded` says that a shard's audit log already records
+    /// the office as isolated. `inherited` returns the time since the last contact with `meta` according to that
+    /// shard's rows.
     pub(super) fn standing(
         &self,
         alone_s: u64,
@@ -156,7 +164,7 @@ impl OfficeLease {
         inherited: impl FnOnce() -> Option<Duration>,
     ) -> Standing {
         let (own, silence) = (self.age(), silence(alone_s));
-        // The view is read after the confirmation, so that it has all that this one covers.
+        // The view is read after the confirmation, so that it includes everything that the confirmation covers.
         if self.is_fenced(&self.view()) {
             return Standing::Over { since_us: 0 };
         }
@@ -166,7 +174,8 @@ impl OfficeLease {
             _ => {}
         }
         let age = match (own, inherited()) {
-            // The rows go by another machine's clock, so they outweigh the own count only where they are plainly newer.
+            // The time in the rows comes from another machine's clock, so it overrides this node's own measurement only
+            // if it is clearly more recent.
             (Some(own), Some(inherited)) => Some(own.min(inherited.saturating_add(silence))),
             (own, inherited) => own.or(inherited),
         };
@@ -178,20 +187,20 @@ impl OfficeLease {
     }
 }
 
-/// The age of a confirmation that a shard's rows tell of. It is taken from the wall clock once, and counted as a
-/// [`Moment`] from then on, so that setting the clock back gains nothing.
+/// The age of the last contact with `meta` that is noted in a shard's rows. The age is taken from the wall clock once
+/// and tracked as a [`Moment`] from then on, so that setting the clock back cannot extend the lease.
 #[derive(Clone, Copy)]
 pub(super) struct Inherited {
     heard_us: i64,
     read_at: Moment,
     age_then: Duration,
-    /// The clock was behind the record, so it can't tell for how long the machine was off.
+    /// Whether the clock was behind the audit log, in which case it cannot show how long the machine was off.
     is_void: bool,
 }
 
 impl Inherited {
-    /// Returns the age of the confirmation at `heard_us`, or `None` if this machine's clock can't tell it. `last_us` is
-    /// the time of the record's newest entry.
+    /// Returns the age of the contact at `contact_us`, or `None` if this machine's clock cannot determine it. `last_us`
+    /// is the time of the audit log's newest entry.
     pub(super) fn age(
         known: &mut Option<Self>,
         clock: &dyn Clock,
@@ -205,13 +214,13 @@ impl Inherited {
         if bug::is(Bug::RestartRenewsLease) {
             return Some(it.read_at.elapsed(clock));
         }
-        // Clocks differ a little. This much is half of what a rescue waits beyond the lease.
+        // Tolerate some clock skew: half of the margin that a forced failover waits beyond the lease.
         it.is_void |= between(now_us, last_us) > Duration::from_secs(alone_s) / 20;
         (!it.is_void).then(|| it.age_then.saturating_add(it.read_at.elapsed(clock)).max(between(heard_us, last_us)))
     }
 }
 
-/// The time from one moment of the wall clock to another; zero if that one is earlier.
+/// Returns the time between two wall-clock timestamps, or zero if `to_us` is the earlier one.
 pub(super) fn between(from_us: i64, to_us: i64) -> Duration {
     Duration::from_micros(u64::try_from(to_us.saturating_sub(from_us)).unwrap_or(0))
 }
@@ -239,7 +248,7 @@ mod tests {
 
     // Promise lease-ends.
     #[tokio::test]
-    async fn a_lease_runs_from_before_the_question_whatever_the_clock_is_set_to() {
+    async fn lease_runs_from_renewal_start_despite_clock_changes() {
         let (clock, lease) = lease();
         let standing = || lease.standing(LEASE_S, false, || None);
         assert!(lease.hears_meta() && !lease.is_silent(), "there are no offices");
@@ -257,7 +266,7 @@ mod tests {
         lease.renew(async { false }).await;
         assert_eq!((standing(), lease.is_silent()), (Standing::Alone { since_us: NOW, left: seconds(90) }, true));
         clock.set(NOW + 100 * SECOND);
-        assert_eq!(standing(), Standing::Over { since_us: NOW }, "its hypervisor had it paused");
+        assert_eq!(standing(), Standing::Over { since_us: NOW }, "the hypervisor paused the machine");
         clock.set(NOW);
         clock.advance(90 * SECOND);
         assert!(matches!(standing(), Standing::Over { .. }), "the clock was set back");
@@ -266,7 +275,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_that_starts_in_a_cut_goes_on_for_what_the_rows_leave_of_the_lease() {
+    async fn node_started_during_partition_inherits_remaining_lease() {
         let (clock, lease) = lease();
         let alone = |age_s: i64| Standing::Alone {
             since_us: clock.now_us() - age_s * SECOND,
@@ -281,13 +290,13 @@ mod tests {
 
         lease.renew(async { true }).await;
         clock.advance(60 * SECOND);
-        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(55))), alone(60), "clocks differ by that much");
-        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(20))), alone(30), "another node heard it later");
+        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(55))), alone(60), "a small difference is attributed to clock skew");
+        assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(20))), alone(30), "another node had more recent contact with meta");
     }
 
     // Promise lease-ends.
     #[test]
-    fn a_clock_that_is_behind_the_record_inherits_nothing() {
+    fn clock_behind_the_audit_log_inherits_no_lease() {
         let (clock, mut known) = (ManualClock::new(NOW), None);
         let (heard_us, last_us) = (NOW - 30 * SECOND, NOW + SECOND);
         assert_eq!(Inherited::age(&mut known, &clock, (heard_us, last_us), LEASE_S), Some(seconds(31)));
@@ -299,6 +308,6 @@ mod tests {
         clock.set(NOW - 10 * SECOND);
         assert_eq!(Inherited::age(&mut restarted, &clock, (heard_us, last_us), LEASE_S), None);
         clock.advance(20 * SECOND);
-        assert_eq!(Inherited::age(&mut restarted, &clock, (heard_us, last_us), LEASE_S), None, "it is still behind");
+        assert_eq!(Inherited::age(&mut restarted, &clock, (heard_us, last_us), LEASE_S), None, "the inherited age stays invalid");
     }
 }

@@ -1,13 +1,14 @@
-//! Paces the proposers of a node, so that their entries leave together, and sooner when there is little load.
+//! Paces a node's proposers, so that their entries are proposed together under load, and without delay otherwise.
 //!
 //! Each entry has fixed costs that its commands share: part of a synced write, of a frame to each follower and of a
-//! commit of rows, and waking every task on the way. Entries that leave together share even those. So a proposer waits
-//! until all the node's entries are finished, or until a delay proportionate to the last departure's commands has
-//! passed. Under light load both happen at once and nothing waits. Under heavy load entries grow and leave together,
-//! and the cost of a message falls. With a distant quorum the delay decides, not the round trip.
+//! commit of rows, and waking every task on the way. Entries that are proposed together also share those costs. So a
+//! proposer waits until all the node's entries have finished, or until a delay proportional to the number of commands
+//! last proposed has passed. Under light load both happen immediately. Under heavy load entries grow and are proposed
+//! together, which lowers the cost per message. With a distant quorum the wait is set by the delay, not by the round
+//! trip.
 //!
 //! At medium load, entries complete too quickly for batches to form. So when several commands are in flight at once,
-//! the next round also keeps a short minimum distance.
+//! the next round also waits for a short minimum interval.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -18,17 +19,18 @@ use tokio::time::Instant;
 /// The batching delay that each proposed command adds for the next entry. Below 10,000 commands a second a node never
 /// waits long, because the delay is shorter than the gap between commands.
 const WORTH: Duration = Duration::from_micros(100);
-/// The longest batching delay. It is a fraction of the ack latency under such a load.
+/// The maximum batching delay. It is a fraction of the ack latency at the load that reaches it.
 const LONGEST: Duration = Duration::from_millis(20);
 
-/// Up to this many commands in flight cause no minimum distance, so a lone client that waits for each ack is not delayed.
+/// Up to this many commands in flight cause no minimum interval, so a single client that waits for each ack is not
+/// delayed.
 const QUIET: usize = 2;
-/// The minimum distance to the next round for each further command in flight.
+/// The minimum interval before the next round, per additional command in flight.
 const SPACING: Duration = Duration::from_millis(4);
-/// The upper limit of the minimum distance.
+/// The upper limit of the minimum interval.
 const MAX_SPACING: Duration = Duration::from_millis(12);
 
-/// One for all proposers of a node.
+/// The pacer that a node's proposers share.
 #[derive(Default)]
 pub(super) struct Pacer {
     state: Mutex<State>,
@@ -47,7 +49,7 @@ struct State {
 }
 
 impl State {
-    /// Until when a proposer must wait, or `None` if it may propose now.
+    /// Returns the time until which a proposer must wait, or `None` if it may propose now.
     fn gathers_until(&self, now: Instant) -> Option<Instant> {
         self.next.filter(|next| self.under_way > 0 && now < *next)
     }
@@ -63,7 +65,7 @@ impl State {
     }
 }
 
-/// An entry that is under way, until this is dropped.
+/// A guard that counts an entry as in flight until it is dropped.
 pub(super) struct UnderWay {
     pacer: Arc<Pacer>,
     commands: usize,
@@ -118,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_waits_while_nothing_is_under_way() {
+    fn no_batching_delay_without_entries_in_flight() {
         let (mut state, now) = (State::default(), Instant::now());
         assert_eq!(state.gathers_until(now), None);
         state.depart(now, 1_000);
@@ -127,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn the_more_left_the_longer_the_next_gather_within_a_bound() {
+    fn batching_delay_grows_with_commands_up_to_the_maximum() {
         let (mut state, now) = (State::default(), Instant::now());
         state.depart(now, 10);
         assert_eq!(state.gathers_until(now), Some(now + WORTH * 10));
@@ -142,10 +144,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn all_that_wait_leave_when_all_entries_are_done_with() {
+    async fn all_waiters_are_released_when_entries_finish() {
         let pacer = Arc::new(Pacer::default());
         let (first, last) = (pacer.depart(0), pacer.depart(0));
-        // Far away: only an arrival can end the wait.
+        // Set the deadline far ahead, so that only finishing the entries can end the wait.
         pacer.state().next = Some(Instant::now() + Duration::from_secs(3_600));
         let waiting = [tokio::spawn(turn(pacer.clone())), tokio::spawn(turn(pacer.clone()))];
         tokio::task::yield_now().await;
@@ -153,7 +155,7 @@ mod tests {
         tokio::task::yield_now().await;
         assert!(waiting.iter().all(|turn| !turn.is_finished()));
         drop(last);
-        // Whoever is polled first leaves, with much.
+        // Simulate the first woken proposer sending a large entry. The other waiters must still be released.
         let _more = pacer.depart(1_024);
         pacer.state().next = Some(Instant::now() + Duration::from_secs(3_600));
         for turn in waiting {

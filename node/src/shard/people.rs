@@ -1,5 +1,4 @@
-//! Looks people up in this node's replica of meta: whom a message mentions, who has left, and an absent person's
-//! auto-reply.
+//! User lookups in this node's replica of `meta`: mentioned users, deactivated users, and auto-replies.
 
 use hansard_domain::content::ids;
 use hansard_domain::limits::{MAX_MENTIONED, MAX_NAME_BYTES, MAX_PAGE};
@@ -9,10 +8,10 @@ use hansard_domain::read::acknowledgements::Answers;
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, Store, StoreError};
 
-/// The most group members that are checked for one message. A mention of more counts as a mention of the whole room.
+/// The maximum number of group members checked for one message. Mentioning more counts as mentioning the whole room.
 const LOOKED_AT: usize = 10_000;
 
-/// Read access to the people in meta.
+/// Read access to the users in `meta`.
 #[derive(Clone)]
 pub(crate) struct People(Store);
 
@@ -21,7 +20,7 @@ impl People {
         People(store)
     }
 
-    /// The rows of meta, as far as they are applied here; none where a test has no such group.
+    /// Returns the locally applied rows of `meta`, or `None` in tests that run without `meta`.
     pub(super) fn meta(&self) -> Result<Option<ShardRows>, StoreError> {
         match self.0.shards().contains(&ShardId::META) {
             true => Ok(Some(self.0.shard(ShardId::META)?.rows())),
@@ -29,8 +28,8 @@ impl People {
         }
     }
 
-    /// The room's members that `content` mentions, by name or through a group. `PersonId::SYSTEM` stands for the whole
-    /// room, and is also returned if there are too many to notify individually.
+    /// Returns the room's members that `content` mentions, by name or through a group. `PersonId::SYSTEM` stands for
+    /// the whole room, and is also returned if there are too many members to notify individually.
     pub(super) fn mentioned(
         &self,
         rows: &ShardRows,
@@ -92,7 +91,7 @@ impl People {
             || accounts::group(&meta, group)?.is_some())
     }
 
-    /// Whether a person has left, or is locked out.
+    /// Whether a user is deactivated or locked out.
     pub(crate) fn has_gone(&self, somebody: PersonId) -> Result<bool, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(false) };
         Ok(person(&meta, somebody)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
@@ -120,8 +119,8 @@ impl People {
         Ok(())
     }
 
-    /// What a room is called: a group talk by its people, any other by its `name`.
-    /// Users for whom `is_hidden` is true do not appear under a name that they chose.
+    /// Returns a room's title: the members' names for a group DM, and `name` otherwise. Users for whom `is_hidden` is
+    /// true do not appear under a name that they chose.
     pub(crate) fn title(
         &self,
         name: String,
@@ -147,13 +146,13 @@ impl People {
         Ok(title)
     }
 
-    /// An absent person's auto-reply to direct messages. Its request id is derived from the absence, so each absence is
-    /// answered once in a room.
+    /// Returns an absent user's auto-reply to direct messages. Its request id is derived from the absence, so each
+    /// absence produces only one reply per room.
     pub(super) fn answer(&self, absent: PersonId, now_us: i64) -> Result<Option<(RequestId, Content)>, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(None) };
         let Some(view) = person(&meta, absent)? else { return Ok(None) };
         let known = &view.account.attributes;
-        // No auto-reply is sent for an inactive account, or for one that the brake has stopped.
+        // No auto-reply is sent for an account that is inactive or blocked by the spam throttle.
         let stopped = brake::stop(&meta, absent)?.is_some_and(|stop| stop.holds(now_us));
         if known.has(Attribute::Inactive) || stopped {
             return Ok(None);

@@ -1,9 +1,9 @@
-//! Caches the facts that recently permitted a person to send in a room, so that most sends read no rows.
+//! Caches the facts that recently permitted a user to send in a room, so that most sends read no rows.
 //!
-//! The cache holds for one term of leadership and one version of the rule book. Within them every change of membership
-//! is proposed here, and evicts what it touches. A stale entry can only let through what apply then refuses, never
-//! refuse what apply would accept: a refusal from the cache is checked against the rows, and a refusal by apply evicts
-//! the entry.
+//! The cache is valid for one leadership term and one policy version. Within them, every membership change is proposed
+//! on this node and evicts the entries that it affects. A stale entry can only let through a request that apply then
+//! refuses; it never causes a wrong refusal. A refusal from the cache is rechecked against the rows, and a refusal by
+//! apply evicts the entry.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -14,13 +14,13 @@ use tokio::time::Instant;
 
 use super::room_policy::PolicyEpoch;
 
-/// The most (person, room) pairs cached per shard, at about 300 bytes each. On overflow the cache is cleared, and each
-/// pair's next send reads the rows once.
+/// The maximum number of (user, room) pairs cached per shard, at about 300 bytes each. On overflow the cache is
+/// cleared, and each pair's next send reads the rows once.
 const KEPT: usize = 8_192;
-/// How long facts are cached for a direct room. The partner may have become absent, which only the rows show.
+/// How long facts are cached for a DM. The other user may have become absent, which only the rows show.
 const LOOK_AGAIN: Duration = Duration::from_secs(5);
 
-/// The cached facts of one shard, by person and room.
+/// The cached facts of one shard, by user and room.
 #[derive(Default)]
 pub(super) struct PermitCache(Mutex<CacheState>);
 
@@ -38,7 +38,7 @@ struct CachedFacts {
 }
 
 impl PermitCache {
-    /// What was true when the person last spoke there.
+    /// Returns the facts cached at the user's last send in the action's room, unless they have expired.
     pub(super) fn get(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action) -> Option<Arc<LoadedFacts>> {
         let room = said_in(action)?;
         let known = self.with(epoch, |facts| facts.get(&(actor, room)).cloned())?;
@@ -46,7 +46,7 @@ impl PermitCache {
         holds.then_some(known.facts)
     }
 
-    /// Keeps what permitted the action.
+    /// Caches the facts that permitted `action`, if it is a plain send.
     pub(super) fn keep(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, facts: LoadedFacts) {
         let Some(room) = said_in(action) else { return };
         self.with(epoch, |known| {
@@ -98,7 +98,7 @@ mod tests {
     const DONE: Outcome = Outcome::Committed { seq: 2, time_us: 3, repeated: false };
 
     #[test]
-    fn is_forgotten_by_what_changes_it_by_a_refusal_and_by_the_next_term_or_book() {
+    fn membership_change_refusal_or_new_epoch_evicts_entry() {
         let known = PermitCache::default();
         let kept = |epoch| known.get(epoch, BEN, &SEND).is_some();
         let now = PolicyEpoch { term: 7, book: 2 };
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn is_bounded() {
+    fn cache_is_cleared_when_full() {
         let known = PermitCache::default();
         for n in 0..=KEPT as u64 {
             let mut room = [0; 16];

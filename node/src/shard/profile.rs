@@ -21,9 +21,9 @@ use super::{
 
 /// The name of every profile history. It is stored in the audit log.
 const NAME: &str = "Profile history";
-/// The pages of `meta`'s audit log that one step reads.
+/// The maximum number of pages of `meta`'s audit log that one step reads.
 const PAGES: usize = 50;
-/// The most entries that one step erases or lists.
+/// The maximum number of entries that one step erases or lists.
 const ENTRIES: usize = 32;
 
 /// One step of the expiry of profile entries.
@@ -31,7 +31,7 @@ pub(crate) struct ProfileExpiry {
     pub(crate) erasures: Vec<MetaAction>,
     /// The index at which the next step starts.
     pub(crate) next: u64,
-    /// When it is due, in microseconds UTC.
+    /// When the next step is due, in microseconds UTC.
     pub(crate) next_us: i64,
 }
 
@@ -70,7 +70,7 @@ impl ShardHandle {
             return self.stop(item, note).await;
         }
         let outcome = self.put(item).await?;
-        // An erased message cannot show that the request had the same content the first time.
+        // If the original message was erased, there is no way to verify that this retry has the same content.
         if let Outcome::Committed { seq, repeated: true, .. } = outcome
             && read::keeping::contents(&self.rows(), room, &[seq]).map_err(unreadable)?.is_empty()
         {
@@ -137,7 +137,7 @@ impl MetaShard {
     }
 }
 
-/// Returns the next `wanted` profile entries up to a time, and the index at which to continue.
+/// Returns the next profile entries that satisfy `wanted`, up to `until_us`, and the index at which to continue.
 fn scan(
     rows: &ShardRows,
     mut next: u64,

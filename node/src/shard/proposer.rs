@@ -1,7 +1,7 @@
-//! The one task that proposes for a shard: everything that waits becomes one entry, and a few entries are under way at
-//! a time.
+//! The single task that proposes for a shard. It batches all waiting commands into one entry, and keeps a few entries
+//! in flight.
 //!
-//! While entries of the node are synced and replicated, the next ones fill (see [`super::pacer`]).
+//! While the node's entries are being synced and replicated, the next batches fill up (see [`super::pacer`]).
 
 use std::any::Any;
 use std::sync::Arc;
@@ -31,9 +31,9 @@ use crate::raft::{
     types::{Group, Types},
 };
 
-/// Entries under way. Three hide the round trip and the sync; more would make entries small.
+/// The maximum number of entries in flight. Three hide the round trip and the sync; more would make entries small.
 const IN_FLIGHT: usize = 3;
-/// Nothing was done. There may be room again a few entries later.
+/// The error for a command that was not proposed because of load. Capacity may free up a few entries later.
 const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
 const LEASE_ENDED: ProposeError = ProposeError::Unknown { reason: "the lease of the shard's home office has expired" };
 
@@ -47,7 +47,7 @@ impl<T: Item> Clone for Proposals<T> {
 }
 
 impl<T: Item> Proposals<T> {
-    /// Starts the proposer of `replica`; it ends with its last handle. Meta has no `guard`.
+    /// Starts the proposer of `replica`, which exits when its last handle is dropped. `meta` has no `guard`.
     #[expect(clippy::disallowed_methods, reason = "ends with the replica")]
     pub(super) fn start(
         replica: &Replica,
@@ -71,7 +71,7 @@ impl<T: Item> Proposals<T> {
         Proposals(Arc::new(handle))
     }
 
-    /// Proposes. The answer is the outcome, or why there is none.
+    /// Queues a command for proposal. `responder` receives the outcome, or the reason why there is none.
     pub(super) fn put(&self, item: T, answer: Responder<T::Outcome>) {
         let waiting = Waiting { item, answer, span: tracing::debug_span!("commit") };
         match self.0.put(waiting) {
@@ -80,7 +80,7 @@ impl<T: Item> Proposals<T> {
         }
     }
 
-    /// Proposes and waits for the outcome, at most `within`.
+    /// Proposes a command and waits up to `timeout` for its outcome.
     pub(super) async fn propose(&self, item: T, within: Duration) -> Result<T::Outcome, ProposeError> {
         let (answer, outcome) = oneshot::channel();
         // The caller may have given up.
@@ -106,7 +106,7 @@ struct Proposer {
     timings: Arc<Timings>,
 }
 
-/// What an entry holds until it is done with.
+/// The slot and the gate lock that an entry holds until it finishes.
 type Pass = (OwnedSemaphorePermit, OwnedRwLockReadGuard<()>);
 
 impl Proposer {
@@ -156,10 +156,11 @@ impl Proposer {
             Ok(stamp_us) => stamp_us,
             Err(wrong) => return answer_all::<T>(answers, &ProposeError::WrongClock(wrong)),
         };
-        // After the stamp, so that no entry is dated later than the end of its lease.
+        // The lease is checked after stamping, so that no entry is dated later than the lease's expiry.
         match self.guard.as_ref().map_or(Ok(()), |guard| guard.may_propose()) {
             Ok(()) => {}
-            // Some of them may be repeats of what was committed, which only the rows can tell.
+            // Report an unknown outcome, because some commands may be retries of committed ones, which only the rows
+            // show.
             Err(ProposeError::LeaseOver) => return answer_all::<T>(answers, &LEASE_ENDED),
             Err(error) => return answer_all::<T>(answers, &error),
         }
@@ -174,7 +175,7 @@ impl Proposer {
         let finish = async move {
             let applied = finish::<T>(result, answers, patience).await;
             timings.commits.note(begun.elapsed());
-            // The next entry need not wait for a copy of this one.
+            // Release the slot now: the next entry need not wait for this one's off-site replication.
             drop((pass, under_way));
             if let Some(applied) = applied {
                 applied.answer(guard.as_deref()).await;
@@ -184,7 +185,7 @@ impl Proposer {
     }
 }
 
-/// What goes into one entry, who waits for it, and the spans of those that are traced.
+/// The commands of one entry, with their responders and the spans of the traced commands.
 struct Gathered<T: Item> {
     items: Vec<T>,
     answers: Vec<Responder<T::Outcome>>,
@@ -204,7 +205,7 @@ fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
     Gathered { items, answers, spans }
 }
 
-/// An entry that is applied, and who waits for its outcomes.
+/// An applied entry, with the responders that await its outcomes.
 struct AppliedEntry<T: Item> {
     index: u64,
     outcomes: Vec<T::Outcome>,
@@ -212,7 +213,7 @@ struct AppliedEntry<T: Item> {
 }
 
 impl<T: Item> AppliedEntry<T> {
-    /// Gives the answers, once the entry has the copy that the shard's home asks for.
+    /// Sends the outcomes, after any off-site replication that the shard's home office requires.
     async fn answer(self, guard: Option<&HomeGuard>) {
         let AppliedEntry { index, outcomes, answers } = self;
         assert!(outcomes.len() >= answers.len(), "each command has one outcome");
@@ -225,14 +226,14 @@ impl<T: Item> AppliedEntry<T> {
         {
             return answer_all::<T>(answers, &error);
         }
-        for (answer, outcome) in answers.into_iter().zip(outcomes) {
-            answer.send(Ok(outcome));
+        for (responder, outcome) in answers.into_iter().zip(outcomes) {
+            responder.send(Ok(outcome));
         }
     }
 }
 
-/// Waits until an entry is applied. If it is not, or takes too long, its batch is told so here. Returns only when the
-/// entry is done with.
+/// Waits until an entry is applied. If it fails or times out, reports the error to `responders` and returns `None`.
+/// Even after a timeout, returns only once the entry has finished.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
     answers: Vec<Responder<T::Outcome>>,
@@ -241,7 +242,7 @@ async fn finish<T: Item>(
     let mut result = std::pin::pin!(result);
     let Ok(result) = tokio::time::timeout(patience, &mut result).await else {
         answer_all::<T>(answers, &ProposeError::Unknown { reason: "the commit timed out" });
-        // Its place stays taken, so that a leader without a quorum does not pile up entries.
+        // Keep holding the slot, so that a leader without a quorum does not pile up entries.
         let _ = result.await;
         return None;
     };

@@ -1,4 +1,4 @@
-//! The commands that wait for a shard's next entry: bounded, and fair among people.
+//! The queue of commands for a shard's next entry. It is bounded, and fair between users.
 
 use std::sync::Arc;
 
@@ -10,15 +10,15 @@ use tokio::sync::Notify;
 use super::{batch::Item, responder::Responder};
 use crate::sync::Mutex;
 
-/// The most bytes of queued commands: eight full entries. Beyond it, people with more than an equal share are told to
+/// The maximum bytes of queued commands: eight full entries. Above it, users with more than an equal share are asked to
 /// retry.
 const QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
 
-/// A command and who waits for its outcome.
+/// A queued command and the responder for its outcome.
 pub(super) struct Waiting<T: Item> {
     pub(super) item: T,
     pub(super) answer: Responder<T::Outcome>,
-    /// From here until it is applied; disabled while nothing is traced.
+    /// The span from queueing until apply. It is disabled if the command is not traced.
     pub(super) span: tracing::Span,
 }
 
@@ -29,14 +29,14 @@ struct Shared<T: Item> {
 
 struct State<T: Item> {
     waiting: FairQueue<PersonId, Waiting<T>>,
-    /// One end is gone.
+    /// Whether either end of the queue has been dropped.
     closed: bool,
 }
 
-/// The end that commands are put into.
+/// The sending end of the queue.
 pub(super) struct Handle<T: Item>(Arc<Shared<T>>);
 
-/// The end that entries are made of.
+/// The receiving end of the queue, from which the proposer builds entries.
 pub(super) struct Queue<T: Item>(Arc<Shared<T>>);
 
 /// Creates an empty queue. Commands that fit into the next entry need no fair scheduling.
@@ -47,7 +47,8 @@ pub(super) fn queue<T: Item>() -> (Handle<T>, Queue<T>) {
 }
 
 impl<T: Item> Handle<T> {
-    /// Adds a command; returns those that there is no room for. `Err`: the proposer has stopped.
+    /// Queues a command, and returns the commands that were rejected for lack of space. Fails if the proposer has
+    /// stopped.
     pub(super) fn put(&self, waiting: Waiting<T>) -> Result<Vec<Waiting<T>>, Waiting<T>> {
         let (actor, size) = (waiting.item.actor(), waiting.item.size());
         let mut state = self.0.state.lock();
@@ -82,7 +83,7 @@ impl<T: Item> Queue<T> {
         }
     }
 
-    /// Takes up to `most` commands and `bytes` bytes. The first command is taken even if it is larger.
+    /// Takes up to `max_commands` commands and `bytes` bytes. The first command is taken even if it is larger.
     pub(super) fn take(&self, most: usize, bytes: usize) -> Vec<Waiting<T>> {
         let mut state = self.0.state.lock();
         let (mut taken, mut left) = (Vec::with_capacity(most.min(state.waiting.len())), bytes);

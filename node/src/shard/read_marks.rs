@@ -1,5 +1,5 @@
-//! What the cluster itself does to people's own marks: it claims their reminders, and deletes the request ids that read
-//! marks of earlier feature levels left behind.
+//! The cluster's own changes to users' marks: claiming reminders, and deleting the request ids that read marks of
+//! earlier feature levels left behind.
 
 use hansard_domain::level::LIGHT_MARKS;
 use hansard_domain::read::{self, keeping, saved::Reminder};
@@ -13,7 +13,8 @@ use super::handle::ShardHandle;
 const STEPS: usize = 20;
 
 impl ShardHandle {
-    /// Claims a reminder for the worker that asks, or ends one that it holds. Returns false if another one was first.
+    /// Claims a reminder for the calling worker or, with `end`, ends a reminder that it holds. Returns false if another
+    /// worker was first.
     pub(crate) async fn claim_reminder(&self, reminder: Reminder, end: bool) -> Result<bool, ProposeError> {
         let Reminder { person, room, seq, .. } = reminder;
         let claim = Action::ClaimReminder { room, person, seq, end };

@@ -1,8 +1,8 @@
 //! A pool of threads that read rows for async code.
 //!
-//! A read may wait for the disk, so it must not run on a thread of the runtime. `block_in_place` would wake a
-//! replacement thread for each read. On a busy machine these wake late: reads that were confirmed together created two
-//! hundred threads, which kept a gigabyte.
+//! A read may wait for the disk, so it must not run on a runtime thread. `block_in_place` would wake a replacement
+//! thread for each read. On a busy machine those threads wake late, so a burst of reads can create two hundred threads
+//! that hold a gigabyte of memory.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -10,18 +10,17 @@ use std::sync::Arc;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, oneshot};
 
-/// Concurrent reads across all shards: enough to keep a disk busy.
+/// The number of concurrent reads across all shards: enough to keep a disk busy.
 const THREADS: usize = 8;
 
-/// The most reads that are running or queued. Further callers wait for a permit.
+/// The maximum number of running or queued reads. Further callers wait for a permit.
 const PLACES: usize = 5 * THREADS;
 
 type Read = Box<dyn FnOnce() + Send>;
 
 /// A node's pool of reader threads. They exit when the pool is dropped.
 pub(super) struct Readers {
-    /// None in a single-threaded runtime, which is a simulation's: there reads run in line, so that it stays
-    /// deterministic.
+    /// `None` in a single-threaded runtime, as in simulations, where reads run inline to stay deterministic.
     reads: Option<crossbeam_channel::Sender<Read>>,
     places: Arc<Semaphore>,
 }
@@ -33,10 +32,10 @@ impl Readers {
         Arc::new(Readers { reads: threaded.then(threads), places: Arc::new(Semaphore::new(PLACES)) })
     }
 
-    /// Runs a read when its turn comes. `None`: it panicked.
+    /// Runs `read` on the pool. Returns `None` if it panicked.
     pub(super) async fn run<T: Send + 'static>(&self, read: impl FnOnce() -> T + Send + 'static) -> Option<T> {
         let Some(reads) = &self.reads else { return Some(read()) };
-        let place = self.places.clone().acquire_owned().await.expect("it is never closed");
+        let place = self.places.clone().acquire_owned().await.expect("the semaphore is never closed");
         let (tell, told) = oneshot::channel();
         let job = move || {
             // The caller may have given up.
@@ -71,9 +70,9 @@ mod tests {
 
     use super::*;
 
-    // Promise resources-are-bounded: Reads of rows take eight threads a node, however many come at once.
+    // Promise resources-are-bounded: Row reads use eight threads per node, however many are requested at once.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn many_readers_share_few_threads_and_hold_up_nobody() {
+    async fn many_reads_share_the_pool_without_blocking_the_runtime() {
         let (readers, gate) = (Readers::start(), Arc::new(Semaphore::new(0)));
         let (now, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
         let handle = Handle::current();
@@ -81,13 +80,13 @@ mod tests {
             let (now, most, gate, handle) = (now.clone(), most.clone(), gate.clone(), handle.clone());
             readers.run(move || {
                 most.fetch_max(now.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
-                handle.block_on(gate.acquire()).expect("it is not closed").forget();
+                handle.block_on(gate.acquire()).expect("the semaphore is open").forget();
                 now.fetch_sub(1, Ordering::SeqCst);
                 number
             })
         }));
         let open = async {
-            // The runtime goes on while all threads wait: else this would not run.
+            // This loop runs only if the runtime stays responsive while all reader threads are blocked.
             while now.load(Ordering::SeqCst) < THREADS {
                 tokio::task::yield_now().await;
             }
@@ -100,7 +99,7 @@ mod tests {
 
     // Promise resources-are-bounded.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn who_gives_up_gives_its_place_back_and_a_panic_is_told() {
+    async fn pool_survives_cancelled_and_panicking_reads() {
         let readers = Readers::start();
         for _ in 0..3 * PLACES {
             let given_up = readers.run(|| std::thread::sleep(std::time::Duration::from_millis(1)));
@@ -108,13 +107,13 @@ mod tests {
             tokio::task::yield_now().await;
         }
         for _ in 0..2 * THREADS {
-            assert_eq!(readers.run(|| panic!("a read that is wrong")).await, None::<()>);
+            assert_eq!(readers.run(|| panic!("a faulty read")).await, None::<()>);
         }
         assert_eq!(readers.run(|| 7).await, Some(7));
     }
 
     #[tokio::test]
-    async fn a_simulation_reads_in_line() {
+    async fn single_threaded_runtime_reads_inline() {
         let here = std::thread::current().id();
         assert_eq!(Readers::start().run(move || std::thread::current().id()).await, Some(here));
     }

@@ -1,4 +1,4 @@
-//! Linearizable reads: one confirmation by a quorum for all that wait.
+//! Linearizable reads. All waiting readers share one confirmation by a quorum.
 
 use std::sync::Arc;
 
@@ -10,9 +10,10 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use super::error::ReadError;
 use super::replica::Consensus;
 
-/// Reads that may wait for a confirmation; beyond it readers are refused.
+/// The maximum number of reads that wait for a confirmation. Further reads are rejected.
 pub(super) const QUEUED: usize = 8_192;
-/// The most confirmation rounds in flight. With several, a reader that just misses a round need not wait for it to end.
+/// The maximum number of confirmation rounds in flight. With several, a reader that just misses a round need not wait
+/// for it to end.
 const ROUNDS: usize = 4;
 
 pub(super) type Reader = oneshot::Sender<Result<(), Unconfirmed>>;
@@ -35,7 +36,7 @@ impl From<Unconfirmed> for ReadError {
     }
 }
 
-/// Confirms reads until all handles of the shard are gone. openraft waits for a quorum for at most one lease.
+/// Confirms reads until all handles of the shard are dropped. openraft waits for a quorum for at most one lease.
 #[expect(clippy::disallowed_methods, reason = "ends with one round of reads")]
 pub(super) async fn confirm(consensus: Consensus, mut queue: mpsc::Receiver<Reader>) {
     let rounds = Arc::new(Semaphore::new(ROUNDS));
@@ -58,7 +59,7 @@ pub(super) async fn confirm(consensus: Consensus, mut queue: mpsc::Receiver<Read
     }
 }
 
-/// A read index that a quorum confirms, applied here.
+/// Gets a read index confirmed by a quorum, and waits until this replica has applied it.
 async fn one_round(consensus: &Consensus) -> Result<(), Unconfirmed> {
     if bug::is(Bug::StaleReads) {
         return Ok(());

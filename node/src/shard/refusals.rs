@@ -1,7 +1,7 @@
-//! Refusals of people, on their way into the record: bounded, then counted.
+//! Rate-limits the recording of users' refusals in the audit log.
 //!
-//! The first ten a minute of a person are recorded one by one; the rest of that minute's become one count for each
-//! reason.
+//! A user's first ten refusals in a minute are recorded individually. The rest of that minute's refusals are recorded
+//! as one count per reason.
 
 use std::collections::HashMap;
 
@@ -9,19 +9,19 @@ use hansard_domain::{PersonId, Refusal, RoomId};
 
 use super::request::RefusalReport;
 
-/// Refusals of one person in one minute that are recorded one by one.
+/// The number of refusals per user and minute that are recorded individually.
 pub const ONE_BY_ONE: u32 = 10;
-/// A minute, in microseconds.
 pub const MINUTE_US: i64 = 60_000_000;
-/// People whose refusals are counted at a time. Beyond it the refusals of further people share one count, the system's.
+/// The maximum number of users tracked at a time. The refusals of further users are counted together under the system
+/// user.
 pub const PEOPLE: usize = 10_000;
 
-/// What to do with one refusal.
+/// How one refusal is to be recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Record it now.
+    /// Record the refusal now.
     Record,
-    /// It is counted and will be recorded with others.
+    /// The refusal was counted, and will be recorded later as part of a count.
     Counted,
 }
 
@@ -40,14 +40,14 @@ struct Count {
     last_us: i64,
 }
 
-/// Counts the refusals of one shard's people.
+/// Counts one shard's refusals per user.
 #[derive(Default)]
 pub struct Refusals {
     people: HashMap<PersonId, Minute>,
 }
 
 impl Refusals {
-    /// Notes a refusal at `now_us`.
+    /// Registers a refusal at `now_us`, and decides whether to record it individually.
     pub fn note(&mut self, person: PersonId, room: Option<RoomId>, reason: Refusal, now_us: i64) -> Verdict {
         let crowded = self.people.len() >= PEOPLE && !self.people.contains_key(&person);
         let minute = self.people.entry(if crowded { PersonId::SYSTEM } else { person }).or_default();
@@ -72,7 +72,7 @@ impl Refusals {
         Verdict::Counted
     }
 
-    /// Takes all counts. A person who has had ten refusals recorded in this minute continues to be counted.
+    /// Takes all counts. A user who has had ten refusals recorded in this minute continues to be counted.
     pub fn take(&mut self) -> Vec<RefusalReport> {
         let counted = |(&person, minute): (&PersonId, &mut Minute)| {
             let counts = std::mem::take(&mut minute.counts);
@@ -81,7 +81,7 @@ impl Refusals {
         sorted(self.people.iter_mut().flat_map(counted).collect())
     }
 
-    /// The counts of minutes that are over at `now_us`; those people start afresh.
+    /// Takes the counts of the minutes that have ended by `now_us`, and resets those users' limits.
     pub fn due(&mut self, now_us: i64) -> Vec<RefusalReport> {
         let mut due = Vec::new();
         self.people.retain(|&person, minute| {
@@ -114,7 +114,7 @@ mod tests {
     const BEN: PersonId = PersonId::from_bytes([2; 16]);
 
     #[test]
-    fn the_first_ten_are_recorded_and_the_rest_counted_once_a_minute() {
+    fn refusals_above_ten_per_minute_are_only_counted() {
         let mut refusals = Refusals::default();
         for at in 0..25 {
             let verdict = refusals.note(ANN, None, Refusal::RoomUnknown, at);
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minute_is_over_when_the_clock_was_set_back() {
+    fn setting_the_clock_back_ends_the_minute() {
         let mut refusals = Refusals::default();
         for _ in 0..12 {
             refusals.note(ANN, None, Refusal::RoomUnknown, 120 * MINUTE_US);
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_taken_is_counted_once_and_the_minute_goes_on() {
+    fn taking_counts_does_not_reset_the_minute() {
         let mut refusals = Refusals::default();
         for at in 0..12 {
             refusals.note(ANN, None, Refusal::RoomUnknown, at);
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn reasons_are_counted_apart_and_rooms_only_when_they_agree() {
+    fn counts_are_per_reason_and_name_only_a_common_room() {
         let mut refusals = Refusals::default();
         let room = |n| Some(RoomId::from_bytes([n; 16]));
         for at in 0..10 {
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crowd_shares_one_count() {
+    fn users_above_the_tracking_limit_share_one_count() {
         let mut refusals = Refusals::default();
         for n in 0..PEOPLE as u128 {
             refusals.note(PersonId::from_bytes((n + 1).to_be_bytes()), None, Refusal::NotMember, 0);

@@ -1,4 +1,4 @@
-//! Accepts changes that were first made in a history which a failover lost.
+//! Replays changes from a history that was lost in a forced failover.
 
 use hansard_domain::read::failover;
 use hansard_domain::read::replay::{self, LostEntry, Plan, Survivor};
@@ -10,11 +10,11 @@ use super::handle::{ShardHandle, unreadable};
 use super::request::ProposeRequest;
 
 impl ShardHandle {
-    /// Replays a lost entry in its author's name, under today's policy. The two histories share `kept` entries.
+    /// Replays a lost entry in its author's name, under the current policy. The two histories share `kept` entries.
     /// Returns the plan that was carried out.
     ///
     /// # Errors
-    /// Without an outcome. A repeated call has no further effect.
+    /// Fails if the proposal has no outcome. Retrying is safe.
     pub(crate) async fn replay(&self, lost: &LostEntry, kept: u64) -> Result<Plan, ProposeError> {
         let (header, failovers) = (&lost.entry.header, self.guard.lease.view().rescues_in_ids(self.id()));
         let plan = Survivor { rows: &self.rows(), kept, failovers }.plan(lost).map_err(unreadable)?;
@@ -31,7 +31,8 @@ impl ShardHandle {
         };
         match outcome {
             Ok(Outcome::Committed { repeated: false, .. }) => {
-                // The office has sent this scheduled message, so its author need not confirm it.
+                // The lost office already sent this scheduled message, so cancel the schedule; its author need not
+                // confirm it.
                 if let (Some(seq), Some(room)) = (header.request.scheduled_seq(), action.place()) {
                     let cancel =
                         self.own(Action::CancelScheduled { room, seq }, &Content::default(), RuleId::OperatorsRestore);
@@ -39,7 +40,7 @@ impl ShardHandle {
                 }
                 Ok(plan)
             }
-            // The sender's device was faster.
+            // The sender's device has already resent the request.
             Ok(Outcome::Committed { .. } | Outcome::Refused(Refusal::RequestReused)) => Ok(Plan::Present),
             Ok(Outcome::Refused(Refusal::PolicyChanged)) => Err(ProposeError::Unknown { reason: "the policy changed" }),
             Ok(Outcome::Refused(refusal)) | Err(ProposeError::Told { refusal, .. }) => Ok(replay::refused(refusal)),

@@ -1,4 +1,4 @@
-//! What every replica of a shard has, whatever its state machine: reads, leadership, membership, status.
+//! The parts common to every replica, whatever its state machine: reads, leadership, membership and status.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use crate::ticks::Ticks;
 /// How long a stale read waits for apply to reach the leader's index. Beyond that, asking the leader is faster.
 const CATCHING_UP: Duration = Duration::from_millis(500);
 
-/// This node's part in a shard's group.
+/// This node's membership in a shard's Raft group, and the state that its tasks share.
 #[derive(Clone)]
 pub(super) struct Consensus {
     pub(super) group: Group,
@@ -56,26 +56,24 @@ pub(super) struct Inner {
     readers: Arc<Readers>,
     freshness: Freshness,
     admission: Admission,
-    /// See [`Replica::stand_still`].
+    /// See [`Replica::quiesce`].
     pub(super) gate: Arc<RwLock<()>>,
 }
 
-/// A replica at a moment.
+/// A point-in-time status of a replica.
 #[derive(Clone, Debug)]
 pub struct ReplicaStatus {
-    /// The shard.
     pub shard: ShardId,
-    /// Voters of the effective membership; of both halves while it is joint.
+    /// The voters of the effective membership, including both halves of a joint membership.
     pub voters: Vec<NodeInfo>,
     /// Members without a vote.
     pub learners: Vec<NodeInfo>,
-    /// Who leads.
     pub leadership: Leadership,
     /// Index of the last entry in the log; 0 if there is none.
     pub last_index: u64,
     /// Index of the last applied entry; 0 if there is none.
     pub applied_index: u64,
-    /// The record after it.
+    /// The audit log's size and root as of the last applied entry.
     pub record: RecordHead,
 }
 
@@ -128,17 +126,16 @@ impl Replica {
         }
     }
 
-    /// The shard.
     pub fn id(&self) -> ShardId {
         self.inner.id
     }
 
-    /// This node.
+    /// Returns this node's id.
     pub fn node(&self) -> u64 {
         *self.inner.group.node_id()
     }
 
-    /// Who leads, now and from now on.
+    /// Subscribes to leadership changes.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.inner.leadership.clone()
     }
@@ -159,26 +156,25 @@ impl Replica {
         self.inner.gate.clone().write_owned().await
     }
 
-    /// What the replica has on the disk.
     pub(crate) fn store(&self) -> &ShardStore {
         &self.inner.store
     }
 
-    /// The rows, as far as they are applied here.
+    /// Returns the locally applied rows.
     pub fn rows(&self) -> ShardRows {
         self.inner.store.rows()
     }
 
-    /// How far apply has come.
     pub fn progress(&self) -> &Progress {
         &self.inner.progress
     }
 
-    /// Waits until every write that was acknowledged before the call is in the rows here, a quorum having confirmed
-    /// that this replica leads. Many readers share one confirmation.
+    /// Waits until the local rows contain every write that was acknowledged before the call, after a quorum has
+    /// confirmed that this replica leads. Concurrent readers share one confirmation.
     ///
     /// # Errors
-    /// Not the leader, no quorum within the election timeout, too many readers, or stopped. Nothing was read.
+    /// Fails if this replica is not the leader, no quorum responds within the election timeout, too many reads are
+    /// queued, or the shard has stopped.
     pub async fn read_index(&self) -> Result<(), ReadError> {
         let (confirmed, wait) = oneshot::channel();
         self.inner.reads.try_send(confirmed).map_err(|error| match error {
@@ -188,10 +184,10 @@ impl Replica {
         wait.await.unwrap_or(Err(Unconfirmed::Stopped)).map_err(ReadError::from)
     }
 
-    /// Reads the rows, linearizably.
+    /// Performs a linearizable read of the rows.
     ///
     /// # Errors
-    /// Those of [`Replica::read_index`], and what `read` says.
+    /// Returns the errors of [`Replica::read_index`] and of `read`.
     pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
@@ -202,11 +198,11 @@ impl Replica {
 
     /// Returns an upper bound on the staleness of the local rows, on a leader or a follower, if it is within `max`.
     ///
-    /// The rows hold every write acknowledged at least that long ago. If needed, this awaits `ask` for the applied
-    /// index of a leader that a quorum has just confirmed, and then waits for local apply to reach it.
+    /// The rows hold every write acknowledged at least that long ago. If needed, this awaits `leader_index`, the
+    /// applied index of a leader that a quorum has just confirmed, and then waits for local apply to reach it.
     ///
     /// # Errors
-    /// The rows are not known to be that fresh.
+    /// Fails if the rows are not known to be that fresh.
     pub async fn age_within(
         &self,
         max: Duration,
@@ -223,21 +219,22 @@ impl Replica {
         self.inner.freshness.within(max, confirm).await.ok_or(ReadError::NotLeader { leader })
     }
 
-    /// An upper bound on the staleness of the local rows, without asking. `None` if none was confirmed since the start.
+    /// Returns the cached upper bound on the staleness of the local rows, or `None` if no leader has confirmed one
+    /// since the replica started.
     pub(crate) fn known_age(&self) -> Option<Duration> {
         self.inner.freshness.age(Duration::MAX)
     }
 
-    /// For how long no leader has answered the questions of [`Replica::age_within`].
+    /// Returns the time since a leader last responded to a request made by [`Replica::age_within`].
     pub(crate) fn unreached_for(&self) -> Duration {
         self.inner.freshness.unreached_for()
     }
 
-    /// Reads the rows as they are applied here, leader or not. Waits for the node's other readers, and maybe for the
+    /// Reads the locally applied rows, whether or not this replica leads. May wait for a reader thread and for the
     /// disk.
     ///
     /// # Errors
-    /// What `read` says.
+    /// Returns the error of `read`.
     pub async fn read_applied<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
@@ -247,7 +244,6 @@ impl Replica {
         Ok(read.ok_or(ReadError::Stopped)??)
     }
 
-    /// The replica now.
     pub fn status(&self) -> ReplicaStatus {
         let (voters, learners) = self.members();
         ReplicaStatus {
@@ -267,12 +263,13 @@ impl Replica {
         lag::is_behind(&self.inner.group, self.inner.progress.applied().borrow().1, entries)
     }
 
-    /// Whether a follower of this leader has all but the last few entries: it may vote, and take the leadership over.
+    /// Whether a follower of this leader has all but the last few entries, so that it may vote and take over the
+    /// leadership.
     pub fn keeps_up(&self, follower: u64) -> bool {
         lag::missing(&self.inner.group, follower).is_some_and(|missing| missing <= CLOSE)
     }
 
-    /// Whether it may take part in its group.
+    /// Returns the state that controls whether this replica may take part in consensus.
     pub(crate) fn admission(&self) -> &Admission {
         &self.inner.admission
     }
@@ -289,13 +286,13 @@ impl Replica {
         halves.iter().filter(|voters| !voters.is_empty()).map(decides).reduce(|one, other| one && other)
     }
 
-    /// The index of the last change of voters in its log; 0 where there is none, or the group has stopped.
+    /// Returns the index of the last membership change in the log, or 0 if there is none or the group has stopped.
     pub(crate) async fn membership_index(&self) -> u64 {
         let changed_at = |state: &RaftState<Types>| state.membership_state.effective().log_id().map(|id| id.index);
         self.inner.group.with_raft_state(changed_at).await.ok().flatten().unwrap_or(0)
     }
 
-    /// How far it is behind, and its followers behind it.
+    /// Returns this replica's apply, snapshot and replication lag.
     pub fn lag(&self) -> Lag {
         lag::of(&self.inner.group, self.inner.progress.applied().borrow().1)
     }
@@ -308,10 +305,10 @@ impl Replica {
         nodes.partition(|node| voters.binary_search(&node.id).is_ok())
     }
 
-    /// Waits until the leadership is as wanted.
+    /// Waits until the leadership satisfies `wanted`.
     ///
     /// # Errors
-    /// `Err` after `within`, or when the shard stops.
+    /// Fails after `timeout`, or when the shard stops.
     pub async fn wait_leadership(
         &self,
         within: Duration,

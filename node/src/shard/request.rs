@@ -1,36 +1,32 @@
-//! The requests that a shard of rooms takes.
+//! The requests that a room shard accepts.
 
 use bytes::Bytes;
 use hansard_domain::{Action, PersonId, Refusal, RequestId, RoomId};
 
-/// A person's request to a shard of rooms.
+/// A user's request to a room shard.
 #[derive(Clone, Debug)]
 pub struct ProposeRequest {
-    /// The requester.
     pub actor: PersonId,
-    /// The person's token has the role "operator".
+    /// Whether the user's token has the role "operator".
     pub operator: bool,
-    /// The client's id for it: the same id gives the same answer for ever.
+    /// The client's id for this request. A retry with the same id always gets the same outcome.
     pub request: RequestId,
-    /// The requested action.
     pub action: Action,
-    /// Text, name, topic, reason: the bytes of domain's `Content`, checked.
+    /// The encoded and validated `Content`: text, name, topic or reason.
     pub content: Bytes,
 }
 
-/// One person's refusals that were counted elsewhere, such as in a router.
+/// One user's refusals that were counted elsewhere, such as in a router.
 #[derive(Clone, Copy, Debug)]
 pub struct RefusalReport {
-    /// Who was refused.
+    /// The user who was refused.
     pub person: PersonId,
-    /// The room, if it was about one.
+    /// The room that the refusals concern, if there is exactly one.
     pub room: Option<RoomId>,
-    /// The reason for the refusals.
     pub reason: Refusal,
-    /// The number of refusals.
     pub count: u64,
-    /// When the first was, microseconds UTC.
+    /// The time of the first refusal, in microseconds UTC.
     pub first_us: i64,
-    /// When the last was, microseconds UTC.
+    /// The time of the last refusal, in microseconds UTC.
     pub last_us: i64,
 }

@@ -8,7 +8,7 @@ type Callback<T> = dyn FnOnce(Result<T, ProposeError>) + Send;
 pub(super) struct Responder<T>(Option<Box<Callback<T>>>);
 
 impl<T> Responder<T> {
-    /// Calls `tell`, which must not block.
+    /// Wraps `callback`, which must not block.
     pub(super) fn new(tell: impl FnOnce(Result<T, ProposeError>) + Send + 'static) -> Self {
         Responder(Some(Box::new(tell)))
     }
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_told_once_and_told_that_nobody_knows_when_it_is_dropped() {
+    fn dropped_responder_reports_an_unknown_outcome() {
         let (told, hears) = mpsc::channel();
         let answer = || {
             let told = told.clone();

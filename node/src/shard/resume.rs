@@ -1,21 +1,23 @@
-//! The seqs at which rooms go on after a restore or a rescue: beyond all that may have been given out and lost.
+//! Chooses the seqs at which rooms resume after a restore or a forced failover, above any seq that may have been issued
+//! and then lost.
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::{Action, RoomId, Rows, Table, read};
 use hansard_storage::{ShardRows, StoreError};
 
-/// An upper bound of the entries that one room takes per second. A whole cluster manages a third of it.
+/// An upper bound on the entries that one room accepts per second. A whole cluster manages a third of it.
 const ENTRIES_A_SECOND: u64 = 100_000;
 
 /// The allowance for clock skew and requests in flight, in seconds.
 pub(crate) const SLACK_S: u64 = 60;
 
-/// After a restore, a room's seqs resume at the seconds since the start of 2026 times this. It is ten times what a room
-/// can take, so a later restore starts above every seq issued after this one.
+/// After a restore, a room's seqs resume at this factor times the seconds since the start of 2026. The factor is ten
+/// times a room's maximum rate, so a later restore starts above every seq issued after an earlier restore.
 const SEQS_A_SECOND: u64 = 1_000_000;
 const FIRST_SECOND: u64 = 1_767_225_600;
 
-/// The action for each room of a shard whose entries after `until_us` may be lost. `drawn` is a random number.
+/// Returns a `Resume` action for each room of a shard whose entries after `until_us` may be lost. `random` is a random
+/// number.
 pub(crate) fn resumes(rows: &ShardRows, now_us: i64, until_us: i64, drawn: u64) -> Result<Vec<Action>, StoreError> {
     let mut actions = Vec::new();
     for room in ids(rows, Table::Room)?.into_iter().map(RoomId::from_bytes) {
@@ -26,8 +28,8 @@ pub(crate) fn resumes(rows: &ShardRows, now_us: i64, until_us: i64, drawn: u64) 
     Ok(actions)
 }
 
-/// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`. `drawn`
-/// is a random offset that separates two restores made at the same moment.
+/// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`.
+/// `random` gives an offset that separates two restores made at the same moment.
 fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
     if bug::is(Bug::RescueSkipsNoSeqs) {
         return kept + 1;
@@ -38,7 +40,7 @@ fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
     by_time.max(by_head) + 1 + drawn % SEQS_A_SECOND
 }
 
-/// All keys of a table whose keys are ids.
+/// Returns all keys of a table whose keys are ids.
 pub(crate) fn ids(rows: &impl Rows<Error = StoreError>, table: Table) -> Result<Vec<[u8; 16]>, StoreError> {
     let mut found = Vec::new();
     rows.scan(table, &[], &[0xff; 17], false, &mut |key, _| {
@@ -54,15 +56,15 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
-    fn rooms_go_on_beyond_all_that_can_have_been_given_out() {
+    fn rooms_resume_above_every_seq_possibly_issued() {
         let (second, day) = (1_000_000, 86_400 * 1_000_000);
         let now = FIRST_SECOND as i64 * second + 365 * day;
         let most = u64::MAX - u64::MAX % SEQS_A_SECOND - 1;
         let first = next_seq(50, now, 30 * day, most);
         assert!(next_seq(90, now + 2 * second, 0, 0) > first + ENTRIES_A_SECOND, "restored again, to a later moment");
         assert_ne!(next_seq(50, now, day, 7), next_seq(50, now, day, 8), "restored twice at one moment");
-        // Of a clock that was ahead, or where this machine's is behind.
+        // The restored seq came from a clock that was ahead, or this machine's clock is behind.
         assert!(next_seq(first, 0, day, 0) > first + 86_400 * ENTRIES_A_SECOND);
-        assert!(next_seq(0, now + 100 * 365 * day, 0, most) < 1 << 53, "numbers that JSON's readers keep");
+        assert!(next_seq(0, now + 100 * 365 * day, 0, most) < 1 << 53, "seqs stay exact as JSON numbers");
     }
 }

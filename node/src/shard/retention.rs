@@ -1,6 +1,9 @@
-//! How long contents are kept: by the room's own rule, else by the longest of the writer's groups, else by the default;
-//! and never for less than their minimum retention. Directories remove people who leave the company from their groups,
-//! so what such a person wrote is kept by the longest rule that exists. A branch without a rule has its origin's.
+//! Computes retention periods. A message follows its room's rule, or else the longest rule of its writer's groups, or
+//! else the default. It is never kept for less than its minimum retention. A branch without a rule uses its origin's
+//! rule.
+//!
+//! Directories remove departing users from their groups, so such a user's messages follow the longest of the group
+//! rules and the default.
 
 use std::collections::HashMap;
 
@@ -82,7 +85,8 @@ impl Retention {
             .max(self.least.longest_us())
     }
 
-    /// For how long what a person wrote in a room at a time is kept; for ever, if their groups can't be read.
+    /// Returns the retention period of a message that `person` wrote in `room` at `time_us`. The period is unlimited if
+    /// the user's groups cannot be read.
     pub(super) fn of(&mut self, room: RoomId, person: PersonId, time_us: i64) -> i64 {
         let least_us = self.least.of(room, person, time_us).unwrap_or_else(|error| {
             self.failed = Some(error);

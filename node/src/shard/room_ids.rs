@@ -1,5 +1,5 @@
-//! Keeps rooms from beginning under ids of before their shard's rescue. The lost office may have made a room of such an
-//! id, and given out its seqs.
+//! Prevents the creation of rooms with ids from before their shard's forced failover. The lost office may have created
+//! a room with such an id, and issued seqs in it.
 
 use hansard_domain::{Action, read};
 
@@ -8,10 +8,11 @@ use super::handle::{ShardHandle, unreadable, unstamped};
 use super::request::ProposeRequest;
 
 impl ShardHandle {
-    /// Fails if the request would make a room under such an id. A room that the rescue has kept is still met by it, and
-    /// so is the first answer to the request.
+    /// Fails if the request would create a room with a retired id. The request passes if the room survived the
+    /// failover, or if the request already has an outcome.
     ///
-    /// The rows need no confirmation: whatever has such an id was applied before the heir took its first command.
+    /// The rows need no quorum confirmation, because everything with such an id was applied before the successor
+    /// accepted its first command.
     pub(super) fn refuse_retired_id(&self, request: &ProposeRequest) -> Result<(), ProposeError> {
         let Action::CreateRoom { room, .. } = request.action else { return Ok(()) };
         if room.is_after_rescues(self.guard.lease.view().rescues_in_ids(self.id())) {

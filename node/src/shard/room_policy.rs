@@ -1,4 +1,4 @@
-//! Evaluates the rule book for rooms and for people who want to enter them, on the replica that proposes.
+//! Evaluates the policy for rooms and for users who want to enter them, on the replica that proposes.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,12 +17,12 @@ use super::history_policy::{is_kept_from_files, reads_back, reads_shared};
 use super::rosters::Roster;
 use super::rules::Rules;
 
-/// Rooms that are remembered, about 100 bytes each. Beyond it all are forgotten, and looked at again.
+/// The maximum number of rooms per cache, at about 100 bytes each. On overflow the cache is cleared.
 const KEPT: usize = 65_536;
-/// After this long, a person who was admitted to a room is either in its rows or never will be.
+/// After this long, a user who was admitted to a room is either in its rows or never will be.
 pub(super) const SETTLED: Duration = Duration::from_secs(15);
 
-/// A leader's term and the version of the rule book. Cached decisions hold within one epoch only.
+/// A leader's term and the policy version. Cached decisions are valid within one epoch only.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct PolicyEpoch {
     pub(super) term: u64,
@@ -36,23 +36,23 @@ pub(super) struct PolicyTime {
     pub(super) level: u64,
 }
 
-/// What one shard has evaluated in the current [`PolicyEpoch`].
+/// One shard's cache of policy evaluations for the current [`PolicyEpoch`].
 #[derive(Default)]
 pub(super) struct RoomPolicy(Mutex<RoomPolicyState>);
 
 #[derive(Default)]
 struct RoomPolicyState {
     epoch: PolicyEpoch,
-    /// All rooms have been checked, and none has a member whom the rule book excludes.
+    /// Whether all rooms have been checked, and none has a member whom the policy excludes.
     all: bool,
-    /// The rooms known to be compliant, until `all` is set.
+    /// The rooms known to be compliant, until `all_compliant` is set.
     whole: HashSet<RoomId>,
     occupancies: HashMap<RoomId, Occupancy>,
     /// Each room's recently admitted users, and the time of the last admission.
     entrants: HashMap<RoomId, (Arc<Mutex<Entrants>>, Instant)>,
     /// When rooms without a recent admission were last removed from `entrants`.
     pruned: Option<Instant>,
-    /// Counts the changes to people's segments.
+    /// Counts the changes to users' segments.
     moves: u64,
 }
 
@@ -72,18 +72,18 @@ impl RoomPolicyState {
     }
 }
 
-/// The union of the segments of a room's members. It may include people who have left, but misses none.
+/// The union of the segments of a room's members. It may include former members, but misses no current member.
 #[derive(Clone, Copy)]
 struct Occupancy {
     segments: Segments,
-    /// When somebody was last let in.
+    /// When a user was last admitted, or else when the value was read.
     grown: Instant,
-    /// People have changed segments since, so `segments` may be incomplete and must be read again.
+    /// Whether users have changed segments since the read, so that `segments` may be incomplete and must be read again.
     old: bool,
 }
 
 impl RoomPolicy {
-    /// Whether the room is known to have no member whom the rule book excludes.
+    /// Whether the room is known to have no member whom the policy excludes.
     pub(super) fn is_compliant(&self, epoch: PolicyEpoch, room: RoomId) -> bool {
         epoch.book == 0 || self.with(epoch, |judged| judged.all || judged.whole.contains(&room))
     }
@@ -103,8 +103,8 @@ impl RoomPolicy {
         self.with(epoch, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
     }
 
-    /// Invalidates the cached occupancies after people have changed segments. Those that grew recently are only marked
-    /// stale, because a newly admitted person may not be in the rows yet and must still count.
+    /// Invalidates the cached occupancies after users have changed segments. Occupancies that grew recently are only
+    /// marked stale, because a newly admitted user may not be in the rows yet and must still count.
     pub(super) fn invalidate_occupancy(&self) {
         let mut judged = self.lock();
         judged.moves += 1;
@@ -112,7 +112,7 @@ impl RoomPolicy {
         judged.occupancies.values_mut().for_each(|occupancy| occupancy.old = true);
     }
 
-    /// What the book says of those whom an action would bring together.
+    /// Returns the policy's decision on whether the users that an action would bring together may communicate.
     pub(super) fn meeting(
         &self,
         rules: &Rules,
@@ -129,7 +129,7 @@ impl RoomPolicy {
             Action::CreateRoom { room, peer: Some(peer), .. } => {
                 let meeting = rules.may_meet([actor, peer], now.us)?;
                 if !meeting.bars() {
-                    // A direct room that the rule book had ended was empty until now, so both count as entering.
+                    // A DM that the policy had emptied has no members until now, so both users count as entering.
                     for person in [actor, peer] {
                         self.comes_in(rules, rows, epoch, room, person, Segments::NONE)?;
                     }
@@ -155,8 +155,8 @@ impl RoomPolicy {
                 self.comes_in(rules, rows, epoch, room, actor, Segments::NONE).map(|_| Meeting::Free)
             }
             Action::JoinBranch { room, .. } if !is_in => {
-                // Those who come later read what was said before, as in a public room. In the origin their being there
-                // would have kept some files out.
+                // Users who join a branch later can read its history, as in a public room. A user with file
+                // restrictions may not, because in the origin their presence would have kept some files out.
                 match self.enters(rules, rows, epoch, (&book, room, true), actor, now)? {
                     Meeting::Free if is_kept_from_files(rules, &book, actor)? => Ok(Meeting::FromNow),
                     meeting => Ok(meeting),
@@ -172,7 +172,7 @@ impl RoomPolicy {
         }
     }
 
-    /// Decides whether the rule book lets `person` join the room's members, and whether they may read its history.
+    /// Decides whether the policy lets `person` join the room's members, and whether they may read its history.
     fn enters(
         &self,
         rules: &Rules,
@@ -193,7 +193,7 @@ impl RoomPolicy {
         let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
         let members = |roster: &mut Roster| roster.current.needs_approval(rules, (book, governed_as), person, now.us);
         let entrants = || self.entrants_need_approval(rules, epoch, (book, room, governed_as), person, now.us);
-        // Entrants are checked first, so that one whose period ends meanwhile is found among the members.
+        // Entrants are checked first, so that an entrant whose period ends meanwhile is found among the members.
         if entrants()?
             || (asks && !book.is_common(governed_as) && rules.rosters.with(rows, (epoch.term, room), members)?)
         {
@@ -202,7 +202,7 @@ impl RoomPolicy {
         if !self.lets_in(rules, rows, epoch, (book, room), person)? {
             return Ok(Meeting::Never);
         }
-        // Checked again, because another person may have been admitted concurrently.
+        // Check again, because another user may have been admitted concurrently.
         if entrants()? {
             return Ok(Meeting::Ask);
         }
@@ -229,8 +229,8 @@ impl RoomPolicy {
         entrants.unexpired().needs_approval(rules, (book, governed_as), person, now_us)
     }
 
-    /// Whether a non-member can find a public room: no wall separates them from a member. People from outside the
-    /// company find none.
+    /// Whether a non-member can find a public room, which requires that no barrier separates them from a member.
+    /// External users cannot find any public room.
     pub(super) fn is_open(
         &self,
         rules: &Rules,
@@ -250,8 +250,8 @@ impl RoomPolicy {
         Ok(!hides(self.current_occupancy(rules, rows, epoch, room, hides)?))
     }
 
-    /// Admits `person` unless a wall separates them from a member. They count as a member from then on, so that two
-    /// people who must not meet cannot be admitted concurrently.
+    /// Admits `person` unless a barrier separates them from a member. They count as a member from then on, so that two
+    /// users who must not communicate cannot be admitted concurrently.
     fn lets_in(
         &self,
         rules: &Rules,
@@ -267,7 +267,7 @@ impl RoomPolicy {
         self.comes_in(rules, rows, epoch, room, person, walled)
     }
 
-    /// Like `lets_in`, with the segments that the person must not meet given as `walled`.
+    /// Like `try_admit`, with the segments that the user must not communicate with given as `barred`.
     fn comes_in(
         &self,
         rules: &Rules,
@@ -297,8 +297,8 @@ impl RoomPolicy {
         }
     }
 
-    /// The union of the segments of a room's members. If `matters` accepts the cached value and it has not grown
-    /// recently, it is read again, since a member may have left.
+    /// Returns the union of the segments of a room's members. If `matters` accepts the cached value and it has not
+    /// grown recently, the value is read again, since a member may have left.
     pub(super) fn current_occupancy(
         &self,
         rules: &Rules,
@@ -312,7 +312,7 @@ impl RoomPolicy {
             return Ok(known.segments);
         }
         self.with(epoch, |judged| {
-            // Unless somebody was let in meanwhile.
+            // Evict the cached value, unless a user was admitted meanwhile.
             if judged.occupancies.get(&room).is_some_and(|occupancy| occupancy.grown == known.grown) {
                 judged.occupancies.remove(&room);
             }
@@ -320,7 +320,7 @@ impl RoomPolicy {
         Ok(self.occupancy(rules, rows, epoch, room)?.segments)
     }
 
-    /// The union of the segments of a room's members, which may include people who have left.
+    /// Returns the union of the segments of a room's members, which may include former members.
     pub(super) fn everybody(
         &self,
         rules: &Rules,
@@ -331,7 +331,7 @@ impl RoomPolicy {
         self.occupancy(rules, rows, epoch, room).map(|occupancy| occupancy.segments)
     }
 
-    /// The room's occupancy, from the cache or else from the rows. It may include people who have left.
+    /// Returns the room's occupancy, from the cache or else from the rows. It may include former members.
     fn occupancy(
         &self,
         rules: &Rules,
@@ -350,16 +350,16 @@ impl RoomPolicy {
                 judged.occupancies.clear();
             }
             let occupancy = judged.occupancies.entry(room).or_insert(found);
-            // Merged rather than replaced, so that people admitted concurrently still count.
+            // Merge rather than replace, so that users admitted concurrently still count.
             occupancy.segments = occupancy.segments.and(segments);
-            // If people changed segments during the read, the result may be incomplete.
+            // If users changed segments during the read, the result may be incomplete.
             occupancy.old = judged.moves != moves;
             *occupancy
         }))
     }
 
-    /// Whether a person from outside the company is in the room, for the banner that its members see. A follower is not
-    /// told of admissions, so it reads the rows again periodically.
+    /// Whether an external user is in the room, for the banner that its members see. A follower is not notified of
+    /// admissions, so it re-reads the rows periodically.
     pub(super) fn has_outsiders(
         &self,
         rules: &Rules,
@@ -387,8 +387,8 @@ impl RoomPolicy {
     }
 }
 
-/// The members that must leave a room under `book`; in a direct room, both or neither. `standings` gives people's
-/// segments, and `may_talk` says whether two people may talk.
+/// Returns the members that must leave a room under `policy`; in a DM, both or neither. `segments_of` returns users'
+/// segments, and `may_communicate` checks a pair of users.
 pub(crate) fn leaving(
     rows: &ShardRows,
     book: &Book,
@@ -426,7 +426,7 @@ mod tests {
     use crate::raft::test_store::{Kind, TestStore};
 
     #[test]
-    fn two_whom_a_wall_keeps_apart_do_not_enter_a_room_at_the_same_time() {
+    fn barrier_blocks_concurrent_admission_of_both_sides() {
         let [one, other] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
         let sides = [Segments::of(0), Segments::of(1)];
         let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between: sides, note: String::new() }];
@@ -441,15 +441,15 @@ mod tests {
             judge.lets_in(&rules, &rows, PolicyEpoch { term, book: 1 }, (&book, room), person).expect("rows are read")
         };
         assert!(enters(1, one) && enters(1, one));
-        assert!(!enters(1, other), "the first is on the way in, though in no row yet");
+        assert!(!enters(1, other), "the first user counts before reaching the rows");
         judge.invalidate_occupancy();
-        assert!(!enters(1, other), "also when people have moved");
+        assert!(!enters(1, other), "the admission survives a segment change");
         assert!(enters(2, other), "the next leader has the new members' rows");
         assert!(!enters(2, one));
     }
 
     #[test]
-    fn whoever_comes_into_a_common_room_counts_for_what_is_said_there() {
+    fn common_room_counts_admitted_user_immediately() {
         let [one, guest] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
         let (room, outside) = (RoomId::from_bytes([9; 16]), Segments::zone(Zone::Outside));
         let book = Book::new(Chapters { common_rooms: vec![room], ..Chapters::default() }).expect("a policy");
@@ -461,6 +461,6 @@ mod tests {
         let is_outside = || judge.everybody(&rules, &rows, epoch, room).expect("rows are read").meets(outside);
         assert!(!is_outside());
         assert!(judge.lets_in(&rules, &rows, epoch, (&book, room), guest).expect("rows are read"));
-        assert!(is_outside(), "a rule about files or texts for people from outside holds at once");
+        assert!(is_outside(), "file and content rules for external users apply immediately");
     }
 }

@@ -13,7 +13,7 @@ use super::segment_index::SegmentIndex;
 
 /// Rooms with fewer current and former members are not cached, because they are cheap to read.
 const MIN_USERS: usize = 64;
-/// The most memberships cached per node: five rooms of the maximum size. On overflow the cache is cleared.
+/// The maximum number of memberships cached per node: five rooms of the maximum size. On overflow the cache is cleared.
 const MAX_USERS: usize = 524_288;
 
 /// The current and former members of a room.
@@ -67,9 +67,9 @@ pub(super) struct Rosters(Mutex<RosterCache>);
 
 #[derive(Default)]
 struct RosterCache {
-    /// Each roster and its size. It has its own lock, so that loading it does not delay other rooms.
+    /// Each room's roster and its size. A roster has its own lock, so that loading it does not delay other rooms.
     rooms: HashMap<RoomId, (Arc<Mutex<Roster>>, usize)>,
-    /// The sum of the sizes.
+    /// The total size of all cached rosters.
     users: usize,
 }
 
@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_cache_is_bounded() {
+    fn roster_cache_is_bounded() {
         let rosters = Rosters::default();
         let store = |room, size| {
             rosters.store(RoomId::from_bytes([room; 16]), &Arc::default(), size);

@@ -1,7 +1,7 @@
-//! The rule book from this node's replica of meta, and where people belong by it.
+//! The active policy from this node's replica of `meta`, and users' segments under it.
 //!
-//! Without a book nothing is looked up. With one, people are read from meta's rows and cached until an entry of meta's
-//! record concerns them or another book is put up. The shards are notified of both.
+//! Without a policy nothing is looked up. With one, users are read from `meta`'s rows and cached until an entry of
+//! `meta`'s audit log affects them or another policy is activated. The shards are notified of both events.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -19,22 +19,22 @@ use tokio::sync::{broadcast, watch};
 use super::rosters::Rosters;
 use crate::raft::blocking::blocking;
 
-/// The most people cached, at about 60 bytes each. On overflow the cache is cleared.
+/// The maximum number of cached users, at about 60 bytes each. On overflow the cache is cleared.
 const KEPT: usize = 262_144;
-/// How many notifications about people a shard may lag behind. A shard that lags more checks all its rooms.
+/// How many notifications about users a shard may lag behind. A shard that lags more checks all its rooms.
 const NEWS: usize = 64;
 /// How many changes to users are logged, at 16 bytes each. An index that lags more looks up all its users again.
 const MAX_CHANGES: usize = 16_384;
 
-/// People whose segments may have changed. An empty list means that there is a new rule book.
+/// The users whose segments may have changed. An empty list means that a new policy was activated.
 pub(super) type Concerned = Arc<Vec<PersonId>>;
 
-/// The current rule book and its cache of people, shared by all shards of a node.
+/// The active policy and its cache of users' segments, shared by all shards of a node.
 pub(crate) struct Rules {
     store: Store,
-    /// The version of the rule book in force, or 0 without one. Atomic because every send reads it.
+    /// The version of the active policy, or 0 without one. Atomic because every send reads it.
     version: AtomicU64,
-    /// Whether the rule book screens texts. Every send reads this too.
+    /// Whether the policy has content rules. Atomic because every send reads it.
     screens: AtomicBool,
     screen: RwLock<Option<Arc<Screen>>>,
     state: Mutex<State>,
@@ -68,7 +68,7 @@ impl State {
         self.changes.push_back(user);
     }
 
-    /// Clears the cache. The new revision is not in the log, so every index looks up its users again.
+    /// Clears the cache. The new revision is not in `changes`, so every index looks up its users again.
     fn invalidate_all(&mut self) {
         self.people.clear();
         self.bots.clear();
@@ -98,7 +98,7 @@ impl Rules {
         self.state().lookups.load(Ordering::Relaxed)
     }
 
-    /// A first book, and where people belong by it.
+    /// Creates rules with `policy` as version 1, and with the given users' segments.
     #[cfg(test)]
     pub(super) fn of(store: Store, book: Book, people: impl IntoIterator<Item = (PersonId, Segments)>) -> Arc<Rules> {
         let rules = Rules::new(store);
@@ -107,17 +107,17 @@ impl Rules {
         rules
     }
 
-    /// The version of the book in force, as applied here; 0 without one.
+    /// Returns the version of the active policy as applied on this node, or 0 without one.
     pub(crate) fn version(&self) -> u64 {
         self.version.load(Ordering::Acquire)
     }
 
-    /// The book in force, if there is one.
+    /// Returns the active policy, if there is one.
     pub(crate) fn book(&self) -> Option<Arc<Book>> {
         (self.version() > 0).then(|| self.state().book.clone())
     }
 
-    /// The rule book's compiled content rules, if it has any.
+    /// Returns the policy's compiled content rules, if it has any.
     pub(crate) fn screen(&self) -> Option<Arc<Screen>> {
         if !self.screens.load(Ordering::Acquire) {
             return None;
@@ -125,10 +125,10 @@ impl Rules {
         self.screen.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Compiles a book's content rules, once for all shards.
+    /// Compiles a policy's content rules, once for all shards.
     fn prepare(&self, book: &Book) {
         let screen = blocking(|| Screen::new(book)).unwrap_or_else(|error| {
-            // This is unexpected: the same rules were compiled when the book was proposed.
+            // This is unexpected: the same rules were compiled when the policy was proposed.
             tracing::error!(%error, "this release cannot compile the content rules, so they now match every message: fix the policy");
             Some(Screen::failing_closed(book))
         });
@@ -140,7 +140,7 @@ impl Rules {
         self.news.subscribe()
     }
 
-    /// Follows meta as it is applied here, until its replica stops.
+    /// Tracks the policy and users in the local replica of `meta`, until that replica stops.
     pub(super) async fn follow(self: Arc<Rules>, mut view: watch::Receiver<Arc<MetaView>>) {
         let mut next = 0;
         loop {
@@ -157,11 +157,11 @@ impl Rules {
         }
     }
 
-    /// Processes meta's record from index `next` on, and returns the first index not yet processed.
+    /// Processes `meta`'s audit log from index `next` on, and returns the first index not yet processed.
     fn learn(&self, now: &MetaView, mut next: u64) -> Result<u64, StoreError> {
         let Some(rows) = self.meta()? else { return Ok(next) };
         if self.version() != now.book_version {
-            // The cached segments were computed under the previous book.
+            // The cached segments were computed under the previous policy.
             next = record_size(&rows)?;
             self.prepare(&now.book);
             let mut state = self.state();
@@ -198,11 +198,11 @@ impl Rules {
     }
 
     fn tell(&self, concerned: Vec<PersonId>) {
-        // Without a shard there is no receiver.
+        // Sending fails only if no shard is subscribed.
         let _ = self.news.send(Arc::new(concerned));
     }
 
-    /// The rows of meta, as far as they are applied here; none where a test has no such group.
+    /// Returns the locally applied rows of `meta`, or `None` in tests that run without `meta`.
     pub(crate) fn meta(&self) -> Result<Option<ShardRows>, StoreError> {
         match self.store.shards().contains(&ShardId::META) {
             true => Ok(Some(self.store.shard(ShardId::META)?.rows())),
@@ -210,7 +210,7 @@ impl Rules {
         }
     }
 
-    /// The segments of each of `people`, in the same order.
+    /// Returns the segments of each of `people`, in the same order.
     pub(crate) fn standings(&self, people: &[PersonId]) -> Result<Vec<Segments>, StoreError> {
         let (book, revision, known) = {
             let state = self.state();
@@ -255,16 +255,16 @@ impl Rules {
         Ok(all)
     }
 
-    /// Each user's segments, and whether [`Rules::changed_since`] will report their next change. That is certain only
-    /// for cached users: the owner of an uncached bot is unknown, for example.
+    /// Returns each user's segments, and whether [`Rules::changed_since`] will report their next change. That is
+    /// certain only for cached users: the owner of an uncached bot is unknown, for example.
     pub(super) fn tracked_segments(&self, users: &[PersonId]) -> Result<Vec<(Segments, bool)>, StoreError> {
         let segments = self.standings(users)?;
         let state = self.state();
         Ok(users.iter().zip(segments).map(|(user, own)| (own, state.people.get(user) == Some(&own))).collect())
     }
 
-    /// The current revision, and the users whose segments or contacts may have changed since `revision`. The users are
-    /// `None` if they are unknown, or if there are more than `limit`.
+    /// Returns the current revision, and the users whose segments or contacts may have changed since `revision`. The
+    /// list is `None` if the users are unknown, or if there are more than `limit`.
     pub(super) fn changed_since(&self, revision: u64, limit: usize) -> (u64, Option<Vec<PersonId>>) {
         let state = self.state();
         let count = usize::try_from(state.revision - revision).unwrap_or(usize::MAX);
@@ -287,7 +287,8 @@ impl Rules {
         Ok(approval.map(|contact| if contact.until_us == 0 { i64::MAX } else { contact.until_us }))
     }
 
-    /// Whether two people may talk. Everything that brings people together or shows them to each other asks this.
+    /// Decides whether two users may communicate. Every operation that brings users together or shows them to each
+    /// other calls this.
     pub(crate) fn may_meet(&self, pair: [PersonId; 2], now_us: i64) -> Result<Meeting, StoreError> {
         let Some(book) = self.book().filter(|_| pair[0] != pair[1]) else { return Ok(Meeting::Free) };
         let sides = self.standings(&pair)?;

@@ -1,7 +1,8 @@
-//! Applies content rules to a text before it is proposed, so that it is not visible before the decision; and carries
+//! Applies content rules to a text before it is proposed, so that it is never visible before the decision. Also carries
 //! out reviewers' decisions.
 //!
-//! The rule that matched goes into the log with the command, and so does a refusal: a request has one answer for good.
+//! The matching rule goes into the log with the command, and so does a refusal, so that a request's outcome never
+//! changes.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -49,7 +50,8 @@ impl ShardHandle {
                 true => Segments::ANYBODY,
                 false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
-            // Whoever schedules a message is asked or refused at once. Reviewers get it when it is sent.
+            // For a scheduled message, `Ask` and `Refuse` rules apply immediately. `Log` and `Hold` rules apply when it
+            // is sent.
             let is_due = |answer: &ContentAction| match answer {
                 _ if !matches!(item.action, Action::Schedule { .. } | Action::ScheduleWithToken { .. }) => true,
                 ContentAction::Log | ContentAction::Hold => false,
@@ -74,8 +76,8 @@ impl ShardHandle {
         Ok(None)
     }
 
-    /// The rule book's share under which a message is sampled for review, if any. The result depends on the request id,
-    /// so a retry gets the same one.
+    /// Returns the name of the policy's sampling share under which a message is selected for review, if any. The result
+    /// depends on the request id, so a retry gets the same result.
     fn drawn(
         &self,
         screen: &Screen,
@@ -95,8 +97,8 @@ impl ShardHandle {
         Ok(screen.draw(writer, dice.finish()).map(str::to_owned))
     }
 
-    /// Refuses a command that the rule book stops, under the command's rule. The refusal goes through the log, so that
-    /// apply decides and remembers it: an earlier attempt may have passed under another book or with other members in
+    /// Refuses a command that the policy blocks, under the command's rule. The refusal goes through the log, so that
+    /// apply decides and remembers it: an earlier attempt may have passed under another policy or with other members in
     /// the room, or may still be in flight.
     pub(super) async fn stop(&self, item: Permitted, note: String) -> Result<Outcome, ProposeError> {
         match self.put(item).await? {
@@ -111,7 +113,7 @@ impl ShardHandle {
     /// request.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn release(
         &self,
         by: PersonId,
@@ -130,7 +132,8 @@ impl ShardHandle {
             return Ok(if first == request { repeated } else { Outcome::Refused(Refusal::ReviewDecided) });
         }
         if self.people().has_gone(held.writer).map_err(unreadable)? {
-            // Nothing more is said in their name; the reviewer is told, and can reject it.
+            // Nothing is published in a deactivated user's name. The reviewer gets the refusal, and can reject the
+            // message.
             return Ok(Outcome::Refused(Refusal::PersonInactive));
         }
         let Ok(content) = Content::decode(&held.held) else { return Ok(Outcome::Refused(Refusal::InvalidContent)) };
@@ -142,11 +145,11 @@ impl ShardHandle {
         let facts = Facts { level: self.level(), book: epoch.book, ..facts.facts() };
         let permit = match decide(writer, &action, &content, &facts) {
             Ok(permit) => permit,
-            // The writer has left the room, or the message that it edits is gone: the reviewer is told, and it stays
-            // where it is.
+            // The writer has left the room, or the edited message is gone. The reviewer gets the refusal, and the
+            // message stays in the review queue.
             Err(refusal) => return Ok(Outcome::Refused(refusal)),
         };
-        // The room's members or the rule book may have changed since the message was held.
+        // The room's members or the policy may have changed since the message was held.
         if let Some(note) = self.bars_files(epoch, &rows, (writer, &action), &content).map_err(unreadable)? {
             return Err(ProposeError::Told { refusal: Refusal::FileBarred, note });
         }
@@ -165,10 +168,10 @@ impl ShardHandle {
         self.put(item).await
     }
 
-    /// Notes that a reviewer rejects what is held, or has seen what had passed.
+    /// Records that a reviewer has rejected a held message, or has reviewed a message that was already delivered.
     ///
     /// # Errors
-    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    /// Fails if the proposal has no outcome; see [`ProposeError`].
     pub async fn review(
         &self,
         by: PersonId,

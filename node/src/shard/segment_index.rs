@@ -9,14 +9,15 @@ use hansard_storage::StoreError;
 
 use super::rules::Rules;
 
-/// A set of users. Every query first looks up those who are new, or whom [`Rules`] reports as changed.
+/// A set of users, grouped by their segments. Every query first looks up the users who are new, or whom [`Rules`]
+/// reports as changed.
 #[derive(Default)]
 pub(super) struct SegmentIndex {
     /// The revision of [`Rules`] that the groups reflect.
     revision: u64,
     /// The key of each user's group, or `None` before the first lookup.
     users: HashMap<PersonId, Option<Segments>>,
-    /// No group is empty.
+    /// The groups by their segments. No group is empty.
     groups: BTreeMap<Segments, SegmentGroup>,
     /// The users whom the next query looks up.
     pending: BTreeSet<PersonId>,
@@ -28,7 +29,7 @@ struct SegmentGroup {
     /// The users who are known to be approved for the entire room.
     approved: BTreeSet<PersonId>,
     others: BTreeSet<PersonId>,
-    /// The room of those approvals, and their earliest expiry.
+    /// The room that `approved` refers to, and the earliest expiry of those approvals.
     validity: Option<(RoomId, i64)>,
 }
 
@@ -116,7 +117,7 @@ impl SegmentIndex {
         Ok(self.groups.keys().copied().fold(Segments::NONE, Segments::and))
     }
 
-    /// Whether anyone but `user` is in one of the `wanted` segments.
+    /// Whether any user other than `user` is in one of the `wanted` segments.
     pub(super) fn has_others(&mut self, rules: &Rules, user: PersonId, wanted: Segments) -> Result<bool, StoreError> {
         self.refresh(rules)?;
         Ok(self.groups.iter().any(|(segments, group)| segments.meets(wanted) && group.except(user).next().is_some()))

@@ -1,9 +1,9 @@
-//! Who stands for election when a leader is lost.
+//! Starts an election promptly when a leader is lost.
 //!
-//! openraft's followers wait for the leader's lease and then for their own election timeout, which bounds the silence
-//! when nothing better is known. Here the voters stand as soon as they hold the leader's node lost, one after the
-//! other, so that they do not split the votes. A majority must hold it lost: the others deny their pre-votes, and
-//! nothing has happened.
+//! openraft's followers wait for the leader's lease and then for their own election timeout, which remains the
+//! fallback. Here the voters stand as soon as they detect that the leader's node is lost, one after the other, so that
+//! they do not split the vote. A majority must consider the leader lost. Otherwise the pre-votes are denied and nothing
+//! changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,20 +20,20 @@ use crate::raft::{
 };
 
 /// The pause before the second election attempt; it doubles up to `turn`. Other voters may notice the loss a little
-/// later and deny the first.
+/// later and deny the first attempt.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 
-/// One replica's part in the succession of its shard's leaders.
+/// The task that makes one replica stand for election when its leader is lost.
 pub(super) struct Succession {
     pub(super) shard: ShardId,
     pub(super) group: Group,
     pub(super) detector: Arc<Detector>,
-    /// How long each voter has before the next one stands too: an election takes less.
+    /// How long each voter waits after the previous one before it also stands. An election takes less time than this.
     pub(super) turn: Duration,
 }
 
 impl Succession {
-    /// Stands whenever the leader is lost, until the group stops.
+    /// Stands for election whenever the leader is lost, until the group stops.
     pub(super) async fn keep(self, mut leadership: watch::Receiver<Leadership>) {
         let mut nodes = self.detector.changed();
         loop {
@@ -49,14 +49,14 @@ impl Succession {
         }
     }
 
-    /// The vote of the leader, if that is lost.
+    /// Returns the leader's vote if the leader's node is lost.
     fn lost(&self) -> Option<Vote> {
         let vote = self.group.server_metrics().borrow_watched().vote;
         let leader = vote.leader_id.voted_for;
         (vote.committed && leader != *self.group.node_id() && self.detector.lost(leader)).then_some(vote)
     }
 
-    /// Stands until the term has passed or the leader is heard again.
+    /// Stands for election repeatedly, until the term is over or the leader is reachable again.
     async fn stand(&self, lost: Vote) -> Result<(), Fatal<Types>> {
         let Some(place) = self.place(lost) else { return Ok(()) };
         tokio::time::sleep(self.turn * place).await;
@@ -83,7 +83,7 @@ impl Succession {
     }
 }
 
-/// The place of `me` among `voters` when `lost` has gone.
+/// Returns the position of `me` in the candidate order of `voters`, leaving out the `lost` leader.
 fn place(shard: ShardId, voters: &[u64], lost: u64, me: u64) -> Option<u32> {
     let mut heirs: Vec<u64> = voters.iter().copied().filter(|voter| *voter != lost).collect();
     heirs.sort_unstable();
@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_voter_has_a_place_of_its_own_and_nobody_else_has_one() {
+    fn each_remaining_voter_has_a_distinct_position() {
         for shard in 0..=255 {
             let shard = ShardId::from_bytes([shard; 16]);
             let mut places: Vec<u32> =

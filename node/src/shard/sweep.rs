@@ -1,4 +1,4 @@
-//! The periodic work of a shard of rooms.
+//! The periodic work of a room shard.
 
 use hansard_domain::level::FIRST;
 use hansard_domain::{Action, PersonId, RuleId, read};
@@ -11,8 +11,8 @@ use super::{
 };
 
 impl ShardHandle {
-    /// Runs periodic work until the shard stops: feature level barriers, refusal counts whose minute is over, expiry,
-    /// and the cleanup after old read marks.
+    /// Runs periodic work until the shard stops: raising the feature level, recording refusal counts whose minute is
+    /// over, expiry, and cleaning up after old read marks.
     pub(super) async fn sweep(self) {
         let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
@@ -25,7 +25,7 @@ impl ShardHandle {
             }
             let due = self.refusals.lock().expect("lock not poisoned").due(self.now_us());
             for report in due {
-                // A leader that is lost loses its counts with it; those recorded one by one are kept.
+                // If this leader fails, its counts are lost. Only the individually recorded refusals are kept.
                 self.record_or_lose(report).await;
             }
             self.expire(&mut expiry).await;
@@ -34,8 +34,8 @@ impl ShardHandle {
         }
     }
 
-    /// Commits the barrier for the current feature level if the shard has had no write since the level rose. An empty
-    /// shard needs none, as it starts at that level. Returns the level reached, or `None` on failure.
+    /// Commits a `RaiseLevel` entry if the shard has had no write since the feature level rose. An empty shard needs
+    /// none, as it starts at that level. Returns the level reached, or `None` on failure.
     async fn bring_level(&self) -> Option<u64> {
         let level = self.level();
         let there = read::level(&self.rows()).ok()?;

@@ -1,8 +1,8 @@
-//! A replica's part in a rescue: it stands still while its shard's heir is chosen, and then goes on as that heir or as
-//! its follower.
+//! A replica's part in a forced failover. It is stopped while its shard's successor is chosen, and then resumes as that
+//! successor or as its follower.
 //!
-//! `meta` says which of these it is, and the replica's vote says whether it has been done here: that is written last.
-//! So a crash at any point leaves work that the next opening does again.
+//! `meta` determines the role. The replica's vote is written last, and shows whether the takeover is complete on this
+//! node. After a crash at any point, the next opening of the replica therefore repeats the work.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -30,30 +30,31 @@ use crate::raft::entry::encode_payload;
 use crate::raft::types::{Membership, Payload};
 use crate::raft::{LogStore, Member, NoSink, StateMachine};
 
-/// How far a replica that stands still has come.
+/// The end of a fenced replica's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LogEnd {
-    /// The term and index of its last entry.
+    /// The term and index of the last entry.
     pub(crate) last: LogPosition,
-    /// The newest term that it has heard of.
+    /// The newest term that the replica has seen.
     pub(crate) term: u64,
 }
 
 impl ShardHost {
-    /// Stops the replica of a shard that awaits its heir, and says how far it has come; `None` if this node has nothing
-    /// of it. It takes no entry from then on, even after a restart, until `meta` names the heir.
+    /// Stops the replica of a shard that awaits its successor, and returns the end of its log, or `None` if this node
+    /// has no data for the shard. The replica accepts no entries, even after a restart, until `meta` names the
+    /// successor.
     ///
     /// # Errors
-    /// This node does not know yet that the shard awaits an heir, or storage failed.
+    /// Fails if this node does not know yet that the shard awaits a successor, or if storage fails.
     pub(crate) async fn fence(&self, shard: ShardId) -> Result<Option<LogEnd>, HostError> {
         let _one = self.changing.lock().await;
-        // Until others have noted this start, the data here may be an older copy.
+        // Until other nodes have noted this start, the local data may be an outdated copy.
         if self.holds() || !self.lease().view().awaits_heir(shard) {
             return Err(HostError::Rescue { shard, why: "this node has not caught up with meta yet".to_owned() });
         }
         self.close(shard).await;
         let failed = |source| HostError::Store { shard, source };
-        // It is meta's rows that keep the replica closed after a restart.
+        // Flush, because only `meta`'s rows keep the replica closed after a restart.
         blocking(|| self.seams.store.flush()).map_err(failed)?;
         if !self.seams.store.shards().contains(&shard) {
             return Ok(None);
@@ -64,8 +65,8 @@ impl ShardHost {
         Ok(last_entry(&store).map(|last| LogEnd { last, term: last.0.max(vote.map_or(0, |vote| vote.term)) }))
     }
 
-    /// Opens a replica's store, and does to it what a rescue asks for. Returns the term in which the shard went on
-    /// after its last rescue, or 0.
+    /// Opens a replica's store, and applies any pending forced failover to it. Also returns the term in which the shard
+    /// resumed after its last forced failover, or 0.
     pub(super) async fn open_store(&self, shard: ShardId) -> Result<(ShardStore, u64), HostError> {
         let view = self.lease().view();
         if view.awaits_heir(shard) {
@@ -80,18 +81,18 @@ impl ShardHost {
                 self.take_over(&store, &view, rescued).await.map_err(failed)?;
                 tracing::info!(%shard, office = rescued.site.as_str(), index = heir.last.1, "shard failed over to this node");
             }
-            // With this vote no leader of before is listened to.
+            // This vote makes the replica reject all leaders from before the failover.
             store.log().save_vote(Vote { term: heir.term, node: heir.node, committed: false }).await.map_err(failed)?;
         }
         Ok((store, heir.term))
     }
 
-    /// Appends the entries by which the shard goes on. They are in the log before the replica runs, so no command comes
-    /// before them, and the others get them as they get any entry.
+    /// Appends the entries with which the shard resumes. They are in the log before the replica runs, so no command
+    /// precedes them, and followers receive them by normal replication.
     async fn take_over(&self, store: &ShardStore, view: &MetaView, rescued: &RescuedShard) -> io::Result<()> {
         let (log, heir) = (store.log(), &rescued.heir);
         if log.bounds().last < Some(heir.last) {
-            // A snapshot was installed, and the log has not been cut to it yet.
+            // A snapshot was installed, but the log has not been purged up to it yet.
             blocking(|| self.seams.store.flush()).map_err(io::Error::other)?;
             log.purge(heir.last).await?;
         }
@@ -107,7 +108,8 @@ impl ShardHost {
         durable.await.map_err(io::Error::other)?
     }
 
-    /// Applies the whole log. An ack may rest on an entry of which this replica never heard that it was committed.
+    /// Applies the whole log, because an entry may have been acknowledged even though this replica never learnt that it
+    /// was committed.
     async fn apply_up_to(&self, store: &ShardStore, last: u64) -> io::Result<()> {
         let (tuning, view) = (&self.seams.tuning, watch::Sender::default());
         let loaded = blocking(|| StateMachine::load(store.clone(), view, Arc::new(NoSink), Arc::default(), tuning));
@@ -124,7 +126,8 @@ impl ShardHost {
         Ok(())
     }
 
-    /// The batches in which the record says where it goes on from, and each room skips what may have been given out.
+    /// Builds the first batches after a failover. They record the point from which the audit log resumes, and make each
+    /// room skip the seqs that may have been issued.
     fn first_commands(&self, store: &ShardStore, view: &MetaView, rescued: &RescuedShard) -> io::Result<Vec<Bytes>> {
         let seams = Seams { clocks: self.seams.clocks.clone(), entropy: self.seams.entropy.clone() };
         let now_us = seams.clocks.stamp().map_err(|wrong| io::Error::other(wrong.to_string()))?;
@@ -154,13 +157,13 @@ impl ShardHost {
                 ProposeRequest { actor, request, action: *action, content: content.encode(), operator: false };
             Permitted::new(request, view.level(), RuleId::OperatorsRestore.number())
         };
-        // Half the usual number of commands keeps a batch within its bound in bytes, whatever the office is called.
+        // Half the usual number of commands keeps a batch within its size limit, however long the office's name is.
         let batches = actions.chunks(MAX_BATCH_COMMANDS / 2).map(|actions| actions.iter().map(permitted).collect());
         Ok(batches.map(|batch| Permitted::entry(batch, now_us, &seams).payload).collect())
     }
 }
 
-/// The commands that stop all scheduled messages until their authors confirm them.
+/// Returns the commands that suspend all scheduled messages until their authors confirm them.
 fn hold_scheduled(rows: &ShardRows) -> Result<Vec<(Action, Content)>, StoreError> {
     let (refusal, mut held) = (Refusal::ScheduleUnconfirmed, Vec::new());
     for Timer { task, room, seq, .. } in due_timers(rows, i64::MAX, usize::MAX)? {
@@ -174,12 +177,12 @@ fn hold_scheduled(rows: &ShardRows) -> Result<Vec<(Action, Content)>, StoreError
     Ok(held)
 }
 
-/// The last entry that a replica has, in its log or in a snapshot that it has just installed.
+/// Returns the position of a replica's last entry, in its log or in a snapshot that it has just installed.
 fn last_entry(store: &ShardStore) -> Option<LogPosition> {
     store.log().bounds().last.max(store.rows().applied().map(|mark| mark.position()))
 }
 
-/// The heir as the only voter, and the shard's other replicas as learners.
+/// Builds a membership with the successor as the only voter, and the shard's other replicas as learners.
 fn members(view: &MetaView, shard: ShardId, heir: u64) -> io::Result<Membership> {
     let replicas = view.place(shard).into_iter().flat_map(|place| place.replicas()).chain([heir]);
     let nodes = replicas.filter_map(|id| view.nodes.get(&id)).map(|node| node.info.clone());

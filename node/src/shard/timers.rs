@@ -1,4 +1,4 @@
-//! The commands that a shard's timers lead to. Each may be repeated, also by another leader.
+//! The commands that a shard's timers trigger. Each is safe to repeat, even on another leader.
 
 use hansard_domain::limits::MAX_MENTIONED;
 use hansard_domain::read::acknowledgements::to_remind;
@@ -9,7 +9,7 @@ use super::error::ProposeError;
 use super::handle::{ShardHandle, unreadable};
 
 impl ShardHandle {
-    /// Ends the timer of a scheduled message, which was sent or has met a refusal.
+    /// Ends the timer of a scheduled message that was sent or refused.
     pub(crate) async fn settle_scheduled(
         &self,
         Timer { room, seq, .. }: Timer,
@@ -21,7 +21,7 @@ impl ShardHandle {
         self.put(self.own(action, &content, RuleId::ClusterKeepsItself)).await.map(drop)
     }
 
-    /// Reminds all who have not confirmed a message, some hundreds at a time, and calls `reminded` with each.
+    /// Reminds all users who have not confirmed a message, a few hundred at a time, and calls `reminded` for each.
     pub(crate) async fn remind_to_acknowledge(
         &self,
         Timer { room, seq, .. }: Timer,

@@ -24,7 +24,7 @@ const START: QueuePlace = (false, 0);
 
 impl ShardHandle {
     /// Erases one page of the withheld texts that are `wanted` and under no legal hold. Returns their number and where
-    /// to continue. `by` is the officer and the legal ground, or `None` for expiry.
+    /// to continue. `by` is the officer and the legal reason, or `None` for expiry.
     async fn erase_some_unsaid(
         &self,
         by: Option<(PersonId, &str)>,
@@ -38,7 +38,7 @@ impl ShardHandle {
             };
             let wanted = wanted.clone();
             let look = move |rows: &ShardRows| {
-                // What can't be looked up counts as held.
+                // An item counts as under a hold if the lookup fails.
                 let is_free = |item: &ReviewItem| matches!(read::is_about(rows, &held, item), Ok(false));
                 read::unsaid(rows, at, MAX_GONE, |item| wanted(item) && is_free(item))
             };
@@ -47,7 +47,7 @@ impl ShardHandle {
             if items.is_empty() {
                 return Ok((0, next));
             }
-            // Decided items are read newest first.
+            // Sort the items, because decided ones are read newest first.
             items.sort_unstable();
             let (actor, rule) = match by {
                 Some((officer, _)) => (officer, RuleId::OfficersErase),
@@ -69,7 +69,7 @@ impl ShardHandle {
         Err(ProposeError::Unknown { reason: "legal holds kept changing during the erasure" })
     }
 
-    /// Erases a person's withheld texts in a room, except those that must be kept. Returns their number.
+    /// Erases a user's withheld texts in a room, except those that must be kept. Returns the number erased.
     pub(super) async fn erase_unsaid(
         &self,
         officer: PersonId,

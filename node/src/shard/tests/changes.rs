@@ -9,7 +9,7 @@ use crate::raft::types::{Membership, Payload};
 use crate::raft::{Member, Tuning};
 use crate::shard::MembershipError;
 
-/// Snapshots after a few entries, and no log kept below them.
+/// Returns a tuning that takes a snapshot every 20 entries and keeps no log before it.
 fn eager() -> Tuning {
     Tuning { snapshot_entries: 20, keep_entries: 0, ..tuning() }
 }
@@ -19,7 +19,7 @@ async fn move_a_replica(kind: Kind) {
     for index in 0..3 {
         cluster.nodes[index].host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("a repeated bootstrap does nothing");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     for id in 100..400 {
@@ -32,7 +32,7 @@ async fn move_a_replica(kind: Kind) {
     let shard = cluster.nodes[leader].shard();
     shard.change_membership(cluster.infos(&wanted), Vec::new(), || None).await.expect("the membership changes");
     shard.change_membership(cluster.infos(&wanted), Vec::new(), || None).await.expect("repeating it does nothing");
-    cluster.nodes[leaver].host().remove(SHARD).await.expect("the old replica goes");
+    cluster.nodes[leaver].host().remove(SHARD).await.expect("the old replica is removed");
     assert_eq!(seq(cluster.submit(&say(400, "and on")).await), 302);
     let status = cluster.settled().await;
     assert_eq!(status.record.size, 302);
@@ -41,7 +41,7 @@ async fn move_a_replica(kind: Kind) {
     assert_eq!(voters, wanted.iter().map(|&index| cluster.nodes[index].info.id).collect::<Vec<_>>());
     assert!(status.learners.is_empty());
     drop(shard);
-    // The new one is a full member: with it, one of the others can be missed, also after a power cut.
+    // The new replica is a full voter: it completes the quorum while another node is down, even after a power failure.
     let other = (0..3).find(|&index| index != leaver && index != leader).expect("the third");
     cluster.kill(other).await;
     cluster.kill(3).await;
@@ -53,23 +53,23 @@ async fn move_a_replica(kind: Kind) {
 
 // Promise replicas-agree.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_moves_by_snapshot_on_the_simulated_store() {
+async fn replica_moves_by_snapshot_on_the_simulated_store() {
     move_a_replica(Kind::Simulated).await;
 }
 
 // Promise retries-are-safe.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_moves_by_snapshot_on_the_real_store() {
+async fn replica_moves_by_snapshot_on_the_real_store() {
     move_a_replica(Kind::Real).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_that_is_outdated_when_the_new_replica_has_caught_up_is_not_carried_out() {
+async fn membership_change_is_aborted_if_outdated_after_catch_up() {
     let mut cluster = Cluster::idle(4, Kind::Simulated, tuning()).await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let leader = cluster.leader().await;
     let leaver = (0..3).find(|&index| index != leader).expect("a follower");
@@ -82,9 +82,9 @@ async fn a_change_that_is_outdated_when_the_new_replica_has_caught_up_is_not_car
     let ids = |indexes: &[usize]| BTreeSet::from_iter(cluster.infos(indexes).iter().map(|info| info.id));
     let voters = || BTreeSet::from_iter(shard.status().voters.iter().map(|node| node.id));
     assert_eq!(voters(), ids(&[0, 1, 2]));
-    // What it has left over is a member that another change removes.
+    // The aborted change leaves the new node as a learner, which the next change removes.
     assert_eq!(shard.committed_members().await.expect("a leader"), ids(&[0, 1, 2, 3]));
-    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("what is wanted now");
+    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("the learner is removed");
     assert_eq!(shard.committed_members().await.expect("a leader"), ids(&[0, 1, 2]));
     drop(shard);
     cluster.kill(3).await;
@@ -92,12 +92,12 @@ async fn a_change_that_is_outdated_when_the_new_replica_has_caught_up_is_not_car
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_replica_that_is_lost_is_waited_for_until_somebody_objects() {
+async fn waiting_for_an_unreachable_new_replica_can_be_aborted() {
     let mut cluster = Cluster::idle(4, Kind::Simulated, tuning()).await;
     for index in 0..3 {
         cluster.nodes[index].host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     cluster.kill(3).await;
     let (shard, asked) = (cluster.nodes[cluster.leader().await].shard(), AtomicUsize::new(0));
@@ -105,7 +105,7 @@ async fn a_new_replica_that_is_lost_is_waited_for_until_somebody_objects() {
     let objection = || (asked.fetch_add(1, Ordering::SeqCst) > 2).then(lost);
     let change = shard.change_membership(cluster.infos(&[0, 1, 2, 3]), Vec::new(), objection).await;
     assert_eq!(change.map_err(|error| error.to_string()), Err(lost().to_string()));
-    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("all is as it was");
+    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("the original voters are restored");
     assert_eq!(seq(cluster.submit(&say(5, "without it")).await), 2);
 }
 
@@ -115,7 +115,7 @@ async fn half_way() -> Cluster {
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let shard = cluster.nodes[cluster.leader().await].shard();
     let nodes = cluster.infos(&[0, 1, 2]);
@@ -124,21 +124,21 @@ async fn half_way() -> Cluster {
     let joint = Membership::new(vec![voters(2), voters(3)], members).expect("all voters are members");
     let append = shard.inner.group.append_membership(joint, Payload::Blank, []);
     shard.published("the first step", append).await.expect("the first step is committed");
-    assert_eq!(shard.status().voters.len(), 3, "between them");
+    assert_eq!(shard.status().voters.len(), 3, "both configurations together have three voters");
     assert!(shard.is_joint());
     cluster
 }
 
-/// Any one of three may be missed.
+/// Asserts that joint consensus is over, so that the shard tolerates the loss of one of the two original voters.
 async fn is_whole(mut cluster: Cluster) {
     let leader = cluster.leader().await;
     assert!(!cluster.nodes[leader].shard().is_joint());
-    cluster.kill((0..2).find(|&index| index != leader).expect("one of the former two")).await;
+    cluster.kill((0..2).find(|&index| index != leader).expect("an original voter")).await;
     assert_eq!(seq(cluster.submit(&say(5, "without it")).await), 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_that_stopped_half_way_is_finished_when_it_is_repeated() {
+async fn repeating_an_interrupted_change_leaves_joint_consensus() {
     let cluster = half_way().await;
     let shard = cluster.nodes[cluster.leader().await].shard();
     shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("the second step");
@@ -147,13 +147,14 @@ async fn a_change_that_stopped_half_way_is_finished_when_it_is_repeated() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_metas_voters_that_stopped_half_way_is_finished() {
+async fn finish_change_completes_joint_consensus() {
     let cluster = half_way().await;
     let shard = cluster.nodes[cluster.leader().await].shard();
     let deadline = tokio::time::Instant::now() + Duration::from_secs(30);
     loop {
         match shard.finish_change().await {
-            // Who has just taken the lead on a busy machine changes nothing before its first entry is committed.
+            // A newly elected leader rejects membership changes until its first entry is committed, which can take a
+            // while on a busy machine.
             Err(MembershipError::InProgress) if tokio::time::Instant::now() < deadline => {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
@@ -167,29 +168,29 @@ async fn a_change_of_metas_voters_that_stopped_half_way_is_finished() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_membership_that_no_quorum_has_counts_for_nothing() {
+async fn membership_change_without_quorum_is_discarded() {
     let cluster = Cluster::idle(4, Kind::Simulated, Tuning { propose_timeout: Duration::from_millis(300), ..tuning() });
     let cluster = cluster.await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2, 3])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2, 3])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let leader = cluster.leader().await;
     let shard = cluster.nodes[leader].shard();
-    shard.membership_committed().await.expect("the first one is");
+    shard.membership_committed().await.expect("the initial membership is committed");
     cluster.net.cut(&cluster.nodes[leader].info.address);
     let fewer: Vec<usize> = (0..4).filter(|&index| index != (leader + 1) % 4).collect();
     let change = shard.change_membership(cluster.infos(&fewer), Vec::new(), || None).await;
     assert!(matches!(change, Err(MembershipError::Late { .. })), "{change:?}");
     let waited = shard.membership_committed().await;
-    assert!(matches!(waited, Err(MembershipError::Late { .. })), "it is appended here only: {waited:?}");
+    assert!(matches!(waited, Err(MembershipError::Late { .. })), "only the leader has the change: {waited:?}");
     cluster.net.heal(&cluster.nodes[leader].info.address);
-    assert_eq!(cluster.settled().await.voters.len(), 4, "the others did without it");
+    assert_eq!(cluster.settled().await.voters.len(), 4, "the other nodes discarded the change");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_shuts_down_hands_its_leadership_over() {
+async fn shutdown_transfers_leadership_to_the_preferred_voter() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let old = cluster.leader().await;
     cluster.settled().await;

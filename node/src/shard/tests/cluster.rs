@@ -1,4 +1,4 @@
-//! Nodes that host one shard, and what tests do with them.
+//! A test cluster whose nodes host one shard, with helpers to drive it.
 
 use std::path::Path;
 use std::pin::Pin;
@@ -28,13 +28,13 @@ pub(super) const SHARD: ShardId = ShardId::from_bytes([0x5a; 16]);
 pub(super) const ROOM: RoomId = RoomId::from_bytes([0x70; 16]);
 pub(super) const ANN: PersonId = PersonId::from_bytes([0xa0; 16]);
 pub(super) const BEN: PersonId = PersonId::from_bytes([0xb0; 16]);
-/// Longer than any election or catch-up takes on a busy machine.
+/// The timeout of all waits: longer than any election or catch-up takes on a busy machine.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 
 pub(super) struct TestNode {
     pub(super) info: NodeInfo,
     place: TestStore,
-    /// What others tell of their time.
+    /// The node's clock, and the times that its peers report.
     pub(super) clocks: Arc<Clocks>,
     peers: Option<Arc<Peers>>,
     host: Option<Arc<ShardHost>>,
@@ -50,12 +50,12 @@ impl TestNode {
         self.host().get(SHARD).expect("the node hosts the shard")
     }
 
-    /// Whether it holds another node lost.
+    /// Whether this node considers `other` lost.
     pub(super) fn lost(&self, other: &NodeInfo) -> bool {
         self.peers.as_ref().expect("the node runs").detector().lost(other.id)
     }
 
-    /// Waits until it holds another node lost, or no longer does.
+    /// Waits until this node's failure detector reports `other` as `lost` (or as not lost).
     pub(super) async fn holds_lost(&self, other: &NodeInfo, lost: bool) {
         let until = tokio::time::Instant::now() + PATIENCE;
         while self.lost(other) != lost {
@@ -64,7 +64,7 @@ impl TestNode {
         }
     }
 
-    /// Where its files are.
+    /// Returns the node's data directory.
     pub(super) fn folder(&self) -> &Path {
         self.place.folder()
     }
@@ -85,7 +85,7 @@ pub(super) fn tuning() -> Tuning {
 }
 
 impl Cluster {
-    /// A cluster of so many running nodes, none of which hosts anything.
+    /// Starts `count` nodes that host no shards.
     pub(super) async fn idle(count: u64, kind: Kind, tuning: Tuning) -> Cluster {
         let net = MemNet::default();
         let mut nodes = Vec::new();
@@ -108,7 +108,7 @@ impl Cluster {
         cluster
     }
 
-    /// Waits until all nodes are linked to each other: the first election needs no second try.
+    /// Waits until all nodes are connected to each other, so that the first election succeeds without a retry.
     async fn introduce(&self) {
         let until = tokio::time::Instant::now() + PATIENCE;
         for here in self.nodes.iter().filter_map(|node| node.peers.as_ref()) {
@@ -122,7 +122,7 @@ impl Cluster {
         }
     }
 
-    /// Three nodes that host the shard, which has a leader, and a room in it.
+    /// Starts three nodes that host the shard, elects a leader and creates a room.
     pub(super) async fn with_room(kind: Kind, tuning: Tuning) -> Cluster {
         let cluster = Cluster::idle(3, kind, tuning).await;
         for node in &cluster.nodes {
@@ -138,7 +138,7 @@ impl Cluster {
         indexes.iter().map(|&index| self.nodes[index].info.clone()).collect()
     }
 
-    /// Starts a node on what its disk holds.
+    /// Starts a node from the data on its disk.
     pub(super) async fn boot(&mut self, index: usize) {
         let node = &mut self.nodes[index];
         let store = node.place.open();
@@ -168,13 +168,13 @@ impl Cluster {
         (node.host, node.peers) = (Some(host), Some(peers));
     }
 
-    /// Ends a node as a power cut does: nothing is handed over, nothing flushed.
+    /// Simulates a power failure: the node neither transfers its leaderships nor flushes.
     pub(super) async fn kill(&mut self, index: usize) {
         self.net.cut(&self.nodes[index].info.address);
         self.take_down(index).await;
     }
 
-    /// Ends a node's process, while its machine goes on.
+    /// Simulates a process exit on a machine that stays up, and so refuses connections.
     pub(super) async fn end(&mut self, index: usize) {
         self.net.end(&self.nodes[index].info.address);
         self.take_down(index).await;
@@ -182,9 +182,9 @@ impl Cluster {
 
     async fn take_down(&mut self, index: usize) {
         let node = &mut self.nodes[index];
-        node.server.take().expect("it runs").abort();
-        node.peers.take().expect("it runs").close();
-        let host = node.host.take().expect("it runs");
+        node.server.take().expect("the node runs").abort();
+        node.peers.take().expect("the node runs").close();
+        let host = node.host.take().expect("the node runs");
         node.place.crash();
         for shard in host.shards() {
             host.stop(shard).await.expect("stops");
@@ -193,7 +193,7 @@ impl Cluster {
         node.place.wait_closed().await;
     }
 
-    /// Ends all nodes: a real store ends the process if its folder goes before it does.
+    /// Stops all nodes. A real store aborts the process if its directory is deleted while it is open.
     pub(super) async fn close(mut self) {
         for index in 0..self.nodes.len() {
             if self.nodes[index].host.is_some() {
@@ -202,18 +202,18 @@ impl Cluster {
         }
     }
 
-    /// Brings a killed node back.
+    /// Restarts a killed node.
     pub(super) async fn revive(&mut self, index: usize) {
         self.net.heal(&self.nodes[index].info.address);
         self.boot(index).await;
     }
 
-    /// The node that serves the shard, once there is one.
+    /// Waits for a serving leader, and returns its index.
     pub(super) async fn leader(&self) -> usize {
         self.leader_but(usize::MAX).await
     }
 
-    /// The node that serves the shard and is another than this.
+    /// Waits for a serving leader other than `except`, and returns its index.
     pub(super) async fn leader_but(&self, not: usize) -> usize {
         let until = tokio::time::Instant::now() + PATIENCE;
         while tokio::time::Instant::now() < until {
@@ -232,7 +232,7 @@ impl Cluster {
         self.nodes.iter().map(of).collect()
     }
 
-    /// Submits until there is an outcome, with one id, wherever the leader is.
+    /// Submits a request to the current leader, retrying with the same id until there is an outcome.
     pub(super) async fn submit(&self, request: &ProposeRequest) -> Outcome {
         let until = tokio::time::Instant::now() + PATIENCE;
         loop {
@@ -247,16 +247,17 @@ impl Cluster {
         }
     }
 
-    /// Waits until something is so.
+    /// Waits until `condition` holds.
     pub(super) async fn until(&self, what: &str, mut is_so: impl FnMut() -> bool) {
         let until = tokio::time::Instant::now() + PATIENCE;
         while !is_so() {
-            assert!(tokio::time::Instant::now() < until, "not in time: it {what}");
+            assert!(tokio::time::Instant::now() < until, "timed out waiting until {what}");
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 
-    /// Waits until all running hosts of the shard have applied the same, and returns it: their records must be equal.
+    /// Waits until all running replicas have applied the same entries, asserts that their audit logs are equal, and
+    /// returns their status.
     pub(super) async fn settled(&self) -> ReplicaStatus {
         let until = tokio::time::Instant::now() + PATIENCE;
         loop {
@@ -270,7 +271,7 @@ impl Cluster {
                 && first.applied_index == first.last_index
             {
                 for other in rest {
-                    assert_eq!(other.record, first.record, "replicas at one index have one record");
+                    assert_eq!(other.record, first.record, "replicas at the same index have the same audit log");
                 }
                 return first.clone();
             }
@@ -301,8 +302,8 @@ pub(super) fn seq(outcome: Outcome) -> u64 {
     }
 }
 
-/// What connections hold of a host: a process that is killed takes its connections with it, a test's host must not be
-/// kept by them.
+/// A weak reference to a host, for connections. A real process takes its connections with it when killed, so open
+/// connections must not keep a test's host alive.
 struct Door {
     host: Weak<ShardHost>,
     transfers: Arc<Transfers>,
@@ -329,7 +330,7 @@ impl Stores for Door {
     }
 }
 
-/// The peer service's consensus part.
+/// Implements only the consensus methods of the peer service.
 struct Serves(Arc<Door>);
 
 type Answers = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;
@@ -469,7 +470,7 @@ impl PeerService for Serves {
     }
 }
 
-/// Content's bytes, for requests that differ in nothing else.
+/// Encodes a text as request content.
 pub(super) fn text(text: &str) -> Bytes {
     Content::text(text).encode()
 }

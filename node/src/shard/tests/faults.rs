@@ -9,7 +9,7 @@ use crate::raft::test_store::Kind;
 use crate::shard::refusals::ONE_BY_ONE;
 use crate::shard::{MembershipError, ReadError};
 
-/// Sends so many messages, one after another, and returns their seqs.
+/// Sends one message per request id, sequentially, and returns their seqs.
 async fn talk(cluster: &Cluster, ids: std::ops::Range<u64>) -> Vec<u64> {
     let mut seqs = Vec::new();
     for id in ids {
@@ -24,13 +24,13 @@ async fn kill_and_restart(kind: Kind) {
     let dead = cluster.leader().await;
     cluster.kill(dead).await;
     assert_eq!(talk(&cluster, 140..180).await, (42..82).collect::<Vec<_>>());
-    // A retry of what the dead leader had acknowledged is known to the new one.
+    // The new leader recognises a retry of a request that the dead leader acknowledged.
     assert!(matches!(cluster.submit(&say(139, "a word")).await, Outcome::Committed { seq: 41, repeated: true, .. }));
     cluster.revive(dead).await;
     assert_eq!(talk(&cluster, 180..190).await, (82..92).collect::<Vec<_>>());
     let status = cluster.settled().await;
     assert_eq!(status.record.size, 91);
-    // All at once, as when the power fails.
+    // Kill all nodes at once, as in a power failure.
     for index in 0..3 {
         cluster.kill(index).await;
     }
@@ -42,12 +42,12 @@ async fn kill_and_restart(kind: Kind) {
     assert_eq!((after.record.size, after.record.root), (91, status.record.root));
     let page = cluster.nodes[cluster.leader().await].shard();
     let view = page.read(|rows| hansard_domain::read::room_view(rows, ANN, ROOM)).await.expect("a leader reads");
-    assert_eq!(view.expect("Ann is in").head, 91);
+    assert_eq!(view.expect("Ann is a member").head, 91);
     drop(page);
     cluster.close().await;
 }
 
-// Promise replicas-agree: The record is equal on all replicas.
+// Promise replicas-agree: The audit log is identical on all replicas.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_nodes_lose_nothing_on_the_simulated_store() {
     kill_and_restart(Kind::Simulated).await;
@@ -61,7 +61,7 @@ async fn killed_nodes_lose_nothing_on_the_real_store() {
 
 // Promise reads-are-fresh.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_is_cut_off_stops_serving_and_another_takes_over() {
+async fn partitioned_leader_stops_serving_and_is_replaced() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let cut = cluster.leader().await;
     let old = cluster.nodes[cut].shard();
@@ -69,7 +69,7 @@ async fn a_leader_that_is_cut_off_stops_serving_and_another_takes_over() {
     let refused = old.read_index().await;
     assert!(matches!(refused, Err(ReadError::NoQuorum | ReadError::NotLeader { .. })), "{refused:?}");
     let lost = old.wait_leadership(Duration::from_secs(10), |now| !now.serving).await;
-    assert!(lost.is_ok(), "it knows by itself");
+    assert!(lost.is_ok(), "the old leader notices that it has no quorum");
     let new = cluster.leader_but(cut).await;
     assert_eq!(seq(cluster.nodes[new].shard().submit(say(50, "on we go")).await.expect("an outcome")), 2);
     cluster.net.heal(&cluster.nodes[cut].info.address);
@@ -79,7 +79,7 @@ async fn a_leader_that_is_cut_off_stops_serving_and_another_takes_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn answers_from_before_a_read_do_not_confirm_it() {
+async fn responses_to_earlier_appends_do_not_confirm_a_read() {
     let tuning = Tuning { request_timeout: PATIENCE, ..tuning() };
     let cluster = Cluster::with_room(Kind::Simulated, tuning).await;
     let leader = cluster.leader().await;
@@ -88,8 +88,8 @@ async fn answers_from_before_a_read_do_not_confirm_it() {
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     let entry = cluster.settled().await.last_index + 1;
     let hold = |other: usize, way, held| cluster.net.hold(&address(leader), &address(other), way, held);
-    // Both others have a message, their answers are on the way, and nothing else that is said to or by the leader
-    // arrives.
+    // Let both followers receive a message, but hold back their responses. Then block all other traffic to and from the
+    // leader.
     for other in others {
         hold(other, Way::Back, true);
         cluster.net.hold(&address(other), &address(leader), Way::There, true);
@@ -97,7 +97,7 @@ async fn answers_from_before_a_read_do_not_confirm_it() {
     let sender = old.clone();
     let sent = tokio::spawn(async move { sender.submit(say(50, "a word")).await });
     for other in others {
-        cluster.until("has the message", || cluster.nodes[other].shard().status().last_index >= entry).await;
+        cluster.until("the follower has the message", || cluster.nodes[other].shard().status().last_index >= entry).await;
         hold(other, Way::There, true);
     }
     let new = cluster.leader_but(leader).await;
@@ -105,34 +105,35 @@ async fn answers_from_before_a_read_do_not_confirm_it() {
     let reader = old.clone();
     let read = tokio::spawn(async move { reader.read_index().await });
     tokio::time::sleep(Duration::from_millis(20)).await;
-    // The first answer commits the message, and the others are to be told; the second one comes after that.
+    // The first response commits the message and triggers a commit notice. The second response arrives after that.
     hold(others[0], Way::Back, false);
-    cluster.until("has committed it", || old.status().applied_index >= entry).await;
+    cluster.until("the message is committed", || old.status().applied_index >= entry).await;
     tokio::time::sleep(Duration::from_millis(20)).await;
     hold(others[1], Way::Back, false);
     assert_eq!(seq(sent.await.expect("no panic").expect("an outcome")), 2);
     let read = read.await.expect("no panic");
-    assert!(matches!(read, Err(ReadError::NoQuorum | ReadError::NotLeader { .. })), "it lacks a message: {read:?}");
+    assert!(matches!(read, Err(ReadError::NoQuorum | ReadError::NotLeader { .. })), "the old leader lacks a message: {read:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_refused_often_is_not_refused_by_a_leader_that_no_quorum_confirms() {
+async fn counted_refusal_requires_a_quorum_confirmed_leader() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let cut = cluster.leader().await;
     let old = cluster.nodes[cut].shard();
     let by_ben = |id| request(BEN, id, Action::SendMessage { room: ROOM }, &Content::text("let me in"));
-    // The first ones of a minute are recorded, so that only a leader can tell them; the others are counted.
+    // The first refusals of a minute go through the log, which only a real leader can commit. Exceed that limit, so
+    // that further refusals are only counted.
     for id in 0..=u64::from(ONE_BY_ONE) + 1 {
         let outcome = old.submit(by_ben(id + 100)).await;
         assert!(matches!(outcome, Ok(Outcome::Refused(_))), "{outcome:?}");
     }
     cluster.net.cut(&cluster.nodes[cut].info.address);
     let outcome = old.submit(by_ben(200)).await;
-    assert!(outcome.is_err(), "it knows nothing for sure: {outcome:?}");
+    assert!(outcome.is_err(), "a partitioned leader must not refuse: {outcome:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_lacks_entries_is_behind_and_is_handed_no_leadership() {
+async fn leadership_is_not_transferred_to_a_lagging_follower() {
     let mut cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let leader = cluster.leader().await;
     let away = (leader + 1) % 3;
@@ -143,29 +144,30 @@ async fn who_lacks_entries_is_behind_and_is_handed_no_leadership() {
     cluster.net.cut(&address);
     cluster.revive(away).await;
     let back = cluster.nodes[away].shard();
-    assert!(back.is_behind(64), "it has not heard what there is");
+    assert!(back.is_behind(64), "the follower does not know the commit index");
     let shard = cluster.nodes[leader].shard();
     let handed = shard.transfer_leader(id).await;
     assert!(matches!(handed, Err(MembershipError::Behind { .. })), "{handed:?}");
     assert_eq!(seq(cluster.submit(&say(300, "it leads on")).await), 202);
     cluster.net.heal(&address);
     cluster.settled().await;
-    cluster.until("knows that it has all", || !back.is_behind(64)).await;
+    cluster.until("the follower has caught up", || !back.is_behind(64)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_was_never_heard_from_is_handed_no_leadership_however_short_the_log_is() {
+async fn leadership_is_not_transferred_to_a_never_seen_follower() {
     let cluster = Cluster::idle(3, Kind::Simulated, tuning()).await;
     for node in &cluster.nodes[..2] {
         node.host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let handed = cluster.nodes[cluster.leader().await].shard().transfer_leader(cluster.nodes[2].info.id).await;
     assert!(matches!(handed, Err(MembershipError::Behind { .. })), "{handed:?}");
 }
 
-/// The room's newest seq as a replica has it, if it is no older than that; the leader is asked if need be.
+/// Reads the room's newest seq from `replica`, with a staleness of at most `age`. Asks `leader` for its applied index
+/// if needed.
 async fn head_within(cluster: &Cluster, replica: usize, leader: usize, age: Duration) -> Result<u64, ReadError> {
     let (replica, leader) = (cluster.nodes[replica].shard(), cluster.nodes[leader].shard());
     let asked = async {
@@ -175,31 +177,31 @@ async fn head_within(cluster: &Cluster, replica: usize, leader: usize, age: Dura
     let told = replica.age_within(age, asked).await?;
     assert!(told <= age);
     let view = replica.read_applied(|rows| hansard_domain::read::room_view(rows, ANN, ROOM)).await?;
-    Ok(view.expect("Ann is in").head)
+    Ok(view.expect("Ann is a member").head)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_shows_what_is_no_older_than_was_allowed() {
+async fn follower_reads_respect_the_staleness_bound() {
     const MINUTE: Duration = Duration::from_secs(60);
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let leader = cluster.leader().await;
     let follower = (leader + 1) % 3;
     let head = async |age| head_within(&cluster, follower, leader, age).await;
     let sent = *talk(&cluster, 50..60).await.last().expect("ten");
-    assert_eq!(head(MINUTE).await.expect("it asked"), sent, "all that was acknowledged before it asked");
+    assert_eq!(head(MINUTE).await.expect("the leader confirms"), sent, "all earlier acks are visible");
     cluster.net.cut(&cluster.nodes[follower].info.address);
     let more = *talk(&cluster, 60..70).await.last().expect("ten");
-    assert_eq!(head(MINUTE).await.expect("it need not ask"), sent, "a minute has not passed");
-    // The leader says how far it has come, and that the follower never hears of.
+    assert_eq!(head(MINUTE).await.expect("the cached bound suffices"), sent, "a minute has not passed");
+    // The leader reports its applied index, but the partitioned follower cannot catch up with it.
     let behind = head(Duration::from_nanos(1)).await;
     assert!(matches!(behind, Err(ReadError::NotLeader { .. })), "{behind:?}");
     cluster.net.heal(&cluster.nodes[follower].info.address);
     cluster.settled().await;
-    assert_eq!(head(MINUTE).await.expect("it has caught up"), more, "its rows, though it knows of no younger age");
+    assert_eq!(head(MINUTE).await.expect("the follower has caught up"), more, "new rows show despite the old bound");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shard_that_is_not_hosted_holds_up_no_other() {
+async fn stopped_replica_does_not_delay_the_other_replicas() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let leader = cluster.leader().await;
     cluster.nodes[(leader + 1) % 3].host().stop(SHARD).await.expect("stops");

@@ -1,4 +1,4 @@
-//! What was erased leaves the disks of a cluster in which nobody says anything more.
+//! Erased data is removed from the disks of an idle cluster.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::raft::test_store::Kind;
 
 const SECRET: &str = "this stays between us";
 
-/// Whether a file below a folder holds a text.
+/// Whether any file under `folder` contains `text`.
 fn holds(folder: &Path, text: &str) -> bool {
     let found = |path: &Path| match path.is_dir() {
         true => holds(path, text),
@@ -22,26 +22,26 @@ fn holds(folder: &Path, text: &str) -> bool {
 
 // Promise erased-is-gone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_quiet_cluster_has_forgotten_what_was_erased_in_the_stated_time() {
+async fn idle_cluster_scrubs_erased_data_from_disk() {
     let cluster = Cluster::with_room(Kind::Real, tuning()).await;
     assert_eq!(seq(cluster.submit(&say(2, SECRET)).await), 2);
     cluster.settled().await;
-    // As the command of an erasure does on each replica.
+    // Erase the message on each replica, as applying an erasure command would.
     for node in &cluster.nodes {
         let rows = node.host().store(SHARD).expect("it hosts the shard").rows();
-        let mut rules = Shard::load(SHARD, &rows).expect("sound rows");
-        let applied = rules.erase_for_tests(&rows, ROOM, 2).expect("sound rows");
+        let mut rules = Shard::load(SHARD, &rows).expect("valid rows");
+        let applied = rules.erase_for_tests(&rows, ROOM, 2).expect("valid rows");
         let mark = rows.applied().expect("something is applied");
         rows.commit_erasing(applied.changes, mark, &applied.erased).expect("committed");
-        assert!(holds(node.folder(), SECRET), "the log has it");
+        assert!(holds(node.folder(), SECRET), "the log still contains the text");
     }
     let within = Duration::from_secs(4);
     let tasks: Vec<_> = cluster.nodes.iter().map(|node| tokio::spawn(node.host().clone().forget(within))).collect();
     let has_forgotten = || cluster.nodes.iter().all(|node| !node.host().whole_store().has_to_forget());
-    cluster.until("forgets what was erased", has_forgotten).await;
+    cluster.until("the erased data is scrubbed", has_forgotten).await;
     assert!(cluster.nodes.iter().all(|node| !holds(node.folder(), SECRET)));
     tasks.into_iter().for_each(|task| task.abort());
-    assert_eq!(seq(cluster.submit(&say(3, "go on")).await), 3);
+    assert_eq!(seq(cluster.submit(&say(3, "later")).await), 3);
     cluster.settled().await;
     cluster.close().await;
 }

@@ -1,4 +1,4 @@
-//! Nodes that know of different feature levels, as they do for a moment whenever it rises.
+//! Nodes at different feature levels, as they briefly are whenever the level rises.
 
 use hansard_domain::{Action, Content, Outcome, Refusal, read};
 
@@ -12,29 +12,29 @@ fn react(id: u64, target: u64) -> ProposeRequest {
     request(ANN, id, Action::React { room: ROOM, target }, &content)
 }
 
-/// The feature levels of the nodes' directories.
+/// Returns the feature level of each node's store.
 fn levels(cluster: &Cluster) -> Vec<u64> {
     cluster.nodes.iter().map(|node| node.host().store(SHARD).expect("it hosts the shard").level()).collect()
 }
 
-/// One node hears that the level has risen.
+/// Raises one node's feature level to 2.
 fn hears(cluster: &Cluster, node: usize) {
     cluster.nodes[node].host().store(SHARD).expect("it hosts the shard").raise_level(2).expect("noted");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_knows_the_new_level_brings_it_to_all_and_one_that_does_not_refuses_what_is_new() {
+async fn new_actions_are_refused_until_the_leader_knows_the_level() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     assert_eq!(seq(cluster.submit(&say(2, "before")).await), 2);
     let old = cluster.leader().await;
     let next = (old + 1) % 3;
     hears(&cluster, next);
     assert_eq!(cluster.submit(&react(3, 2)).await, Outcome::Refused(Refusal::LevelTooLow));
-    assert_eq!(levels(&cluster).iter().filter(|level| **level == 2).count(), 1, "a refusal is of the first level");
+    assert_eq!(levels(&cluster).iter().filter(|level| **level == 2).count(), 1, "a refusal does not raise the level");
     cluster.settled().await;
     cluster.nodes[old].host().transfer_leader(SHARD, cluster.nodes[next].info.id).await.expect("handed over");
     cluster.leader_but(old).await;
-    // It was refused for then, not for good.
+    // The earlier refusal was temporary, so the same request now succeeds.
     assert_eq!(seq(cluster.submit(&react(3, 2)).await), 3);
     cluster.settled().await;
     assert_eq!(levels(&cluster), [2; 3]);
@@ -45,11 +45,11 @@ async fn a_leader_that_knows_the_new_level_brings_it_to_all_and_one_that_does_no
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shard_where_nobody_speaks_gets_the_new_level_too() {
+async fn idle_shard_is_raised_to_the_new_level() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     hears(&cluster, cluster.leader().await);
-    cluster.until("brings the level to all", || levels(&cluster) == [2; 3]).await;
-    assert_eq!(cluster.settled().await.record.size, 2, "the room's creation, and the barrier");
+    cluster.until("all nodes have the new level", || levels(&cluster) == [2; 3]).await;
+    assert_eq!(cluster.settled().await.record.size, 2, "the room's creation and the level raise");
     let leader = cluster.nodes[cluster.leader().await].shard();
     assert_eq!(read::level(&leader.rows()).expect("rows"), Some(2));
 }

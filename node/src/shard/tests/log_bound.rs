@@ -1,4 +1,4 @@
-//! The log is short whatever its entries weigh.
+//! The log stays within its size limit, however large its entries are.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,12 +12,13 @@ use crate::raft::service::Stores;
 use crate::raft::test_store::{Kind, TestStore};
 use crate::raft::{LogStore, NoSink, Progress, StateMachine, Tuning};
 
-/// One segment of a test's store, beside the one that is written to.
+/// The log's size limit: one full segment of a test store, plus the segment being written.
 const LOG_BYTES: u64 = 8 << 20;
-/// Messages of 16,000 bytes, twice what the log may hold, and far fewer entries than a snapshot waits for.
+/// The number of 16,000-byte messages. They total twice the log's limit, but are far too few entries to trigger a
+/// snapshot.
 const LONG: u64 = 1_000;
 
-/// The log's first and last entry of a node, once it is as short as it may be.
+/// Waits until a node's log is within its limit, and returns its first and last index.
 async fn is_bounded(cluster: &Cluster, node: usize) -> (u64, u64) {
     let until = tokio::time::Instant::now() + PATIENCE;
     let host = cluster.nodes[node].host();
@@ -29,10 +30,10 @@ async fn is_bounded(cluster: &Cluster, node: usize) -> (u64, u64) {
     (bounds.purged.map_or(1, |(_, index)| index + 1), bounds.last.expect("there are entries").1)
 }
 
-// Promise resources-are-bounded: The log is kept to its limit in bytes, whichever replica is quiet and whatever entries
-// weigh; a replica that was away for longer gets a snapshot.
+// Promise resources-are-bounded: The log stays within its byte limit, even with an unresponsive replica or large
+// entries. A replica that was down for too long gets a snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_log_is_cut_to_its_bytes_and_who_was_away_gets_a_snapshot() {
+async fn log_is_purged_to_its_limit_despite_a_stopped_replica() {
     let mut cluster = Cluster::with_room(Kind::Simulated, Tuning { log_bytes: LOG_BYTES, ..tuning() }).await;
     let away = (cluster.leader().await + 1) % 3;
     cluster.kill(away).await;
@@ -54,7 +55,7 @@ async fn the_log_is_cut_to_its_bytes_and_who_was_away_gets_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_long_log_is_replayed_without_loading_it_into_memory() {
+async fn long_log_is_replayed_without_loading_it_into_memory() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     for id in 0..400 {
         seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
@@ -79,7 +80,7 @@ async fn a_long_log_is_replayed_without_loading_it_into_memory() {
 
 /// A forced failover reopens a group in a running process. openraft may then purge the log up to the applied index.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_reopened_group_has_flushed_all_rows_that_it_applied() {
+async fn reopened_group_has_flushed_all_applied_rows() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     seq(cluster.submit(&say(100, "applied, but not flushed")).await);
     let host = cluster.nodes[cluster.leader().await].host();

@@ -1,4 +1,4 @@
-//! Whole groups of replicas in one process, over a network in memory.
+//! Tests of complete Raft groups in one process, over an in-memory network.
 
 mod changes;
 mod cluster;

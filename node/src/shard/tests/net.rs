@@ -1,4 +1,4 @@
-//! A network in memory whose nodes can be far apart, cut off, parted and ended.
+//! An in-memory network that simulates latency, partitions and process exits.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-/// Bytes that a connection holds in each direction.
+/// A connection's buffer size in each direction, in bytes.
 const BUFFER: usize = 1 << 20;
 
 #[derive(Default)]
@@ -22,7 +22,7 @@ struct State {
     moved: HashSet<String>,
     parted: HashSet<[String; 2]>,
     connections: Vec<([String; 2], Arc<Fate>)>,
-    /// One way between two nodes; nothing if they are not named.
+    /// The one-way latency between pairs of nodes. It is zero for pairs that are not listed.
     distances: HashMap<[String; 2], Duration>,
 }
 
@@ -55,24 +55,24 @@ fn pair(a: &str, b: &str) -> [String; 2] {
 enum Life {
     #[default]
     Alive,
-    /// Nothing comes through, and nobody is told.
+    /// Data is dropped, and neither end gets an error.
     Silent,
-    /// Both ends are told.
+    /// Both ends get an error.
     Broken,
 }
 
 /// A direction on a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Way {
-    /// To the node that listens.
+    /// From the connecting node to the listening node.
     There,
-    /// To the node that has connected.
+    /// From the listening node to the connecting node.
     Back,
 }
 
-/// What becomes of a connection.
+/// The fault injection controls of one connection.
 struct Fate {
-    /// Who has connected.
+    /// The address of the connecting node.
     dialler: String,
     verdict: Mutex<Verdict>,
 }
@@ -80,7 +80,7 @@ struct Fate {
 #[derive(Default)]
 struct Verdict {
     life: Life,
-    /// Directions in which bytes wait on their way.
+    /// The directions in which data is held back.
     held: HashSet<Way>,
     wakers: Vec<Waker>,
 }
@@ -114,46 +114,46 @@ impl Fate {
     }
 }
 
-/// All nodes' network.
+/// The network shared by all nodes.
 #[derive(Clone, Default)]
 pub(super) struct MemNet(Arc<Mutex<State>>);
 
 impl MemNet {
-    /// The network as the node at `address` sees it.
+    /// Returns the transport for the node at `address`.
     pub(super) fn of(&self, address: &str) -> Arc<dyn Transport> {
         Arc::new(MemTransport { net: self.clone(), me: address.to_owned() })
     }
 
-    /// From now on whatever goes from one of these to the other takes so long, also the news that nobody is there.
+    /// Sets the one-way latency between two nodes for new connections. It also delays connection refusals.
     pub(super) fn place(&self, a: &str, b: &str, distance: Duration) {
         self.0.lock().unwrap().distances.insert(pair(a, b), distance);
     }
 
-    /// Nothing gets to or from this node any more; what stood stays silent.
+    /// Partitions a node from all others. Its existing connections go silent.
     pub(super) fn cut(&self, address: &str) {
         let mut state = self.0.lock().unwrap();
         state.cut.insert(address.to_owned());
         state.decide(Life::Silent, |ends| ends.iter().any(|end| end == address));
     }
 
-    /// This node's process has ended: its connections break, and its address refuses new ones.
+    /// Simulates a process exit: the node's connections break, and its address refuses new ones.
     pub(super) fn end(&self, address: &str) {
         self.0.lock().unwrap().cut.insert(address.to_owned());
         self.shake(address);
     }
 
-    /// This node has a new address that the others do not know. It can still connect to them.
+    /// Simulates a move to an address that the other nodes do not know. The node can still connect to them.
     pub(super) fn move_away(&self, address: &str) {
         self.0.lock().unwrap().moved.insert(address.to_owned());
         self.shake(address);
     }
 
-    /// All connections of this node break.
+    /// Breaks all connections of a node.
     pub(super) fn shake(&self, address: &str) {
         self.0.lock().unwrap().decide(Life::Broken, |ends| ends.iter().any(|end| end == address));
     }
 
-    /// Nothing gets from one of these to the other any more.
+    /// Partitions two nodes from each other.
     pub(super) fn part(&self, a: &str, b: &str) {
         let mut state = self.0.lock().unwrap();
         let parted = pair(a, b);
@@ -161,7 +161,7 @@ impl MemNet {
         state.parted.insert(parted);
     }
 
-    /// These can connect again, and find that they must.
+    /// Heals the partition between two nodes. Their old connections break, so that they reconnect.
     pub(super) fn rejoin(&self, a: &str, b: &str) {
         let mut state = self.0.lock().unwrap();
         let parted = pair(a, b);
@@ -169,15 +169,14 @@ impl MemNet {
         state.decide(Life::Broken, |ends| *ends == parted);
     }
 
-    /// On the connections that stand from one node to another, what goes that way is on its way until this is taken
-    /// back.
+    /// Holds back or releases the data in one direction, on the existing connections that `from` opened to `to`.
     pub(super) fn hold(&self, from: &str, to: &str, way: Way, held: bool) {
         let state = self.0.lock().unwrap();
         let stand = state.connections.iter().filter(|(ends, fate)| *ends == pair(from, to) && fate.dialler == from);
         stand.for_each(|(_, fate)| fate.hold(way, held));
     }
 
-    /// New connections work again.
+    /// Lets a partitioned or exited node make and accept new connections again.
     pub(super) fn heal(&self, address: &str) {
         self.0.lock().unwrap().cut.remove(address);
     }
@@ -237,11 +236,11 @@ impl Listener for MemListener {
     }
 }
 
-/// A stream that falls silent when it is cut: the other side's silence is all that anybody notices.
+/// One end of an in-memory connection. During a partition it goes silent without reporting an error.
 struct MemIo {
     inner: DuplexStream,
     fate: Arc<Fate>,
-    /// What this end reads.
+    /// The direction that this end reads.
     reads: Way,
 }
 
@@ -278,7 +277,7 @@ impl AsyncWrite for MemIo {
     }
 }
 
-/// The connection, as it is at the other end of a long way.
+/// Wraps a connection so that data is delayed by `latency` in both directions.
 fn far_away(io: MemIo, distance: Duration) -> BoxIo {
     if distance.is_zero() {
         return Box::new(io);
@@ -291,7 +290,7 @@ fn far_away(io: MemIo, distance: Duration) -> BoxIo {
     Box::new(near)
 }
 
-/// Copies one direction, each piece as long after it was read as the way takes; and the end, too.
+/// Copies one direction of a connection, delaying each piece and the end of the stream by `latency`.
 async fn travel(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin + Send + 'static, way: Duration) {
     let (held, mut due) = mpsc::unbounded_channel::<(Instant, Vec<u8>)>();
     tokio::spawn(async move {
@@ -305,7 +304,7 @@ async fn travel(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpi
     });
     let mut buffer = vec![0; 16 << 10];
     loop {
-        // An empty piece is the end.
+        // An empty piece marks the end of the stream.
         let read = from.read(&mut buffer).await.unwrap_or(0);
         if held.send((Instant::now() + way, buffer[..read].to_vec())).is_err() || read == 0 {
             return;

@@ -32,7 +32,7 @@ fn user(number: u64) -> PersonId {
     PersonId::from_bytes((u128::from(number) + 1_000).to_be_bytes())
 }
 
-/// A public room whose owner, user 0, is in research.
+/// A shard with one public room, whose owner, user 0, is in research.
 struct Fixture {
     shard: Shard,
     rows: ShardRows,
@@ -104,7 +104,7 @@ impl Fixture {
         self.rules.standings(&[person]).unwrap()[0]
     }
 
-    /// An employee joins. An external user is approved for the room and invited.
+    /// Adds a user to the room. An employee joins, while an external user is approved for the room and invited.
     fn add(&mut self, person: PersonId, segments: Segments) -> Meeting {
         self.rules.assign(person, segments);
         if segments != EXTERNAL {
@@ -122,7 +122,7 @@ impl Fixture {
         self.roster(|roster| roster.current.are_compatible(&self.rules, (&self.book, ROOM), self.now_us)).unwrap()
     }
 
-    /// The rows read from storage, and the users looked up in memory.
+    /// Returns the number of rows read from storage, and the number of users looked up in memory.
     fn cost(&self) -> [u64; 2] {
         [self.store.rows_read(), self.rules.lookups()]
     }
@@ -155,7 +155,7 @@ fn cost_in_room_of(size: u64, segments: [Segments; 2], history: Meeting) -> [u64
 }
 
 #[test]
-fn policy_checks_cost_the_same_in_a_room_of_ten_times_the_size() {
+fn policy_check_cost_is_independent_of_room_size() {
     for (segments, history) in [([STAFF, RESEARCH], Meeting::Free), ([RESEARCH, EXTERNAL], Meeting::FromNow)] {
         let [small, large] = [100, 1_000].map(|size| cost_in_room_of(size, segments, history));
         // The margin covers block boundaries in the audit log. One pass over the members would add at least 450.
@@ -220,7 +220,7 @@ fn compare(room: &Fixture, person: PersonId) {
 }
 
 #[test]
-fn an_entrant_needs_approval_before_the_membership_is_applied() {
+fn entrant_counts_for_approvals_before_membership_is_applied() {
     let mut room = Fixture::new();
     let (guest, action) = (user(1), Action::Invite { room: ROOM, person: user(1), role: Role::Guest });
     room.rules.assign(guest, EXTERNAL);

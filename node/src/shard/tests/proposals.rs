@@ -9,7 +9,7 @@ use crate::shard::refusals::ONE_BY_ONE;
 use crate::shard::{ProposeError, RefusalReport};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_waits_becomes_one_entry() {
+async fn concurrent_commands_are_batched_into_few_entries() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let leader = cluster.nodes[cluster.leader().await].shard();
     let before = leader.status().last_index;
@@ -26,7 +26,7 @@ async fn what_waits_becomes_one_entry() {
 
 // Promise retries-are-safe.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_id_gives_the_same_answer_after_a_leader_change() {
+async fn retry_gets_the_same_outcome_after_a_leader_change() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let first = cluster.submit(&say(7, "once")).await;
     let old = cluster.leader().await;
@@ -46,7 +46,7 @@ async fn the_same_id_gives_the_same_answer_after_a_leader_change() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_is_not_the_leader_says_who_is() {
+async fn follower_rejects_requests_and_names_the_leader() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     cluster.settled().await;
     let leader = cluster.leader().await;
@@ -58,7 +58,7 @@ async fn who_is_not_the_leader_says_who_is() {
     assert!(other.read_index().await.is_err());
 }
 
-/// The others tell a leader what time it is: so much earlier than its own clock says.
+/// Makes the other nodes report a time to the leader that is `earlier` behind the leader's own clock.
 fn tell_time(cluster: &Cluster, leader: usize, earlier: Duration) {
     let clocks = &cluster.nodes[leader].clocks;
     let now_us = clocks.clock().now_us() - earlier.as_micros() as i64;
@@ -67,10 +67,10 @@ fn tell_time(cluster: &Cluster, leader: usize, earlier: Duration) {
     }
 }
 
-// Promise time-goes-forward: A node whose clock is far from most others' dates nothing, hands over what it leads, and
-// says so.
+// Promise time-goes-forward: A node whose clock is far from the majority's stamps no entries, transfers its
+// leaderships, and reports the problem.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_clock_is_far_from_the_majoritys_dates_nothing_until_it_is_right() {
+async fn leader_with_wrong_clock_proposes_nothing_until_corrected() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let leader = cluster.leader().await;
     let shard = cluster.nodes[leader].shard();
@@ -78,19 +78,19 @@ async fn a_leader_whose_clock_is_far_from_the_majoritys_dates_nothing_until_it_i
     tell_time(&cluster, leader, hour);
     let before = shard.status().last_index;
     match shard.submit(say(3, "from the future")).await {
-        // The two clocks that are compared are read one after the other.
+        // Round to seconds, because the two clocks are not read at the same instant.
         Err(ProposeError::WrongClock(wrong)) => assert_eq!((wrong.ahead_us + 500_000) / 1_000_000, 3_600),
-        other => panic!("it was dated: {other:?}"),
+        other => panic!("expected WrongClock, got: {other:?}"),
     }
     assert_eq!(shard.status().last_index, before);
-    shard.read_index().await.expect("what it has can be read");
+    shard.read_index().await.expect("reads still work");
     tell_time(&cluster, leader, Duration::ZERO);
     assert_eq!(seq(shard.submit(say(3, "from now")).await.expect("an outcome")), 2);
 }
 
 // Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn refusals_are_recorded_then_counted_and_a_repeated_request_keeps_its_answer() {
+async fn only_the_first_ten_refusals_are_recorded_individually() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let invite = Action::Invite { room: ROOM, person: BEN, role: Role::Member };
     cluster.submit(&request(ANN, 2, invite, &Content::default())).await;
@@ -98,7 +98,7 @@ async fn refusals_are_recorded_then_counted_and_a_repeated_request_keeps_its_ans
     let said = cluster.submit(&hello).await;
     let remove = Action::Remove { room: ROOM, person: BEN };
     cluster.submit(&request(ANN, 4, remove, &Content::default())).await;
-    let Outcome::Committed { seq, time_us, .. } = said else { panic!("a member may speak") };
+    let Outcome::Committed { seq, time_us, .. } = said else { panic!("a member may send") };
     assert_eq!(cluster.submit(&hello).await, Outcome::Committed { seq, time_us, repeated: true });
     let before = cluster.settled().await.record.size;
     for id in 0..u64::from(ONE_BY_ONE) + 20 {
@@ -108,24 +108,24 @@ async fn refusals_are_recorded_then_counted_and_a_repeated_request_keeps_its_ans
     assert_eq!(cluster.settled().await.record.size, before + u64::from(ONE_BY_ONE));
 }
 
-// Promise retries-are-safe: What was refused is not done later, whatever earlier try is still on its way, up to the
-// tenth refusal of a person in a minute.
+// Promise retries-are-safe: A refused request is not carried out later by a delayed earlier attempt. This holds for a
+// user's first ten refusals in a minute.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_refused_is_not_done_when_an_earlier_try_of_it_comes_late() {
+async fn refused_request_stays_refused_after_permission_is_granted() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let hello = request(BEN, 3, Action::SendMessage { room: ROOM }, &Content::text("hello"));
     assert_eq!(cluster.submit(&hello).await, Outcome::Refused(Refusal::RoomUnknown));
     let invite = Action::Invite { room: ROOM, person: BEN, role: Role::Member };
     seq(cluster.submit(&request(ANN, 2, invite, &Content::default())).await);
-    assert_eq!(cluster.submit(&hello).await, Outcome::Refused(Refusal::RoomUnknown), "the first answer stands");
+    assert_eq!(cluster.submit(&hello).await, Outcome::Refused(Refusal::RoomUnknown), "the first outcome is final");
     let anew = request(BEN, 4, Action::SendMessage { room: ROOM }, &Content::text("hello"));
     seq(cluster.submit(&anew).await);
 }
 
-// Promise all-is-recorded: A router's counts of refusals are recorded once, also when the answer is lost; what was
-// surely not recorded is added to the next report.
+// Promise all-is-recorded: A router's refusal counts are recorded once, even if the response is lost. Counts that were
+// certainly not recorded are added to the next report.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_report_of_refusals_that_is_sent_again_is_recorded_once() {
+async fn repeated_refusal_report_is_recorded_once() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let before = cluster.settled().await.record.size;
     let report = |count| RefusalReport {
@@ -143,7 +143,7 @@ async fn a_report_of_refusals_that_is_sent_again_is_recorded_once() {
         leader.report_refusals(request, report(7)).await.expect("recorded");
     }
     assert_eq!(cluster.settled().await.record.size, before + 2);
-    // The router heard nothing of it, and asks the next leader.
+    // The router got no response, and retries at the next leader.
     let next = cluster.nodes[(old + 1) % 3].info.id;
     cluster.nodes[old].host().transfer_leader(SHARD, next).await.expect("handed over");
     let next = cluster.nodes[cluster.leader_but(old).await].shard();
@@ -153,10 +153,10 @@ async fn a_report_of_refusals_that_is_sent_again_is_recorded_once() {
     assert_eq!(cluster.settled().await.record.size, before + 2);
 }
 
-// Promise all-is-recorded: Refusals of authenticated people are entries up to a rate, and counted beyond it. A leader
-// records its counts before it hands over or drains; a crash loses a minute's counts.
+// Promise all-is-recorded: Authenticated users' refusals are recorded individually up to a rate, and counted above it.
+// A leader records its counts before it transfers leadership or drains; a crash loses a minute's counts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn counted_refusals_are_recorded_before_a_leadership_is_handed_over() {
+async fn refusal_counts_are_recorded_before_a_leadership_transfer() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let before = cluster.settled().await.record.size;
     for id in 0..u64::from(ONE_BY_ONE) + 20 {
@@ -171,23 +171,23 @@ async fn counted_refusals_are_recorded_before_a_leadership_is_handed_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn reads_see_what_was_acknowledged_before() {
+async fn reads_see_all_earlier_acknowledged_writes() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
     let leader = cluster.nodes[cluster.leader().await].shard();
     for id in 10..30 {
         let seq = seq(leader.submit(say(id, "x")).await.expect("an outcome"));
         let seen = leader.read(|rows| read::room_view(rows, ANN, ROOM)).await.expect("a leader reads");
-        assert!(seen.expect("Ann is in").head >= seq);
+        assert!(seen.expect("Ann is a member").head >= seq);
     }
     let many = futures_util::future::join_all((0..200).map(|_| leader.read_index())).await;
     assert!(many.iter().all(Result::is_ok));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn meta_is_a_group_like_the_others() {
+async fn meta_applies_a_proposal_and_updates_its_view() {
     let cluster = Cluster::idle(1, Kind::Simulated, tuning()).await;
     let meta = cluster.nodes[0].host().start_meta().await.expect("meta starts");
-    meta.initialize(cluster.infos(&[0])).await.expect("founded");
+    meta.initialize(cluster.infos(&[0])).await.expect("bootstraps");
     meta.wait_leadership(PATIENCE, |now| now.serving).await.expect("serves");
     let id = ClusterId::from_bytes([9; 16]);
     let nodes = vec![MetaNode { id: 1, name: "n1".into(), site: "s1".into(), address: "n1:1".into() }];

@@ -1,4 +1,4 @@
-//! A replica that left a node and came back to it.
+//! A replica that is removed from a node and later re-created there.
 
 use super::cluster::{ANN, ROOM};
 use super::cluster::{Cluster, SHARD, create, say, seq, tuning};
@@ -6,12 +6,12 @@ use crate::raft::test_store::Kind;
 
 // Promise acked-is-durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_that_came_back_empty_elects_nobody_who_lacks_what_it_had() {
+async fn recreated_replica_denies_votes_to_candidates_lacking_its_entries() {
     let mut cluster = Cluster::idle(3, Kind::Simulated, tuning()).await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     let leader = cluster.leader().await;
     let (away, back) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -19,13 +19,13 @@ async fn a_replica_that_came_back_empty_elects_nobody_who_lacks_what_it_had() {
     for id in 2..12 {
         assert_eq!(seq(cluster.submit(&say(id, "acked by two of three")).await), id);
     }
-    cluster.nodes[back].host().remove(SHARD).await.expect("it leaves");
+    cluster.nodes[back].host().remove(SHARD).await.expect("the replica is removed");
     cluster.kill(leader).await;
-    cluster.nodes[back].host().start(SHARD).await.expect("it comes back, empty");
+    cluster.nodes[back].host().start(SHARD).await.expect("the replica restarts empty");
     cluster.revive(away).await;
-    // These two are a majority, and many elections fit in here.
+    // These two nodes form a majority. Wait long enough for many elections.
     tokio::time::sleep(tuning().election_max * 6).await;
-    // Who led before may still be believed to.
+    // Neither may become leader, though they may still consider the dead node their leader.
     for index in [away, back] {
         let leader = cluster.nodes[index].shard().leadership().borrow().leader;
         assert!(!leader.is_some_and(|id| [away, back].map(|other| cluster.nodes[other].info.id).contains(&id)));

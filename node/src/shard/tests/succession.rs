@@ -3,13 +3,13 @@ use std::time::{Duration, Instant};
 use super::cluster::{Cluster, PATIENCE, SHARD, say, seq};
 use crate::raft::{Tuning, candidate_order, test_store::Kind};
 
-/// Elections that nobody lives to see: whatever happens within a test is not their doing. Silence is long enough for a
-/// machine with much else to do.
+/// Returns a tuning whose election timeouts outlast the test, so that only the failure detector can cause an election.
+/// `silence` is long enough for a busy machine.
 fn patient() -> Tuning {
     Tuning { silence: Duration::from_secs(1), ..Tuning::from_millis(100, 60_000) }
 }
 
-/// Longer than it takes to stand several times, in vain or not.
+/// Long enough for several election attempts.
 const SEVERAL_TURNS: Duration = Duration::from_millis(1_500);
 
 async fn who_leads(cluster: &Cluster) -> (usize, u64) {
@@ -18,20 +18,20 @@ async fn who_leads(cluster: &Cluster) -> (usize, u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leadership_is_not_transferred_to_a_node_that_can_only_call_out() {
+async fn leadership_is_not_transferred_to_node_with_unknown_address() {
     let cluster = Cluster::with_room(Kind::Simulated, patient()).await;
     cluster.settled().await;
     let at = cluster.leader().await;
     let (leader, moved) = (cluster.nodes[at].shard(), &cluster.nodes[(at + 1) % 3].info);
-    cluster.until("allows the transfer", || leader.may_hand_over(moved.id).is_ok()).await;
+    cluster.until("the transfer is allowed", || leader.may_hand_over(moved.id).is_ok()).await;
     cluster.net.move_away(&moved.address);
     let is_refused = || matches!(leader.may_hand_over(moved.id), Err(crate::shard::MembershipError::Behind { .. }));
-    cluster.until("refuses the transfer", is_refused).await;
+    cluster.until("the transfer is refused", is_refused).await;
 }
 
-// Promise fast-failover: A leader whose process ends is replaced without waiting for any timeout.
+// Promise fast-failover: A leader whose process exits is replaced without waiting for any timeout.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_process_ends_is_replaced_long_before_its_lease_is_over() {
+async fn exited_leader_is_replaced_before_its_lease_expires() {
     let mut cluster = Cluster::with_room(Kind::Simulated, patient()).await;
     let (leader, term) = who_leads(&cluster).await;
     let from = Instant::now();
@@ -46,7 +46,7 @@ async fn a_leader_whose_process_ends_is_replaced_long_before_its_lease_is_over()
 
 // Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_falls_silent_is_replaced_long_before_its_lease_is_over() {
+async fn silent_leader_is_replaced_before_its_lease_expires() {
     let cluster = Cluster::with_room(Kind::Simulated, patient()).await;
     let (leader, term) = who_leads(&cluster).await;
     let from = Instant::now();
@@ -68,9 +68,9 @@ async fn idle_followers_replace_a_leader_that_stops_on_a_live_node() {
     assert!(cluster.nodes[heir].shard().leadership().borrow().term > term);
 }
 
-/// They host nothing, so that nothing else goes between them.
+/// The nodes host no shards, so heartbeats are their only traffic.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_that_lead_nothing_are_not_silent() {
+async fn nodes_without_shards_still_send_heartbeats() {
     let cluster = Cluster::idle(3, Kind::Simulated, patient()).await;
     tokio::time::sleep(patient().silence * 3).await;
     let [one, other, third] = &cluster.nodes[..] else { unreachable!("there are three") };
@@ -80,11 +80,11 @@ async fn nodes_that_lead_nothing_are_not_silent() {
     assert!(!other.lost(&third.info));
 }
 
-// Promise fast-failover: A leader that a majority hears is not deposed, whatever its links do.
-/// One after the other both followers lose the leader, which all the time has a majority. The first one has ended the
-/// lease that it granted, and must not help the second.
+// Promise fast-failover: A leader that can reach a majority is not deposed, whatever happens to its other links.
+/// The two followers lose contact with the leader one after the other, so the leader always has a majority. The first
+/// follower has already ended its lease by then, but must not vote for the second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_a_majority_hears_is_not_deposed() {
+async fn leader_that_reaches_a_majority_is_not_deposed() {
     let cluster = Cluster::with_room(Kind::Simulated, patient()).await;
     let (leader, term) = who_leads(&cluster).await;
     let there = &cluster.nodes[leader].info;
@@ -103,7 +103,7 @@ async fn a_leader_that_a_majority_hears_is_not_deposed() {
 
 // Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connections_that_break_depose_nobody() {
+async fn broken_connections_do_not_depose_the_leader() {
     let never_silent = Tuning { silence: Duration::from_secs(3_600), ..patient() };
     let cluster = Cluster::with_room(Kind::Simulated, never_silent).await;
     let (leader, term) = who_leads(&cluster).await;
@@ -114,11 +114,12 @@ async fn connections_that_break_depose_nobody() {
     assert_eq!(who_leads(&cluster).await, (leader, term));
 }
 
-// Promise fast-failover: The candidates to follow a lost leader do not split the votes, however far apart they are.
-/// The first heir is the last to learn of the loss, at a time when the second one stands already, and a vote travels
-/// for as long as a turn. Both would vote for themselves, and nobody lives to see the next try.
+// Promise fast-failover: The candidates to succeed a lost leader do not split the vote, however far apart they are.
+/// The first candidate in the order is the last to detect the loss, when the second is already standing, and a vote's
+/// round trip takes as long as a turn. Without the candidate order both would vote for themselves, and the next
+/// election would come only after the test has timed out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn heirs_that_are_far_apart_do_not_split_their_votes() {
+async fn distant_candidates_do_not_split_the_vote() {
     let ms = Duration::from_millis;
     let wide = Tuning { silence: Duration::from_secs(3_600), ..Tuning::from_millis(250, 60_000) };
     let mut cluster = Cluster::with_room(Kind::Simulated, wide).await;
@@ -132,12 +133,12 @@ async fn heirs_that_are_far_apart_do_not_split_their_votes() {
     cluster.net.place(&lost, &first.address, ms(120));
     cluster.net.place(&lost, &second.address, ms(20));
     cluster.net.place(&first.address, &second.address, ms(110));
-    // Everybody links anew, over the long ways.
+    // Make all nodes reconnect, so that the latencies take effect.
     for node in &cluster.nodes {
         cluster.net.shake(&node.info.address);
     }
     assert_eq!(seq(cluster.submit(&say(1_000, "from afar")).await), 2);
-    // Both have all of it: else their logs would decide.
+    // Both candidates need the complete log, or else the log comparison would decide the election.
     assert_eq!(cluster.settled().await.record.size, 2);
     assert_eq!(who_leads(&cluster).await, (leader, term));
     let from = Instant::now();
@@ -148,11 +149,11 @@ async fn heirs_that_are_far_apart_do_not_split_their_votes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_stops_last_waits_for_nobody_who_is_gone() {
+async fn shutdown_does_not_wait_for_exited_voters() {
     let mut cluster = Cluster::with_room(Kind::Simulated, patient()).await;
     let (leader, _) = who_leads(&cluster).await;
     cluster.end((leader + 1) % 3).await;
     cluster.end((leader + 2) % 3).await;
     let stopped = cluster.nodes[leader].host().shutdown(&|_| true);
-    tokio::time::timeout(PATIENCE, stopped).await.expect("long before three elections would be over");
+    tokio::time::timeout(PATIENCE, stopped).await.expect("shutdown does not wait for election timeouts");
 }

@@ -1,4 +1,4 @@
-//! Snapshots and logs that take a while: interrupted, and beside messages that go on.
+//! Slow transfers of snapshots and logs, with interruptions and concurrent messages.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,13 +9,13 @@ use crate::raft::test_store::Kind;
 use crate::raft::{CLOSE, Tuning};
 
 const MIB: u64 = 1 << 20;
-/// Bytes of a snapshot a second.
+/// The transfer rate limit, in bytes per second.
 const RATE: u64 = 2 * MIB;
-/// Messages of 16,000 bytes: a snapshot of eight chunks.
+/// The number of 16,000-byte messages, which make a snapshot of eight chunks.
 const LONG: u64 = 520;
 
-/// Snapshots after a few entries, no log kept below them, and slow transfers. And one leader, however busy the machine
-/// is: another one begins its snapshot anew.
+/// Returns a tuning with frequent snapshots, no log kept before them, and slow transfers. Elections are effectively
+/// disabled, because a new leader would restart the snapshot on a busy machine.
 fn slow() -> Tuning {
     let never = Duration::from_secs(3_600);
     let one_leader = Tuning { silence: never, election_min: never, election_max: never * 2, ..tuning() };
@@ -23,14 +23,14 @@ fn slow() -> Tuning {
     Tuning { snapshot_entries: 20, keep_entries: 0, snapshot_bytes_per_second: RATE, ..chunks }
 }
 
-/// Bytes of snapshots that the fourth node has taken in since it started. What is sent may be more: where the machine
-/// is busy, others fall behind, too.
+/// Returns the snapshot bytes that the fourth node has received since it started. More may have been sent, since other
+/// nodes can also fall behind on a busy machine.
 fn taken(cluster: &Cluster) -> u64 {
     cluster.nodes[3].host().transfers().taken_bytes()
 }
 
-/// Waits until the fourth node has this many chunks of a snapshot that is not installed; meanwhile it never has fewer
-/// than `least`.
+/// Waits until the fourth node has `chunks` chunks of a partial snapshot, and asserts that it never has fewer than
+/// `min_chunks` meanwhile.
 async fn has_chunks(cluster: &Cluster, chunks: u32, least: u32) {
     let until = tokio::time::Instant::now() + PATIENCE;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
@@ -40,26 +40,27 @@ async fn has_chunks(cluster: &Cluster, chunks: u32, least: u32) {
         if here >= chunks {
             return;
         }
-        assert!(tokio::time::Instant::now() < until, "no {chunks} chunks come");
+        assert!(tokio::time::Instant::now() < until, "timed out waiting for {chunks} chunks");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 
-/// Three nodes with long messages, and a fourth that becomes a member from now on.
+/// Fills three nodes with long messages, then starts adding a fourth member. Returns the cluster, the task that adds
+/// the member, and its start time.
 async fn growing(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio::time::Instant) {
     let cluster = Cluster::idle(4, Kind::Simulated, tuning).await;
     for node in &cluster.nodes {
         node.host().start(SHARD).await.expect("starts");
     }
-    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("founded");
+    cluster.nodes[0].shard().initialize(cluster.infos(&[0, 1, 2])).await.expect("bootstraps");
     assert_eq!(seq(cluster.submit(&create(ROOM, ANN, 1)).await), 1);
     for id in 0..LONG {
         seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
     }
-    // A follower that is behind could not take the lead, and the fourth node would be sent the older snapshot that it
-    // takes.
+    // Wait for all followers. A lagging follower could not take over the leadership, and the fourth node would be sent
+    // the older snapshot that this follower is receiving.
     let has_all = |node: &TestNode| node.shard().status().record.size == 1 + LONG;
-    cluster.until("has all messages on three nodes", || cluster.nodes[..3].iter().all(has_all)).await;
+    cluster.until("three nodes have all messages", || cluster.nodes[..3].iter().all(has_all)).await;
     let leader = cluster.leader().await;
     let (shard, wanted) = (cluster.nodes[leader].shard(), cluster.infos(&[0, 1, 2, 3]));
     let begun = tokio::time::Instant::now();
@@ -69,18 +70,19 @@ async fn growing(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio
     (cluster, joining, begun)
 }
 
-/// All replicas are equal, and one snapshot came once: what came twice was under way when the connections broke.
+/// Asserts that all replicas are equal, and that the snapshot was received only once. The margin covers chunks that
+/// were in flight when connections broke.
 async fn ends_well(cluster: &Cluster, taken: u64, messages: u64) {
     let status = cluster.settled().await;
     assert_eq!((status.record.size, status.voters.len()), (1 + messages, 4));
     let whole = LONG * 16_000;
-    assert!(taken >= whole && taken < whole + 6 * MIB, "{taken} bytes came of a snapshot of {whole}");
+    assert!(taken >= whole && taken < whole + 6 * MIB, "{taken} bytes received for a snapshot of {whole}");
     assert_eq!(cluster.nodes[3].host().store(SHARD).expect("it hosts the shard").partial(), None);
 }
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_interrupted_snapshot_goes_on_where_it_stopped_while_messages_do_and_the_log_waits() {
+async fn interrupted_snapshot_resumes_during_concurrent_writes() {
     let (cluster, mut joining, begun) = growing(slow()).await;
     let interrupt = async {
         for (chunks, least) in [(4, 0), (6, 4)] {
@@ -95,7 +97,8 @@ async fn an_interrupted_snapshot_goes_on_where_it_stopped_while_messages_do_and_
         meanwhile += 1;
         seq(cluster.submit(&say(10_000 + meanwhile, "meanwhile")).await);
     }
-    // Far more entries than a snapshot covers: without the log that follows it, it would be of no use.
+    // Far more entries were written than the snapshot interval, so the snapshot is usable only if the log after it was
+    // kept.
     assert!(meanwhile >= 100, "{meanwhile} messages meanwhile");
     let taken = taken(&cluster);
     ends_well(&cluster, taken, LONG + meanwhile).await;
@@ -103,21 +106,23 @@ async fn an_interrupted_snapshot_goes_on_where_it_stopped_while_messages_do_and_
     assert!(begun.elapsed() >= least, "{taken} bytes in {:?}", begun.elapsed());
 }
 
-/// How long the log waits for a snapshot that does not get on, and how many times as long a whole one is on its way.
+/// How long the log is kept for a snapshot that makes no progress. A complete transfer takes `DURATION_FACTOR` times as
+/// long.
 const WAITS: Duration = Duration::from_millis(1_200);
 const LONGER: u32 = 3;
 
-/// Small chunks, of which two snapshots have most in common.
+/// Returns a tuning for transfers that outlast `KEEP`. Its chunks are small, so that two snapshots have most of them in
+/// common.
 fn long() -> Tuning {
     let rate = (LONG as f64 * 16_000.0 / WAITS.as_secs_f64()) as u64 / u64::from(LONGER);
     Tuning { snapshot_keep: WAITS, snapshot_bytes_per_second: rate, snapshot_chunk_bytes: 64 << 10, ..slow() }
 }
 
-// Promise heals-itself: A snapshot goes on however long it takes and from whichever leader; where the log is gone, only
-// what has changed is sent again.
-/// The bug `log-leaves-copy` makes it fail; see docs/contribute/testing.md.
+// Promise heals-itself: A snapshot transfer continues however long it takes, and under any leader. If the log has been
+// purged, only the changed rows are sent again.
+/// The deliberate bug `log-leaves-copy` makes this test fail; see docs/contribute/testing.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_log_waits_for_a_snapshot_that_gets_on_however_long_it_takes() {
+async fn log_is_kept_while_a_slow_snapshot_makes_progress() {
     let (cluster, mut joining, begun) = growing(long()).await;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
     let (mut snapshots, mut meanwhile) = (BTreeSet::new(), 0);
@@ -125,10 +130,10 @@ async fn the_log_waits_for_a_snapshot_that_gets_on_however_long_it_takes() {
         meanwhile += 1;
         seq(cluster.submit(&say(10_000 + meanwhile, "meanwhile")).await);
         snapshots.extend(store.partial().map(|partial| partial.last));
-        assert!(begun.elapsed() < PATIENCE, "it does not end: {snapshots:?}");
+        assert!(begun.elapsed() < PATIENCE, "the transfer does not finish: {snapshots:?}");
     }
     (&mut joining).await.expect("the fourth node becomes a member");
-    assert_eq!(snapshots.len(), 1, "one is enough: {snapshots:?}");
+    assert_eq!(snapshots.len(), 1, "one snapshot suffices: {snapshots:?}");
     assert!(begun.elapsed() >= WAITS * (LONGER - 1), "it took {:?}", begun.elapsed());
     let taken = taken(&cluster);
     ends_well(&cluster, taken, LONG + meanwhile).await;
@@ -136,7 +141,7 @@ async fn the_log_waits_for_a_snapshot_that_gets_on_however_long_it_takes() {
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_goes_on_from_another_leader() {
+async fn snapshot_resumes_from_a_new_leader() {
     let (cluster, joining, _) = growing(long()).await;
     let whole = (LONG * 16_000 / (64 << 10)) as u32;
     has_chunks(&cluster, whole / 2, 0).await;
@@ -156,7 +161,7 @@ async fn a_snapshot_goes_on_from_another_leader() {
     rows_are_equal(&cluster);
 }
 
-/// All nodes have the same rows of the shard, byte by byte.
+/// Asserts that all nodes have byte-identical rows for the shard.
 fn rows_are_equal(cluster: &Cluster) {
     let read = |node: &TestNode| {
         let store = node.host().store(SHARD).expect("it hosts the shard");
@@ -170,7 +175,7 @@ fn rows_are_equal(cluster: &Cluster) {
 
 // Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_receiver_that_loses_power_goes_on_with_what_it_had_flushed() {
+async fn snapshot_resumes_from_flushed_chunks_after_power_failure() {
     let (mut cluster, joining, _) = growing(slow()).await;
     has_chunks(&cluster, 4, 0).await;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
@@ -185,10 +190,10 @@ async fn a_receiver_that_loses_power_goes_on_with_what_it_had_flushed() {
 }
 
 // Promise heals-itself.
-/// Its leader tries again and again to send it a snapshot, and keeps no log for that. When it is back, it is sent what
-/// has changed.
+/// The leader keeps retrying a snapshot to the stopped node, but retains no log for it. When the node returns, it
+/// receives only the changed rows.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_is_away_holds_up_no_purge() {
+async fn stopped_node_does_not_block_log_purging() {
     let tuning = Tuning { snapshot_entries: 20, keep_entries: 0, snapshot_chunk_bytes: 16 << 10, ..tuning() };
     let mut cluster = Cluster::with_room(Kind::Simulated, tuning).await;
     let before = 100;
@@ -200,7 +205,7 @@ async fn a_node_that_is_away_holds_up_no_purge() {
     cluster.kill(away).await;
     let mut id = 0;
     for _ in 0..4 {
-        // Over and over: the first purge is before anybody tries.
+        // Check several purges, because the first one happens before the leader attempts a snapshot.
         let leader = cluster.leader().await;
         let store = cluster.nodes[leader].host().store(SHARD).expect("it hosts the shard");
         let purged = || store.log().bounds().purged.map_or(0, |(_, index)| index);
@@ -214,17 +219,17 @@ async fn a_node_that_is_away_holds_up_no_purge() {
     cluster.revive(away).await;
     assert_eq!(cluster.settled().await.record.size, 1 + before + id);
     let taken = cluster.nodes[away].host().transfers().taken_bytes();
-    // What is new comes, and how much that is depends on how soon logs were purged.
+    // Only new rows are transferred. How many depends on how soon the logs were purged.
     assert!(taken > 0 && taken < before * 16_000 / 2 + id * 1_000, "{taken} bytes came after {id} messages");
     rows_are_equal(&cluster);
 }
 
-// Promise moves-are-online: Old entries of the log are sent no faster than is allowed, unless people talk faster; a new
+// Promise moves-are-online: Catch-up entries are sent no faster than the rate limit, unless users write faster. A new
 // replica catches up with the log before it votes.
-/// Nothing is purged: the log alone brings the fourth node up to date. openraft takes a follower for close that lacks
-/// 20,000 entries.
+/// Nothing is purged, so the fourth node catches up from the log only. openraft itself would consider a follower caught
+/// up while it lacks 20,000 entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_is_new_once_it_has_the_log_which_comes_at_a_rate_while_messages_go_on() {
+async fn new_replica_votes_only_after_rate_limited_catch_up() {
     let (cluster, mut joining, begun) =
         growing(Tuning { snapshot_entries: 10_000, keep_entries: 10_000, ..slow() }).await;
     let old = cluster.nodes[3].shard();
@@ -233,16 +238,16 @@ async fn a_voter_is_new_once_it_has_the_log_which_comes_at_a_rate_while_messages
     while !joining.is_finished() {
         meanwhile += 1;
         seq(cluster.submit(&say(10_000 + meanwhile, "meanwhile")).await);
-        assert!(begun.elapsed() < PATIENCE, "it does not catch up: {:?}", old.status());
+        assert!(begun.elapsed() < PATIENCE, "the node does not catch up: {:?}", old.status());
     }
     (&mut joining).await.expect("the fourth node becomes a member");
-    // Entries of one message each, of which it may lack so many.
+    // Each entry holds one message, and a new voter may lack only a few entries.
     let applied = old.status().record.size + old.lag().apply;
     assert!(applied + 2 * CLOSE > LONG, "it became a voter with {applied} entries");
     let (took, sent) = (begun.elapsed(), history());
     let least = (LONG - 2 * CLOSE) * 16_000;
-    assert!(sent >= least, "{sent} bytes were sent as history");
-    // The last of them and what they were beside: an append is half a MiB, and new messages let more of the old pass.
+    assert!(sent >= least, "{sent} catch-up bytes were sent");
+    // The 2 MiB margin covers the last append, of half a MiB, and the catch-up credit that new messages earn.
     assert!(took >= Duration::from_secs_f64((least - 2 * MIB) as f64 / RATE as f64), "{sent} bytes in {took:?}");
     assert!(meanwhile >= 10, "{meanwhile} messages meanwhile");
     assert_eq!(cluster.settled().await.record.size, 1 + LONG + meanwhile);
