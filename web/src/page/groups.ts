@@ -1,4 +1,4 @@
-// Groups of people, the company's and those that people made themselves: they can be mentioned as people can.
+// User groups, both company groups and custom groups. They can be mentioned like users.
 import { signal } from '@preact/signals';
 import type { CustomGroupJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { Named } from '../model/mentions.ts';
@@ -6,14 +6,14 @@ import type { EventJson } from '../shared/news.ts';
 import { namedList, readAll } from './colleagues/lists.ts';
 import { me } from './session.ts';
 
-/** Those of the company have no creator. */
+/** Company groups have no creator. */
 export type Group = CustomGroupJson;
 
 const known = signal<ReadonlyMap<string, Group>>(new Map());
-/** Whether the reader is in a group, by its id; absent: nobody has asked yet. */
+/** Whether the current user is a member, by group id. Absent until checked. */
 const own = signal<ReadonlyMap<string, boolean>>(new Map());
 const asked = new Map<string, Promise<boolean>>();
-/** Groups for which the list was read anew, as they may have been made just now. */
+/** Unknown group ids that already triggered a reload of the list, in case they had just been created. */
 const missed = new Set<string>();
 let isReading = false;
 
@@ -32,12 +32,12 @@ export const readAllGroups = namedList(async () => {
 
 const isOffered = (group: Group): boolean => !group.shadowed;
 
-/** The company's groups: rules, scopes and retention go by these alone. */
+/** Returns the company groups, the only groups that the policy, scopes and retention can refer to. */
 export const readGroups = async (): Promise<Group[]> => (await readAllGroups()).filter(({ creator }) => !creator);
 
 export const readMentionableGroups = async (): Promise<Group[]> => (await readAllGroups()).filter(isOffered);
 
-/** The groups that are known by now, as texts name them. */
+/** Returns the groups loaded so far, as mention targets. */
 export const namedGroups = (): Named[] =>
   [...known.peek().values()].filter(isOffered).map(({ id = '', name = '' }) => ({ id, name }));
 
@@ -48,7 +48,7 @@ export const groupSize = (id: string): number => known.peek().get(id)?.members ?
 export const readGroupMembers = (group: string): Promise<PersonJson[]> =>
   readAll('ListGroupMembers', 'people', { group });
 
-/** The groups that an event mentions. What is not known yet is asked for, and drawn anew. */
+/** Returns the groups that an event mentions. Unknown groups are loaded, which re-renders the caller. */
 export function groupsOf({ mentionGroups = [] }: Pick<EventJson, 'mentionGroups'>): Named[] {
   for (const id of mentionGroups.filter(id => !known.value.has(id))) {
     void readAllGroups(!isReading && !missed.has(id)).catch(() => undefined);
@@ -64,7 +64,7 @@ function isOwnGroup(id: string): boolean {
   return own.value.get(id) ?? false;
 }
 
-/** Whether an event is said to the reader: by name, with everybody, or with a group. */
+/** Whether an event mentions the current user, directly, through a group, or by mentioning everyone. */
 export async function isToReader(event: EventJson): Promise<boolean> {
   if (event.mentionAll || event.mentions?.includes(me.peek())) return true;
   return (await Promise.all((event.mentionGroups ?? []).map(askWhether))).includes(true);
@@ -80,7 +80,8 @@ function askWhether(group: string): Promise<boolean> {
     asked.set(group, answer);
     void answer.then(is => {
       own.value = new Map(own.peek()).set(group, is);
-      // People come and go in custom groups at any time, and these are small enough to ask at each mention.
+      // Do not cache custom groups: their members change at any time, and they are small enough to check on each
+      // mention.
       const found = known.peek().get(group);
       if (!found || found.creator) asked.delete(group);
     });

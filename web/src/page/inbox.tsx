@@ -1,4 +1,4 @@
-// What was said to the reader, over all rooms: mentions, and replies in their threads.
+// The inbox: mentions of the user and replies in their threads, from all rooms.
 import { useSignalEffect } from '@preact/signals';
 import { Check } from 'lucide';
 import type { VNode } from 'preact';
@@ -30,7 +30,7 @@ export function Inbox(): VNode {
   const [next, setNext] = useState('');
   const [isIncomplete, setIncomplete] = useState(false);
   const method = hasLevel3.value ? 'MessageService/ListInbox' : 'MessageService/ListMentions';
-  // Answers may overtake each other, and only the one to the last question counts.
+  // Responses may arrive out of order, so use only the response to the latest request.
   const lastAsked = useRef(0);
   const read = (pageToken: string): void => {
     const turn = ++lastAsked.current;

@@ -1,4 +1,5 @@
-// Who has an invitation chooses a password or makes a passkey, and is in. The link's secret stays behind the #, which browsers send to nobody.
+// Accepts an invitation: the user chooses a password or creates a passkey, and is signed in. The link's secret is in
+// the URL fragment, which browsers do not send to servers.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { faultOf } from '../session/fault.ts';
@@ -94,7 +95,7 @@ export function Join(): VNode {
   );
 }
 
-/** Whoever has none in the end is signed in all the same, and can choose a password. */
+/** If this fails, the user is still signed in, and can choose a password. */
 async function makePasskey(label = ''): Promise<boolean> {
   try {
     await addPasskey(label);

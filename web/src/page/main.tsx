@@ -15,12 +15,12 @@ const wanted = preferences.peek().language;
 const chosen = choose(wanted ? [wanted] : navigator.languages);
 await load(chosen);
 
-// A token for this tab alone, where something else than the page signs people in.
+// An optional token for this tab only, for setups in which users do not sign in through the page.
 begin(sessionStorage.getItem('hansard.token') ?? undefined);
 addEventListener('click', followLinks);
 followClock();
 followLongPresses();
 followPush();
 render(<App />, document.body);
-// Browsers allow it on https and on this machine; without it the page needs a network to open.
+// Service workers require HTTPS or localhost. Without one, the page cannot open offline.
 if (import.meta.env.PROD) navigator.serviceWorker?.register(serviceWorker(language())).catch(() => undefined);

@@ -1,4 +1,4 @@
-// Pages that are loaded when somebody first goes to one of them.
+// The chunk with the pages and dialogs that are loaded on first use.
 import { learnWords } from './words.ts';
 
 export { AbsenceDialog } from './absence-dialog.tsx';

@@ -14,7 +14,7 @@ import { Dialog } from './ui/dialog.tsx';
 import { t } from './words.ts';
 
 export function NewRoom(): VNode {
-  // The same wish keeps its id, however often somebody clicks.
+  // Repeated submissions reuse the request id, so they create only one room.
   const [requestId] = useState(() => drawId());
   const [fault, setFault] = useState('');
   const [isPrivate, setPrivate] = useState(false);

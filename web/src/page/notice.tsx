@@ -1,4 +1,4 @@
-// Talks are recorded, and people are told so before they talk: what the company says about it, and their yes.
+// Shows the company's notice that conversations are recorded. Users must accept it before they can send messages.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetNoticeResponseJson } from '../gen/hansard/v1/audit_pb.ts';
@@ -12,7 +12,7 @@ import { Text } from './ui/text.tsx';
 import { callAlone } from './ways.ts';
 import { t } from './words.ts';
 
-/** Routers hear of a yes within a second. */
+/** Routers learn of an acceptance within a second. */
 const AGAIN_MS = 500;
 
 export function Notice(): VNode {
@@ -23,7 +23,7 @@ export function Notice(): VNode {
     callAlone<GetNoticeResponseJson>('AuditService/GetNotice', {}).then(
       answer => {
         setFound(answer);
-        // Accepted in another window, or taken back.
+        // The notice was accepted in another window, or withdrawn.
         if (!answer.notice || answer.accepted) setTimeout(begin, AGAIN_MS);
       },
       error => setFault(messageOf(error)),
@@ -37,7 +37,7 @@ export function Notice(): VNode {
       begin();
     } catch (error) {
       setFault(messageOf(error));
-      // Perhaps there is a newer one.
+      // A newer notice may have been published.
       ask(asked + 1);
     }
   };
@@ -46,7 +46,7 @@ export function Notice(): VNode {
     <Card title={t('notice-title')}>
       {found && (
         <>
-          {/* It scrolls, so the keyboard has to reach it. */}
+          {/* A scrollable region must be focusable. */}
           <section class="text notice" tabIndex={0} aria-label={t('notice-title')}>
             <Text text={text} />
           </section>

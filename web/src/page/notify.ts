@@ -1,4 +1,4 @@
-// Notifications by the browser's own means, one a room, by one of the open tabs.
+// Browser notifications: at most one per room, shown by one of the open tabs.
 
 import { effect } from '@preact/signals';
 import type { ListThreadResponseJson, ListUnreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
@@ -19,14 +19,14 @@ import { t } from './words.ts';
 const LONGEST = 160;
 
 export const canNotify = 'Notification' in window;
-/** An iPhone notifies only of pages on its home screen. */
+/** iOS allows notifications only for pages that were added to the home screen. */
 export const needsHomeScreen = !canNotify && 'standalone' in navigator && !navigator.standalone;
 
-/** Where `localStorage` has this browser's subscription to Web Push. */
+/** The localStorage key of this browser's Web Push subscription. */
 export const PUSH_KEY = 'hansard.push';
 let push: Promise<typeof import('./push/subscription.ts') | undefined> | undefined;
 
-/** Once the page has its words. Only browsers that notify, or did, load what keeps them subscribed. */
+/** Loads the Web Push code if notifications are or were enabled. Call this after the translations have loaded. */
 export function followPush(): void {
   effect(() => {
     if (preferences.value.notify || localStorage.getItem(PUSH_KEY))
@@ -34,7 +34,7 @@ export function followPush(): void {
   });
 }
 
-/** Of a page and a push, the first one notifies. */
+/** Whether the page is ahead of the push for the same item. Only the first of the two shows a notification. */
 const isFirst = async (key: string, mark: number): Promise<boolean> =>
   (await push)?.claim(key, mark).catch(() => true) ?? true;
 
@@ -42,13 +42,13 @@ notifyBy(notify, takeBack);
 
 const mayNotify = (): boolean => canNotify && preferences.peek().notify && Notification.permission === 'granted';
 
-/** The reader has chosen its time, so neither quiet hours nor being busy hold it back. By its tag, those of several tabs are one. */
+/** Shows a reminder, even in quiet hours or while busy, since the user chose its time. The tag deduplicates tabs. */
 export async function notifyOfReminder(body: string, tag: string, remindAt: number): Promise<void> {
   if (mayNotify() && (await isFirst('reminder', remindAt)))
     await raise(t('reminder'), { body, tag, icon: '/icon-192.png', data: '/saved' });
 }
 
-/** Whether the reader is busy, or within their quiet times. */
+/** Whether the user is busy or in quiet hours. */
 export function wantsQuiet(): boolean {
   const { quietFrom, quietTo, quietWeekends } = preferences.peek();
   const isBusy = reachOf(personOf(me.peek()).peek(), undefined).word === 'busy';
@@ -65,7 +65,7 @@ async function consider(event: EventJson): Promise<void> {
   if ((await isWanted(event)) && !isBeforeTheEyes(event)) await show(event);
 }
 
-/** What is said in a talk is news to its people; in other rooms it is if it mentions them, unless they have chosen otherwise. */
+/** Returns a room's notification setting. The default is all messages in DMs, and only mentions in other rooms. */
 export function notifyOf(room: Room | undefined): RoomNotifyJson {
   const { notify = 'ROOM_NOTIFY_UNSPECIFIED' } = room ?? {};
   if (notify !== 'ROOM_NOTIFY_UNSPECIFIED') return notify;
@@ -80,7 +80,7 @@ async function isWanted(event: EventJson): Promise<boolean> {
 
 const THREAD_PAGE = 200;
 
-/** Whether it answers the reader, or goes on in a thread in which they have written. */
+/** Whether the event replies to the current user, or to a thread in which they have written. */
 async function isOwnThread({ room = '', seq = '', threadSeq }: EventJson): Promise<boolean> {
   if (!threadSeq) return false;
   if (hasLevel3.peek()) {
@@ -107,7 +107,7 @@ async function show(event: EventJson): Promise<void> {
     body: event.call
       ? t('notify-call')
       : (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(0, LONGEST),
-    // One of a room takes the place of the last one, and makes a sign as that did.
+    // A notification replaces the room's previous notification, and alerts again.
     tag: id,
     renotify: true,
     icon: '/icon-192.png',
@@ -116,7 +116,7 @@ async function show(event: EventJson): Promise<void> {
   if (await isFirst(id, Number(event.seq))) await raise(title, options);
 }
 
-/** `data`: where a click on it leads. */
+/** Shows a notification. `data` is the path that a click opens. */
 async function raise(title: string, options: NotificationOptions & { tag: string; data: string }): Promise<void> {
   const registration = await navigator.serviceWorker?.getRegistration();
   if (registration?.active) return registration.showNotification(title, options);
@@ -129,10 +129,10 @@ async function raise(title: string, options: NotificationOptions & { tag: string
   };
 }
 
-/** By this page itself, where there is no service worker. */
+/** The notifications that the page showed itself, without a service worker. */
 const shown = new Map<string, Notification>();
 
-/** What was read, here or on another device, needs no sign any more. */
+/** Closes a room's notification after the room was read on this or another device. */
 export async function takeBack(tag: string): Promise<void> {
   shown.get(tag)?.close();
   shown.delete(tag);
@@ -140,7 +140,7 @@ export async function takeBack(tag: string): Promise<void> {
   for (const notification of (await registration?.getNotifications({ tag })) ?? []) notification.close();
 }
 
-// Somebody clicked on a notification of the service worker's.
+// The user clicked a notification of the service worker.
 navigator.serviceWorker?.addEventListener('message', ({ data }: MessageEvent<{ go?: string }>) => {
   if (data.go) go(data.go);
 });

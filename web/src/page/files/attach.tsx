@@ -1,4 +1,4 @@
-// How files get to a message: chosen, dropped, pasted, or taken by a phone's camera.
+// The ways to attach files to a message: file picker, drag and drop, paste, and a phone's camera.
 import { Camera, Paperclip } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
@@ -19,7 +19,7 @@ export function AttachButton({ place }: { place: string }): VNode | null {
   if (!mostBytes.value) return null;
   const take = ({ currentTarget: input }: { currentTarget: HTMLInputElement }): void => {
     attach(place, input.files ?? []);
-    // The same one may be chosen again.
+    // Reset the input, so that the same file can be chosen again.
     input.value = '';
   };
   return (
@@ -62,7 +62,7 @@ export function AttachButton({ place }: { place: string }): VNode | null {
   );
 }
 
-/** Takes pasted files, and as a file a text that no message can hold; returns whether there were any. */
+/** Attaches pasted files, or text that is too long for a message as a file. Returns whether it attached anything. */
 export function paste(place: string, { clipboardData }: ClipboardEvent): boolean {
   const files = [...(clipboardData?.files ?? [])];
   const text = clipboardData?.getData('text/plain') ?? '';
@@ -71,7 +71,7 @@ export function paste(place: string, { clipboardData }: ClipboardEvent): boolean
     say(t('pasted-as-file'));
     return true;
   }
-  // A table or a text brings its picture along: then the text is meant.
+  // A copied table or text may come with an image of itself. In that case, paste the text.
   if (!mostBytes.peek() || !files.length || text) return false;
   attach(place, files);
   return true;

@@ -1,4 +1,4 @@
-// What is about to be sent with a message. The part that uploads it is loaded when somebody first attaches something.
+// The attachments of unsent messages. The upload code is loaded when the first file is attached.
 import { effect, type Signal, signal } from '@preact/signals';
 import type { Fault } from '../../session/fault.ts';
 import type { SentFile } from '../../shared/news.ts';
@@ -7,45 +7,45 @@ import { me } from '../session.ts';
 
 export interface Attachment extends SentFile {
   id: string;
-  /** A room's id, or a thread's place. */
+  /** A room id, or the key of a thread. */
   place: string;
-  /** `waiting`: nobody answers now; it goes on by itself. */
+  /** `waiting`: no router responds. The upload resumes automatically. */
   state: 'sending' | 'waiting' | 'done' | 'refused';
-  /** Why it will never be there. */
+  /** Why the upload failed permanently. */
   refused?: Fault;
-  /** Bytes that are there. */
+  /** The number of bytes uploaded. */
   sent: Signal<number>;
-  /** A picture to show meanwhile, as an address of this page. */
+  /** An object URL to preview the file during the upload. */
   picture: string;
 }
 
-/** Of all rooms, in the order in which they were chosen. */
+/** The attachments of all rooms, in the order in which they were added. */
 export const attached = signal<readonly Attachment[]>([]);
-/** Places whose draft goes out by itself once its files are there. */
+/** The places whose draft is sent automatically when its uploads complete. */
 export const going = signal<ReadonlySet<string>>(new Set());
 
-/** Says that an earlier visit left files behind. */
+/** The localStorage key that is set while IndexedDB may hold unsent files. */
 export const LEFT = 'hansard.files';
 
 const load = () => import('./files.ts');
 
 export const attachedTo = (place: string): Attachment[] => attached.value.filter(one => one.place === place);
 
-/** Ends once all that was chosen is in the list: whoever sends at once means the files, too. */
+/** Resolves when all chosen files are in `attached`. Sending waits for it, so that those files are included. */
 export let attaching: Promise<void> = Promise.resolve();
 
 export function attach(place: string, files: Iterable<File>): void {
-  // The list of a field is emptied before it is looked at.
+  // Copy the list, because the input is reset before the upload code has loaded.
   const chosen = [...files];
   if (chosen.length) attaching = load().then(({ add }) => add(place, chosen), tell);
 }
 
-/** Has a place's draft sent, with its files, once they are there. */
+/** Sends a place's draft with its files as soon as they are uploaded. */
 export function letGo(place: string): void {
   void load().then(({ go }) => go(place, true));
 }
 
-/** Files of a message that was not sent after all. */
+/** Re-attaches the uploaded files of a message that was not sent. */
 export function attachAgain(place: string, files: readonly SentFile[]): void {
   void load().then(({ addSent }) => addSent(place, files));
 }

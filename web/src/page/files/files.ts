@@ -1,4 +1,4 @@
-// What is loaded once somebody sends or sees a file.
+// The chunk that is loaded when the user first sends or sees a file.
 import { learnWords } from '../words.ts';
 
 export { copiesOf } from './opened.ts';

@@ -1,4 +1,4 @@
-// Pieces of other pages that are loaded with the first file.
+// Components that other pages load from the files chunk.
 import { lazy } from '../ui/lazy.tsx';
 
 const load = () => import('./files.ts');

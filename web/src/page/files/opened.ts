@@ -1,10 +1,10 @@
-// Files of messages, as the routers serve them: to whoever may see the message, and only once they are known to be clean.
+// Downloads the files of messages. Routers serve a file only if it is clean and the user may see its message.
 import type { EventJson, FileJson } from '../../gen/hansard/v1/event_pb.ts';
 import { faultOf } from '../../session/fault.ts';
 import { textOf } from '../room/open-room.ts';
 import { accessToken } from '../session.ts';
 
-/** Bytes of pictures that are kept, so that scrolling back shows them at once. */
+/** The size of the picture cache in bytes. It lets pictures appear immediately when scrolling back. */
 const MOST_KEPT = 32e6;
 const kept = new Map<string, { address: string; size: number }>();
 
@@ -17,7 +17,7 @@ async function bytesOf(address: string): Promise<Blob> {
   throw new Error(textOf(fault) || answer.statusText);
 }
 
-/** The clean files of a message, to be uploaded again: so the scanner and the rules of their new room judge them. */
+/** Downloads a message's clean files for re-upload, so that the scanner and the new room's rules check them again. */
 export async function copiesOf({ room, seq, files = [] }: EventJson): Promise<File[]> {
   const copies: File[] = [];
   for (const [at, { name = '', mediaType: type = '', state }] of files.entries())
@@ -26,7 +26,7 @@ export async function copiesOf({ room, seq, files = [] }: EventJson): Promise<Fi
   return copies;
 }
 
-/** A picture as an address of this page: the browser shows it as a picture, whatever it holds. */
+/** Returns an object URL for a picture. It is used only as an image source, whatever the file contains. */
 export async function picture(address: string): Promise<string> {
   const known = kept.get(address);
   if (known) {
@@ -47,18 +47,18 @@ export async function picture(address: string): Promise<string> {
   return made.address;
 }
 
-/** A small one. Of a picture that is too large, or broken, there is none. */
+/** Returns a thumbnail. There is none for a picture that is broken or too large. */
 export const preview = (address: string): Promise<string> =>
   picture(`${address}${address.includes('?') ? '&' : '?'}preview`);
 
-/** Saves a file under its name. */
+/** Downloads a file and saves it as `name`. */
 export async function download(address: string, name: string): Promise<void> {
-  // Whoever signed in by this page has a cookie, with which the browser saves by itself, however large it is.
+  // With a session cookie, the browser can download a file of any size itself. A pasted token requires `fetch`.
   const isOwn = sessionStorage.getItem('hansard.token');
   save(isOwn ? await bytesOf(address) : address, name);
 }
 
-/** Has the browser save bytes, or what stands at an address. */
+/** Makes the browser save a blob, or the resource at a URL. */
 export function save(what: Blob | string, name: string): void {
   const link = document.createElement('a');
   link.href = typeof what === 'string' ? what : URL.createObjectURL(what);

@@ -1,4 +1,4 @@
-// The files of a message: pictures as such, the others by name; closed ones say why.
+// Shows a message's files: pictures inline, and others by name. A blocked file shows the reason.
 import { Download, File, ShieldAlert, ShieldQuestionMark } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -21,11 +21,11 @@ const ICONS: Record<string, typeof File> = {
 
 interface FilesProps {
   event: EventJson;
-  /** The messages of its room whose pictures one leafs through, if not those that stand around it. */
+  /** The messages whose pictures the viewer steps through. Defaults to the surrounding messages. */
   among?: EventJson[] | undefined;
-  /** Why an auditor looks, who may open them by a scope. */
+  /** The case and reason, when an auditor opens the files under a scope. */
   look?: { case?: string; reason?: string };
-  /** Within a message the arrow keys lead to files; elsewhere Tab has to. */
+  /** Within a message, files are reached with the arrow keys. Elsewhere they must be in the tab order. */
   tabIndex?: number;
 }
 
@@ -94,7 +94,7 @@ function Save({ name, address, tabIndex }: Omit<Props, 'file'> & { name: string 
   );
 }
 
-/** Its place is as high before it is there, so that nothing jumps. */
+/** Reserves its height before the image has loaded, to avoid layout shift. */
 function Picture({ file, address, tabIndex, onOpen }: Props & { onOpen: () => void }): VNode {
   const [source, setSource] = useState('');
   const [isCard, setCard] = useState(false);

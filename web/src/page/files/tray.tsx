@@ -1,4 +1,4 @@
-// The files that go with what is being written: how far they are, and what is in their way.
+// Shows the attachments of a draft, with their upload progress and errors.
 import { File, RotateCcw, WifiOff, X } from 'lucide';
 import type { VNode } from 'preact';
 import { sizeOf } from '../../model/size.ts';
@@ -59,7 +59,7 @@ function Card({ one }: { one: Attachment }): VNode {
   );
 }
 
-/** Drawn by itself, as it changes many times a second. */
+/** A separate component, because it re-renders many times per second. */
 function Progress({ one: { name, size, sent, state } }: { one: Attachment }): VNode {
   return (
     <>

@@ -1,21 +1,21 @@
-// Uploads by tus 1.0: a file goes up in parts, and whatever breaks one off costs that part alone.
+// A tus 1.0 upload client. Files are uploaded in parts, so an interruption loses at most one part.
 import { type Fault, faultOf, isPassing } from '../../session/fault.ts';
 import { accessToken } from '../session.ts';
 
 const HOME = '/v1/files';
-/** What is lost at most when the line breaks. */
+/** The most data that an interruption can lose. */
 const PART = 8 * 1024 * 1024;
-/** A line on which nothing moves for so long is dead. */
+/** A connection without progress for this long is considered dead. */
 const SILENCE_MS = 30_000;
 const OFFSET = 'Upload-Offset';
 
-/** It will never go through. */
+/** A permanent failure: retrying cannot succeed. */
 export class Never extends Error {
   constructor(readonly fault: Fault) {
     super(fault.message);
   }
 }
-/** The upload is gone, such as after a day: it begins anew. */
+/** The upload no longer exists, for example because it expired after a day. It must be restarted. */
 export class Gone extends Error {}
 
 interface Answer {
@@ -29,12 +29,12 @@ interface Request {
   address: string;
   headers?: Record<string, string>;
   body?: Blob;
-  /** Bytes of the body that went out. */
+  /** Reports the number of body bytes sent. */
   moved?: (bytes: number) => void;
   signal: AbortSignal;
 }
 
-/** By XMLHttpRequest: `fetch` does not tell how far a body is. */
+/** Uses XMLHttpRequest, because `fetch` does not report upload progress. */
 async function ask({ method, address, headers, body, moved, signal }: Request): Promise<Answer> {
   const token = await accessToken();
   signal.throwIfAborted();
@@ -67,11 +67,11 @@ async function ask({ method, address, headers, body, moved, signal }: Request): 
   });
 }
 
-/** What an answer means that is no success. */
+/** Converts an unsuccessful response to an error. */
 function failure({ status, text }: Answer): Error {
   if (status === 404 || status === 410) return new Gone();
   const fault = readFault(text);
-  // Whatever passes: another offset, an ended token, a router that drains.
+  // Transient failures include an offset mismatch, an expired token and a draining router.
   return status === 401 || status === 409 || isPassing(fault) ? new Error(fault.message) : new Never(fault);
 }
 
@@ -85,7 +85,7 @@ function readFault(text: string): Fault {
 
 const encoded = (text: string): string => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
 
-/** Begins an upload; returns its address. */
+/** Creates an upload, and returns its URL. */
 export async function create(file: File, signal: AbortSignal): Promise<string> {
   const type = file.type ? `,filetype ${encoded(file.type)}` : '';
   const headers = { 'Upload-Length': String(file.size), 'Upload-Metadata': `filename ${encoded(file.name)}${type}` };
@@ -94,7 +94,7 @@ export async function create(file: File, signal: AbortSignal): Promise<string> {
   return new URL(answer.header('Location'), location.origin + HOME).pathname;
 }
 
-/** Sends all that is not there yet. */
+/** Uploads the part of the file that the server does not have yet. */
 export async function goOn(
   address: string,
   file: Blob,
@@ -105,7 +105,7 @@ export async function goOn(
   if (there.status >= 300) throw failure(there);
   let offset = Number(there.header(OFFSET));
   moved(offset);
-  // Once at least: the last part may have come without its end.
+  // Send at least one request: the server may have the last part without having completed the upload.
   do {
     const from = offset;
     const answer = await ask({
@@ -122,7 +122,7 @@ export async function goOn(
   } while (offset < file.size);
 }
 
-/** Nobody wants it any more. If this is not heard, it ends by itself after a day. */
+/** Cancels an upload. If the request fails, the upload expires after a day. */
 export function end(address: string): void {
   ask({ method: 'DELETE', address, signal: AbortSignal.timeout(SILENCE_MS) }).catch(() => undefined);
 }

@@ -1,4 +1,4 @@
-// Files on their way up: a few at a time, each until it is there, over dead lines and reloads.
+// Uploads attachments a few at a time, and resumes them after network failures and reloads.
 import { effect, signal, untracked } from '@preact/signals';
 import { sizeOf } from '../../model/size.ts';
 import { changeFile, dropFile, isFileKept, type Kept, keepFile, readFiles } from '../../shared/files.ts';
@@ -14,15 +14,15 @@ import { t } from '../words.ts';
 import { type Attachment, attached, going, LEFT } from './attached.ts';
 import { create, end, Gone, goOn, Never } from './tus.ts';
 
-/** Of one message. */
+/** The maximum number of files per message. */
 const MOST = 10;
 const AT_ONCE = 3;
 const LONGEST_WAIT_MS = 15_000;
 
-/** Their bytes, until all of them are there. */
+/** The contents of the files that are not completely uploaded. */
 const files = new Map<string, File>();
 const underWay = new Map<string, AbortController>();
-/** What an earlier visit left behind, in the store that all tabs share. */
+/** The ids of files restored from an earlier visit. Other tabs may have restored the same files. */
 const left = new Set<string>();
 let last = 0;
 
@@ -59,7 +59,7 @@ export function add(place: string, chosen: readonly File[]): void {
   next();
 }
 
-/** Files that are there already. */
+/** Attaches files that are already uploaded. */
 export function addSent(place: string, sent: readonly SentFile[]): void {
   for (const file of sent) begin(place, file);
 }
@@ -68,13 +68,13 @@ function begin(place: string, about: SentFile, file?: File): Kept {
   last = Math.max(last + 1, Date.now());
   const kept: Kept = { ...about, id: drawId(), person: me.peek(), place, file, order: last, goes: false };
   attached.value = [...attached.value, show(kept)];
-  // What the browser's store has no room for is sent all the same, and a reload ends it.
+  // A file that does not fit in the browser's storage is still uploaded, but does not survive a reload.
   localStorage.setItem(LEFT, '1');
   void keepFile(kept).catch(() => undefined);
   return kept;
 }
 
-/** What another visit left behind. */
+/** Restores the attachments of an earlier visit. */
 export async function restore(person: string): Promise<void> {
   const shown = new Set(attached.peek().map(({ id }) => id));
   const found = (await readFiles(person)).filter(({ id }) => !shown.has(id));
@@ -99,7 +99,7 @@ function next(): void {
 async function run(id: string): Promise<void> {
   const stop = new AbortController();
   underWay.set(id, stop);
-  // Another tab may be at it: then this one waits, and finds it done.
+  // If another tab is uploading this file, wait for its lock, and then find the upload complete.
   const alone = (): Promise<void> => upload(id, stop.signal);
   try {
     await (navigator.locks ? navigator.locks.request(`upload ${id}`, { signal: stop.signal }, alone) : alone());
@@ -107,7 +107,7 @@ async function run(id: string): Promise<void> {
     if (!stop.signal.aborted) {
       const fault = error instanceof Never ? error.fault : { code: 2, reason: '', message: String(error) };
       update(id, { state: 'refused', refused: fault });
-      // Somebody has to decide whether it goes out without it.
+      // The user must decide whether to send the message without this file.
       const place = attached.peek().find(one => one.id === id)?.place;
       if (place) go(place, false);
     }
@@ -147,7 +147,7 @@ async function upload(id: string, stop: AbortSignal): Promise<void> {
   if (place) await depart(place);
 }
 
-/** Until the time is over, or the session has found its way back. */
+/** Waits until the delay has passed or the session has reconnected. */
 function pause(most: number, stop: AbortSignal): Promise<void> {
   return new Promise(resolve => {
     let wasDown = link.peek() !== 'up';
@@ -171,17 +171,17 @@ export function tryAgain(id: string): void {
   next();
 }
 
-/** Takes one away that was not sent. */
+/** Removes an unsent attachment. */
 export function remove({ id, place, upload, picture }: Attachment): void {
   underWay.get(id)?.abort();
   if (upload) end(upload);
   forget(id, picture);
-  // The others may all be there; without any the text is its writer's again.
+  // The remaining files may all be uploaded. If there are none, cancel automatic sending.
   if (attached.peek().some(one => one.place === place)) void depart(place);
   else go(place, false);
 }
 
-/** What was sent, or taken away. */
+/** Releases an attachment that was sent or removed. */
 function forget(id: string, picture: string): void {
   attached.value = attached.value.filter(one => one.id !== id);
   files.delete(id);
@@ -190,7 +190,7 @@ function forget(id: string, picture: string): void {
   if (!attached.peek().length) localStorage.removeItem(LEFT);
 }
 
-/** The message goes out as soon as its files are there, or does not after all. */
+/** Sets whether a draft is sent as soon as its files are uploaded. */
 export function go(place: string, goes: boolean): void {
   const places = new Set(going.value);
   if (goes) places.add(place);
@@ -203,14 +203,14 @@ export function go(place: string, goes: boolean): void {
 
 const departing = new Set<string>();
 
-/** Sends a place's draft if that was asked for, and nothing is missing. */
+/** Sends a place's draft if automatic sending is on and all its files are uploaded. */
 async function depart(place: string): Promise<void> {
   const here = (): Attachment[] => attached.peek().filter(one => one.place === place);
   const isReady = draftsRead.peek() > 0 && here().length > 0 && here().every(({ state }) => state === 'done');
   if (!isReady || !going.peek().has(place) || departing.has(place)) return;
   departing.add(place);
   await readMembers(place.split('/')[0] ?? '').catch(() => undefined);
-  // Another tab may have been faster.
+  // Another tab may already have sent the restored files.
   for (const { id, picture } of here()) if (left.has(id) && !(await isFileKept(id))) forget(id, picture);
   const all = here();
   const sent = all.map(({ name, type, size, upload }) => ({ name, type, size, upload }));
@@ -222,12 +222,12 @@ async function depart(place: string): Promise<void> {
   go(place, false);
 }
 
-// A message that waited over a reload has its text again.
+// After a reload, a waiting message can be sent once its draft has been loaded.
 effect(() => {
   if (draftsRead.value) for (const place of untracked(() => going.value)) void depart(place);
 });
 
-// Somebody signed out, or somebody else is here now.
+// Abort all uploads when the user signs out or changes.
 let owner = me.peek();
 effect(() => {
   if (me.value === owner) return;

@@ -1,4 +1,4 @@
-// A picture at its full size. Buttons, arrow keys and a swipe lead to those before and after it.
+// Shows a picture at full size. Buttons, arrow keys and swipes move to the previous or next picture.
 import { ChevronLeft, ChevronRight, Download } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -31,7 +31,7 @@ export function Viewer({
   const at = pictures.findIndex(one => one.address === address);
   const step = (by: number): void => setAddress(pictures[at + by]?.address ?? address);
   useLayoutEffect(() => {
-    // Its message was deleted meanwhile.
+    // The picture's message has been deleted.
     if (at < 0) return onClose();
     const key = ({ key, altKey, metaKey }: KeyboardEvent): void => {
       if (!altKey && !metaKey) step({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0);
@@ -78,7 +78,7 @@ export function Viewer({
 
 function Stage({ onSwipe, children }: { onSwipe: (by: number) => void; children: ComponentChildren }): VNode {
   const startX = useRef(0);
-  // Once two fingers have enlarged the picture, one moves it: the browser takes that finger, and never tells that it is lifted.
+  // While pinch-zoomed, one finger pans the picture. The browser handles that gesture, and sends no pointerup event.
   const [isZoomed, setZoomed] = useState(false);
   useEffect(() => {
     const resized = (): void => setZoomed((visualViewport?.scale ?? 1) > 1);

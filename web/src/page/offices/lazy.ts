@@ -1,4 +1,4 @@
-// Pieces of other pages that only a company with offices loads.
+// Components that are loaded only in a company with offices.
 import { lazy } from '../ui/lazy.tsx';
 
 const load = () => import('./offices.tsx');

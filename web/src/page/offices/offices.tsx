@@ -1,4 +1,4 @@
-// What people see of offices: where a room is at home, that it can't be reached, and the branches in which talk goes on meanwhile.
+// Office components: a room's home office, unreachable rooms, and the branches that continue their conversations.
 import '../../styles/offices.css';
 import { Building2, GitBranch, Unplug } from 'lucide';
 import type { VNode } from 'preact';
@@ -34,7 +34,7 @@ export function OfficeAlone(): VNode | null {
   );
 }
 
-/** Stands above where one writes, in a room that can't be reached, and in a branch. */
+/** The banner above the composer in an unreachable room or a branch. */
 export function Reach({ room }: { room: Room }): VNode {
   if (!room.asOf) return <Origin id={room.origin} />;
   const words = { room: titleOf(room), home: placeOf(room.home), kind: room.peer ? 'talk' : 'room' };
@@ -68,7 +68,7 @@ function Origin({ id }: { id: string }): VNode {
 
 interface EnterProps {
   origin: string;
-  /** Absent: that of the reader's office. */
+  /** If absent, the branch of the user's office. */
   branch?: string;
   look: string;
   label: string;
@@ -91,14 +91,14 @@ function Enter({ origin, branch = '', look, label }: EnterProps): VNode {
       .catch(tell)
       .finally(() => setBusy(false));
   return (
-    // In a list of messages the arrows lead to it, as to all that stands in a row.
+    // In a message list, the button is reached with the arrow keys, like all controls in a row.
     <button type="button" class={look} tabIndex={branch ? -1 : 0} aria-busy={isBusy} onClick={click}>
       {label}
     </button>
   );
 }
 
-/** The words of an entry that is about a branch, or that the cluster has made in one. */
+/** The text of an event that is about a branch, or that the cluster created in a branch. */
 export function BranchEvent({ event }: { event: EventJson }): VNode {
   const { room = '', branch = '', sender = '', person = '' } = event;
   const words = {

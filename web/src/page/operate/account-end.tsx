@@ -1,4 +1,4 @@
-// Until when somebody's account lasts, as that of a guest does.
+// Edits the expiry date of an account, such as a guest's.
 import type { VNode } from 'preact';
 import type { SetAccountEndResponseJson } from '../../gen/hansard/v1/operator_pb.ts';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';

@@ -1,4 +1,4 @@
-// What waits for a second person's yes. Everybody sees it.
+// Lists the requests that await a second person's approval. Every user can see them.
 import { Scale } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -18,7 +18,7 @@ import { t } from '../words.ts';
 const HOUR_S = 3_600;
 const DAY_S = 86_400;
 
-/** `only`: those of one kind. */
+/** If `only` is set, shows only requests of that kind. */
 export function Acts({ only }: { only?: keyof DeedJson }): VNode | null {
   const shown = acts.value.filter(({ what }) => !only || what?.[only]);
   if (!shown.length) return null;
@@ -31,7 +31,7 @@ export function Acts({ only }: { only?: keyof DeedJson }): VNode | null {
   );
 }
 
-/** What somebody wants. */
+/** Describes the change that an approval request asks for. */
 function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string {
   const name = (id = ''): string => nameOf(personOf(id).value);
   const who = name(askedBy);
@@ -74,7 +74,7 @@ function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string
   return t('act-other', { who });
 }
 
-/** Where it stands in full, for who may look there. */
+/** Returns the path of the page with the request's details, or an empty string if the user may not open it. */
 function placeOf(what: DeedJson = {}): string {
   if (what.putUpBook) return isOperator.value ? `/rules?version=${what.putUpBook.version}` : '';
   if (!hasRecord.value) return '';

@@ -1,4 +1,4 @@
-// The cluster's health in one look, for who operates it.
+// An overview of the cluster's health for operators.
 import { CircleAlert, CircleCheck } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -70,7 +70,7 @@ export function Cluster(): VNode {
   );
 }
 
-/** Whether all runs; else what does not. */
+/** Shows that the cluster is healthy, or lists its problems. */
 export function Health({ worries, children }: { worries: readonly Worry[]; children?: ComponentChildren }): VNode {
   return (
     <section class={worries.length ? 'health bad' : 'health'}>

@@ -1,4 +1,4 @@
-// An account that does harm: cut off everywhere first, then what it has sent is taken away.
+// Handles an abusive account: first suspends it, then deletes the messages that it sent.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type {
@@ -15,7 +15,7 @@ import { nameOf } from '../ui/name.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-/** It began before it was stopped. */
+/** The abuse started before the spam throttle blocked it, so look back this far. */
 const BEFORE_MS = 3_600_000;
 
 interface Props {
@@ -73,7 +73,7 @@ export function CutOff({ stopped: { person = '', since: stopped = '' }, onClose 
 
 type Page = (ListSentResponseJson | RedactSentResponseJson) & { rooms?: SentInRoomJson[] };
 
-/** All pages of what somebody has sent, told as they come. */
+/** Fetches all pages of a user's sent messages, and reports the accumulated result after each page. */
 async function through(method: string, body: object, tell: (rooms: SentInRoomJson[]) => void): Promise<void> {
   const rooms: SentInRoomJson[] = [];
   let pageToken = '';

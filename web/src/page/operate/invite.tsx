@@ -14,7 +14,7 @@ import { EndField } from './account-end.tsx';
 import { endIn } from './last-day.tsx';
 import { ZoneFields } from './zone.tsx';
 
-/** Makes a link by which somebody gets an account. */
+/** Creates an invitation link for a new account. */
 export function Invite({ usualZone }: { usualZone: ZoneJson }): VNode {
   const [isOpen, setOpen] = useState(false);
   const [link, setLink] = useState('');

@@ -1,15 +1,15 @@
-// The last day of something that ends, as people choose it: all of that day belongs to it.
+// A field for an expiry date. The chosen day is inclusive.
 import type { VNode } from 'preact';
 import { clusterNow } from '../../shared/clock.ts';
 
-/** As fields for dates have it; none of what is no time. */
+/** Formats a time for a date input. Returns an empty string for an invalid time. */
 function dayIn(time: number): string {
   const date = new Date(time);
   if (Number.isNaN(time)) return '';
   return [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(part => String(part).padStart(2, '0')).join('-');
 }
 
-/** When it ends by what a form's field says; absent if that is empty. */
+/** Returns the end of the day in the form's `until` field, or undefined if the field is empty. */
 export function endIn(form: FormData): string | undefined {
   if (!form.get('until')) return undefined;
   const end = new Date(`${form.get('until')}T00:00`);

@@ -1,10 +1,10 @@
 import { personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
-/** So many are named. */
+/** The maximum number of users that are listed by name. */
 export const MOST_NAMES = 5;
 
-/** Some people by their names, as a list in the reader's language. */
+/** Formats the names of the first few users as a list in the current language. */
 export const namesOf = (people: readonly string[] = []): string =>
   new Intl.ListFormat(document.documentElement.lang).format(
     people.slice(0, MOST_NAMES).map(id => nameOf(personOf(id).value)),

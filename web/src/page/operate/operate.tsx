@@ -1,4 +1,4 @@
-// Pages for who operates the company's Hansard, and for who approves contacts. A chunk of its own, with its own words: few others load it.
+// The pages for operators and contact approvers. Few users need them, so they form a chunk with its own translations.
 import '../../styles/operate.css';
 import { learnWords } from '../words.ts';
 

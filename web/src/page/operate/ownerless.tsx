@@ -1,4 +1,4 @@
-// Bots whose owner has left: they post on, and read nothing until an operator gives them to somebody else.
+// Lists bots whose owner was deactivated. They can still post, but cannot read until an operator assigns a new owner.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';

@@ -1,4 +1,4 @@
-// For operators: who is there, who may come in, and who operates.
+// The user administration page for operators: accounts, invitations and roles.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { DeedJson } from '../../gen/hansard/v1/account_pb.ts';
@@ -46,7 +46,7 @@ function Everybody(): VNode {
   const [guests, setGuests] = useState<PersonJson[]>([]);
   const ends = useEnds(onlyGuests);
   useEffect(() => {
-    // Whoever was invited a moment ago is among them.
+    // Reload, to include guests who were just invited.
     if (onlyGuests) readEverybody().then(all => setGuests(all.filter(({ zone }) => zone === 'ZONE_OUTSIDE')), tell);
   }, [onlyGuests]);
   useEffect(() => {
@@ -96,7 +96,7 @@ function Everybody(): VNode {
   );
 }
 
-/** How long people may talk to somebody: the last day of each contact, 0 where it has none. */
+/** Returns the expiry times of each user's contacts. 0 means that a contact does not expire. */
 function useEnds(isWanted: boolean): ReadonlyMap<string, number[]> | undefined {
   const [ends, setEnds] = useState<ReadonlyMap<string, number[]>>();
   useEffect(() => {
@@ -112,7 +112,7 @@ function useEnds(isWanted: boolean): ReadonlyMap<string, number[]> | undefined {
   return ends;
 }
 
-/** Until when a guest may talk to anybody here. */
+/** Describes when a guest's last contact expires. */
 function endOf(ends: readonly number[] = []): string {
   if (!ends.length) return t('guest-ends', { end: 'none' });
   return ends.includes(0)

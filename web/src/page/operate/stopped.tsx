@@ -1,4 +1,5 @@
-// What was stopped: the same that went to many people, which may go on or is cleaned up after; and a directory that would lock out many at once.
+// Lists what was blocked: senders stopped by the spam throttle, which can be released or suspended, and directory syncs
+// that would deactivate many users at once.
 import { ShieldAlert } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

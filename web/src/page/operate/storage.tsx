@@ -1,4 +1,4 @@
-// What storage will take and cost, with files, search indexes and backups.
+// Forecasts the size and cost of storage, including files, search indexes and backups.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type {
@@ -15,7 +15,7 @@ import { call, callOnce } from '../session.ts';
 import { t } from '../words.ts';
 
 const DAY_S = 86_400;
-/** Fewer say little of a year. */
+/** Fewer days of measurement are too few to extrapolate to a year. */
 const ENOUGH_DAYS = 7;
 
 const FIELDS = [
@@ -29,7 +29,7 @@ const FIRST: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31 };
 interface Measured {
   shards: ShardMeasuresJson[];
   files?: MeasureFilesResponseJson;
-  /** Why files are not in it, though there are some. */
+  /** Why the file store could not be measured. */
   withoutFiles?: string;
 }
 
@@ -47,7 +47,7 @@ async function measure(): Promise<Measured> {
   }
 }
 
-/** It counts rooms and lists files, so it waits to be asked. */
+/** Measures only on request, because the server must count rooms and list files. */
 export function Storage(): VNode {
   const [measured, setMeasured] = useState<Measured>();
   const [isBusy, setBusy] = useState(false);

@@ -5,7 +5,7 @@ import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { namesOf } from './names.ts';
 
-/** A rule that holds messages of people for whom nobody could release them. */
+/** Warns about a rule that holds the messages of users who have no reviewer. */
 export function Unreviewed({ rule: { rule = '', people = '0', some } }: { rule: EndingRuleJson }): VNode {
   return (
     <>
