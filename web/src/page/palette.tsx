@@ -1,4 +1,4 @@
-// The way to everything by a few letters: rooms, people, public rooms, pages.
+// The command palette, for jumping to rooms, users, public rooms and pages by name.
 import { signal } from '@preact/signals';
 import {
   Activity,
@@ -45,16 +45,16 @@ import { Icon } from './ui/icon.tsx';
 import { nameOf, whatOf } from './ui/name.ts';
 import { t } from './words.ts';
 
-/** Whether it is open. */
+/** Whether the palette is open. */
 export const palette = signal(false);
 
 const MOST_ROOMS = 12;
 const MOST_PEOPLE = 8;
 
-/** Writing to oneself takes a group talk, which earlier feature levels lack. */
+/** Notes to self are a group DM, which needs feature level 3. */
 export const canWriteTo = (person = ''): boolean => person !== me.value || hasLevel3.value;
 
-/** Opens the direct talk with somebody, or the reader's own notes. */
+/** Opens the DM with a user, or the current user's notes. */
 export function openDirect(person: string): void {
   const [method, body] =
     person === me.peek() ? ['OpenGroupTalk', { people: [person] }] : ['OpenDirectRoom', { person }];
@@ -90,7 +90,7 @@ function Open(): VNode {
   const named = rooms.value
     .map(room => roomOf(room.id).peek() ?? room)
     .filter(room => matches(titleOf(room), words) && (words || !room.archived));
-  // Who types a name means the person before any group talk with them.
+  // For a typed name, rank the user above any group DM that includes them.
   const isSecond = (room: Room): boolean => Boolean(room.archived || (words && room.peers?.length));
   named.sort((a, b) => Number(hasNews(b)) - Number(hasNews(a)) || b.active - a.active || b.created - a.created);
   const itemOf = (room: Room, group: string): ChoiceItem => ({
@@ -112,7 +112,7 @@ function Open(): VNode {
       .map(room => itemOf(room, 'your-rooms')),
     ...people
       .filter(({ id }) => canWriteTo(id) && !named.some(room => room.peer === id))
-      // Who types "Directory" means the page, and not the bot "Company directory".
+      // A search for "Directory" means the page, not the bot "Company directory".
       .filter(({ bot }) => !bot || !pages().some(({ title }) => matches(title, words)))
       .sort(readerLast)
       .slice(0, MOST_PEOPLE)

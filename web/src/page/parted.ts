@@ -4,12 +4,12 @@ import { tell } from './room/actions.ts';
 
 const RULES = new Set(['KEPT_APART', 'CONTACT_NEEDED']);
 
-/** The person whom the company's rules keep apart from the reader: a dialog says why, and whom to ask. */
+/** The user whom the policy forbids the current user to contact. While set, a dialog explains why. */
 export const parted = signal('');
 
 export const isParting = (fault: Fault): boolean => RULES.has(fault.reason);
 
-/** Says what went wrong between the reader and somebody. */
+/** Returns an error handler for requests that involve `person`. Policy refusals open the dialog. */
 export function tellOf(person: string): (error: unknown) => void {
   return error => {
     if (error instanceof Refused && isParting(error.fault)) parted.value = person;

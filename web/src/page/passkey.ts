@@ -1,11 +1,11 @@
-// Passkeys, by the browser's own means, or by a password manager that takes its place.
+// Passkeys through WebAuthn, provided by the browser or by a password manager.
 import { Refused } from '../session/fault.ts';
 import { post } from './ways.ts';
 import { t } from './words.ts';
 
 export const hasPasskeys = 'PublicKeyCredential' in window && 'parseCreationOptionsFromJSON' in PublicKeyCredential;
 
-/** Makes one that lets the reader in from now on. `label` is what they call it. */
+/** Creates and registers a passkey for the current user. `label` is the name that the user gives it. */
 export async function addPasskey(label: string): Promise<void> {
   const asked = await post('/v1/account/passkey/begin', {});
   const publicKey = PublicKeyCredential.parseCreationOptionsFromJSON(await asked.json());
@@ -33,7 +33,7 @@ export async function signInByPasskey(): Promise<void> {
   await post('/v1/sign-in/passkey/finish', { id: encoded(used.rawId), type: used.type, response });
 }
 
-/** Browsers don't tell whether somebody gave up, took too long, or has none here; only that there is one already. */
+/** Browsers do not distinguish cancellation, a timeout and a missing passkey. They report only a duplicate passkey. */
 async function answerOf(asked: Promise<Credential | null>): Promise<PublicKeyCredential> {
   const answer = await asked.catch((error: unknown) => {
     if (error instanceof DOMException && error.name === 'InvalidStateError') throw refused(t('passkey-there'));
@@ -45,7 +45,9 @@ async function answerOf(asked: Promise<Credential | null>): Promise<PublicKeyCre
 
 const refused = (message: string): Refused => new Refused({ code: 1, reason: '', message });
 
-/** As the server reads bytes. The credential's own `toJSON` has it too, but throws at those that the browser did not make itself. */
+/**
+ * Encodes bytes as base64url. The credential's `toJSON` does too, but throws for credentials from password managers.
+ */
 function encoded(bytes: ArrayBuffer): string {
   const text = btoa(String.fromCharCode(...new Uint8Array(bytes)));
   return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');

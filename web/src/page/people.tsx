@@ -1,4 +1,4 @@
-// What is said of people beside their names.
+// The status details that are shown next to users' names.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
@@ -15,7 +15,7 @@ const WORDS: Record<string, string> = {
   AVAILABILITY_AWAY: 'away',
 };
 
-/** How somebody can be reached: what they said outlives their session. */
+/** Returns a user's availability. A stored absence takes precedence over presence, since it outlives the session. */
 export function reachOf(
   person: PersonJson | undefined,
   presence: string | undefined,
@@ -27,14 +27,14 @@ export function reachOf(
   return { word: WORDS[presence ?? ''] ?? '', until: 0, note: '' };
 }
 
-/** In the head of a direct talk: what who is about to write wants to know. */
+/** The summary in a DM's header, with the facts that are useful before writing to the other user. */
 export function PersonSummary({ id }: { id: string }): VNode {
   useEffect(() => rereadPerson(id), [id]);
   const person = personOf(id).value;
   const { word, until, note } = reachOf(person, presenceOf(id).value?.availability);
   const time = useLocalTime(person?.timeZone ?? '');
   const parts = [
-    // A phone has space for little more than the first. An absence is also said above the field.
+    // A phone shows little more than the first part. An absence is also shown above the composer.
     time && t('local-time', { time }),
     word && (until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word)),
     note,
@@ -44,7 +44,7 @@ export function PersonSummary({ id }: { id: string }): VNode {
   return <p>{parts.filter(Boolean).join(' · ')}</p>;
 }
 
-/** To whoever is about to write: somebody will not read it soon. */
+/** Tells the writer that the recipient is away or busy. */
 export function Absent({ id }: { id: string }): VNode | null {
   const person = personOf(id).value;
   const { word, until, note } = reachOf(person, undefined);
@@ -55,7 +55,7 @@ export function Absent({ id }: { id: string }): VNode | null {
 
 const MINUTE_MS = 60_000;
 
-/** Somebody's own time, where it differs from the reader's. */
+/** Returns another user's local time, or an empty string if they are in the same time zone. */
 export function useLocalTime(timeZone: string): string {
   const [, look] = useState(0);
   useEffect(() => {

@@ -1,4 +1,4 @@
-// What one has chosen for this browser.
+// The user's preferences in this browser.
 import { effect, signal } from '@preact/signals';
 import type { Layout } from '../model/sidebar.ts';
 
@@ -6,23 +6,23 @@ export type Theme = 'auto' | 'light' | 'dark';
 
 interface Preferences extends Layout {
   theme: Theme;
-  /** Empty: the browser's. */
+  /** Empty means the browser's language. */
   language: string;
   notify: boolean;
-  /** Whether this browser has asked about that. */
+  /** Whether this browser has already offered to enable notifications. */
   askedToNotify: boolean;
-  /** No notifications between these times of day, such as `19:00` and `08:00`; empty: always. */
+  /** Quiet hours, such as `19:00` to `08:00`. Empty means none. */
   quietFrom: string;
   quietTo: string;
-  /** Nor on Saturdays and Sundays. */
+  /** Whether Saturdays and Sundays are quiet too. */
   quietWeekends: boolean;
-  /** An urgent direct message notifies all the same. */
+  /** Whether urgent DMs notify even while quiet. */
   takesUrgent: boolean;
-  /** Where people from outside sign in, as the last invitation said it. */
+  /** The sign-in address for external users, from the last invitation. */
   guestsAt: string;
-  /** The link by which one last started a call. */
+  /** The link with which the user last started a call. */
   meetingLink: string;
-  /** Who has chosen; empty before anybody has signed in. */
+  /** The user whose preferences these are. Empty before the first sign-in. */
   person: string;
 }
 
@@ -55,7 +55,7 @@ function read(): Preferences {
 
 export const preferences = signal(read());
 
-/** What was chosen in this tab, and the account does not have yet. */
+/** Changes made in this tab that are not saved to the account yet. */
 export const unsynced = signal<Partial<Preferences> | undefined>(undefined);
 
 export function prefer(change: Partial<Preferences>): void {
@@ -63,23 +63,23 @@ export function prefer(change: Partial<Preferences>): void {
   if (Object.keys(shared(change)).length) unsynced.value = { ...unsynced.peek(), ...shared(change) };
 }
 
-/** Takes over what was not chosen here. */
+/** Applies preferences locally, without saving them to the account. */
 export function adopt(change: Partial<Preferences>): void {
   preferences.value = { ...preferences.peek(), ...change };
   try {
     localStorage.setItem(KEY, JSON.stringify(preferences.peek()));
   } catch {
-    // On a full disk it holds until the page is closed.
+    // If the disk is full, the change lasts until the page is closed.
   }
 }
 
-/** Puts a thing into one of the lists, or takes it out. */
+/** Adds an id to one of the lists, or removes it. */
 export function toggle(list: 'favourites' | 'folded', one: string): void {
   const now = preferences.peek()[list];
   prefer({ [list]: now.includes(one) ? now.filter(other => other !== one) : [...now, one] });
 }
 
-/** Whoever comes next chooses for themselves; the page speaks the language that it was loaded in. */
+/** Resets the preferences when the user changes. Reloads if the page was loaded in the previous user's language. */
 export function preferAs(person: string): void {
   const { person: before, language } = preferences.peek();
   if (person === before) return;
@@ -88,13 +88,13 @@ export function preferAs(person: string): void {
   if (before && language) location.reload();
 }
 
-/** What goes along to other devices: each browser asks for itself whether it may notify. */
+/** Returns the preferences that sync to other devices. Each browser asks for notification permission separately. */
 export function shared(all: Partial<Preferences>): Partial<Preferences> {
   const { notify: _, askedToNotify: __, person: ___, ...others } = all;
   return others;
 }
 
-// Another tab has chosen something.
+// Another tab changed the preferences.
 addEventListener('storage', event => {
   if (event.key === KEY) preferences.value = read();
 });

@@ -1,4 +1,4 @@
-// The company's rules ask whether something is meant so. Messages ask in their own place.
+// Asks the user to confirm an action that the policy warns about. Warnings about messages are shown inline instead.
 import type { VNode } from 'preact';
 import { question } from './session.ts';
 import { Dialog } from './ui/dialog.tsx';

@@ -17,20 +17,20 @@ import { type Worry, worriesOf } from './worries.ts';
 
 const EVERY_MS = 60_000;
 const MOST_PAGES = 20;
-/** An index that is further behind does not follow any more. */
+/** A search index that lags by more than this is reported as a problem. */
 const BEHIND_MS = 600_000;
-/** Nobody is reminded for longer of a file that nobody wants to open. */
+/** A quarantined file counts as pending for only this long. */
 const NEWS_MS = 7 * 86_400_000;
 
 export const stopped = signal<StoppedSendingJson[]>([]);
-/** Files that an officer may open, or leave closed. */
+/** Quarantined files that a records officer may release. */
 export const closedFiles = signal<QuarantinedFileJson[]>([]);
 const cluster = signal<Worry[]>([]);
 const search = signal<Worry[]>([]);
-/** What waits for reviewers and workers; absent until it is known. */
+/** The backlog of reviewers and workers. Undefined until loaded. */
 export const backlog = signal<GetBacklogResponseJson | undefined>(undefined);
 export const workers = computed(() => statesOf(backlog.value?.workers ?? [], clusterNow()));
-/** What does not run beside the nodes. Search is tried by itself, as an index may keep up and not answer. */
+/** Problems of workers and search. Search is probed directly, because an index may be current and still not respond. */
 export const otherWorries = computed(() => [
   ...search.value,
   ...workers.value.flatMap(({ kind, name, standsSince }): Worry[] =>
@@ -39,7 +39,7 @@ export const otherWorries = computed(() => [
       : [],
   ),
 ]);
-/** All that does not run. */
+/** All health problems. */
 export const worries = computed(() => [...cluster.value, ...otherWorries.value]);
 
 export async function readStopped(): Promise<void> {
@@ -71,27 +71,27 @@ async function readBacklog(): Promise<void> {
 
 async function readSearch(): Promise<void> {
   try {
-    // Nothing is as old as that.
+    // A probe that matches no message.
     const nothing = { pageSize: 1, before: '1970-01-02T00:00:00Z' };
     const { searchedUntil } = await callOnce<SearchMessagesResponseJson>('SearchService/SearchMessages', nothing);
     const until = Date.parse(searchedUntil ?? '');
     search.value = until < clusterNow() - BEHIND_MS ? [['worry-search-behind', { time: dayAndTimeOf(until) }]] : [];
   } catch (error) {
-    // Where there is no index, it is not missed.
+    // A cluster without a search index is not reported.
     search.value = error instanceof Refused && isPassing(error.fault) ? [['worry-search']] : [];
   }
 }
 
 const quietly = (read: () => Promise<void>): void => void read().catch(() => undefined);
 
-/** What can be read as often as one likes. */
+/** Refreshes the data whose queries are not written to the audit log. */
 export function readHealth(): void {
   quietly(readCluster);
   quietly(readBacklog);
   quietly(readSearch);
 }
 
-/** The last look of this browser's, in whichever tab: what was found, and when. */
+/** The time and result of this browser's last audited poll, shared by all tabs. */
 interface Looked {
   person: string;
   at: number;
@@ -101,7 +101,7 @@ interface Looked {
 const KEY = 'hansard.looked';
 const nobody: Looked = { person: '', at: 0, waits: 0 };
 const looked = signal(nobody);
-/** This page has looked by itself, and knows more. */
+/** Whether this tab has polled itself, and so has the details and not only the count. */
 const hasLooked = signal(false);
 
 function lastLook(): Looked {
@@ -113,9 +113,9 @@ function lastLook(): Looked {
   }
 }
 
-/** What is an entry of the record each time. */
+/** Refreshes the data whose queries are written to the audit log. */
 export async function lookAround(): Promise<void> {
-  // All tabs wait from now on.
+  // Store the time first, so that other tabs do not poll too.
   keep({ ...looked.peek(), person: me.peek(), at: Date.now() });
   await Promise.allSettled([isOperator.peek() && readStopped(), readFiles(), readContactAsks()]);
   hasLooked.value = true;
@@ -126,12 +126,12 @@ function keep(look: Looked): void {
   try {
     localStorage.setItem(KEY, JSON.stringify(look));
   } catch {
-    // On a full disk each tab looks by itself.
+    // If the disk is full, each tab polls separately.
   }
 }
 
 function refresh(): void {
-  // Others come here with the page for contacts.
+  // Other users also load this module, with the contacts page.
   if (!isOfficer.peek()) return;
   readHealth();
   looked.value = lastLook();

@@ -1,4 +1,4 @@
-// One list of what waits for operators and records officers, and of what does not run.
+// One page with the pending work and health problems for operators and records officers.
 import { CircleCheck, FileQuestionMark, Hourglass } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -24,14 +24,14 @@ import { backlog, closedFiles, lookAround, readHealth, workers, worries } from '
 import { missingOf, Workers } from './workers.tsx';
 import type { Worry } from './worries.ts';
 
-/** So many files are named here; all are with the record. */
+/** The maximum number of files listed here. The quarantine page lists all of them. */
 const MOST_FILES = 5;
 
 export function Waits(): VNode {
   const unreviewed = useUnreviewed();
   const { held, passed } = backlog.value ?? {};
   const forReviewers = Number(held?.messages ?? 0) + Number(passed?.messages ?? 0) + unreviewed.length;
-  // A company may do without these on purpose, so they leave no sign in the sidebar. But not all is well without them.
+  // A company may deliberately not run these workers, so they are reported here, but not counted in the sidebar.
   const missing = backlog.value ? missingOf(workers.value).map((kind): Worry => ['worry-missing', { kind }]) : [];
   useEffect(() => {
     readActs();
@@ -120,7 +120,7 @@ function Queued({ isHeld, queued = {} }: { isHeld: boolean; queued: ReviewBacklo
   );
 }
 
-/** Rules that hold messages which nobody could release. */
+/** Returns the rules that hold messages which no reviewer could release. */
 function useUnreviewed(): EndingRuleJson[] {
   const [rules, setRules] = useState<EndingRuleJson[]>([]);
   const read = async (): Promise<void> => {

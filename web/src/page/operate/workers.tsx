@@ -1,11 +1,11 @@
-// What works in the background, and when each last went on. What is missing altogether is said, too.
+// Lists the background workers with their last progress, and the expected workers that are missing.
 import type { VNode } from 'preact';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { WorkerKind, WorkerState } from '../../model/workers.ts';
 import { canSearch, mostBytes } from '../server.ts';
 import { t } from '../words.ts';
 
-/** The kinds of workers that this cluster should have, and of which none has reported. */
+/** Returns the kinds of workers that this cluster should have, but of which none has reported. */
 export function missingOf(workers: readonly WorkerState[]): WorkerKind[] {
   const expected: WorkerKind[] = ['backup'];
   if (mostBytes.value) expected.push('scan');

@@ -1,13 +1,13 @@
-// What does not run as it should, as far as the cluster tells.
+// Derives health problems from the cluster status.
 import type { GetClusterStatusResponseJson, NodeJson, ShardJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import { sizeOf } from '../../model/size.ts';
 
-/** Clocks that differ by more are worth a look; beyond 10 s a node leads nothing. */
+/** A larger clock offset is reported. Above 10 s, a node stops leading shards. */
 const CLOCK_MS = 1000;
-/** A node takes no more messages below half a gigabyte. */
+/** Less free space is reported. Below 0.5 GB, a node stops accepting messages. */
 const DISK_BYTES = 5e9;
 
-/** A message of the page's, and what it names. */
+/** A Fluent message id and its arguments. */
 export type Worry = [string, Record<string, string | number>?];
 
 export const nodesOf = ({ nodes = [] }: GetClusterStatusResponseJson): NodeJson[] =>

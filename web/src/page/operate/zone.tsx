@@ -1,4 +1,4 @@
-// Where people belong: the rule book speaks of zones, and who is outside signs in elsewhere.
+// Edits a user's zone. The policy refers to zones, and external users sign in at a different address.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SetPersonZoneResponseJson } from '../../gen/hansard/v1/account_pb.ts';

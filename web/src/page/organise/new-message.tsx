@@ -1,4 +1,4 @@
-// Choosing whom to write to: oneself for notes, one person for a direct talk, several for a group talk.
+// Chooses the recipients of a new conversation: oneself for notes, one user for a DM, or several for a group DM.
 import { CornerDownLeft, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
@@ -17,16 +17,16 @@ import { PersonPicker } from '../ui/person-picker.tsx';
 import { ownWords, t } from '../words.ts';
 import { closeDialog } from './open.ts';
 
-/** A group talk has at most seven people. */
+/** A group DM has at most seven members. */
 export const MOST_PEERS = 6;
 
-/** `first`: the other one of a direct talk to which somebody is to be added. */
+/** `first` is the other member of a DM to which users are being added. */
 export function NewMessage({ first }: { first: string[] }): VNode {
   const [people, setPeople] = useState(first);
   const [leftOut, setLeftOut] = useState<LeftOutJson[]>();
   const [fault, setFault] = useState('');
   const form = useRef<HTMLDivElement>(null);
-  // The same wish keeps its id, however often somebody clicks.
+  // Repeated clicks reuse the request id, so they open only one group DM.
   const requestId = useMemo(drawId, [people]);
   if (leftOut) return <LeftOut people={leftOut} />;
 
@@ -87,7 +87,7 @@ export function NewMessage({ first }: { first: string[] }): VNode {
           ))}
         </div>
       )}
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys are those of the field in it */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events of the input inside */}
       <div ref={form} onKeyDown={key}>
         <PersonPicker
           withReader={hasLevel3.value && !people.length}
@@ -114,7 +114,10 @@ export function NewMessage({ first }: { first: string[] }): VNode {
   );
 }
 
-/** It has to be answered: whoever overlooked it would write to people who are not there. */
+/**
+ * Lists the users who could not be added. It is a dialog, so that the user cannot overlook it and assume they are
+ * members.
+ */
 function LeftOut({ people }: { people: LeftOutJson[] }): VNode {
   return (
     <Dialog title={t('left-out-title')} onClose={closeDialog}>

@@ -1,4 +1,4 @@
-// Which of the sidebar's dialogs is open. They are loaded when one is first wanted.
+// Tracks which sidebar dialog is open. The dialogs are loaded on first use.
 import { signal } from '@preact/signals';
 import { moved } from '../../model/sidebar.ts';
 import { prefer, preferences } from '../preferences.ts';
@@ -12,7 +12,7 @@ export type Organising =
   | { kind: 'new-message'; people?: string[] }
   | { kind: 'sidebar' }
   | { kind: 'room'; id: string; at: Point }
-  /** Without an id it is a new section, which may begin with a room. */
+  /** Without `id`, creates a new section, optionally containing `room`. */
   | { kind: 'section'; id?: string; room?: string };
 
 export const organising = signal<Organising | undefined>(undefined);

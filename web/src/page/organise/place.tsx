@@ -1,4 +1,4 @@
-// A room's menu in the sidebar, and choosing where the room stands there.
+// A room's context menu in the sidebar, and the choice of its section.
 import { Bell, BellOff, CheckCheck, LogOut, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -19,7 +19,7 @@ import { t } from '../words.ts';
 import { closeDialog, moveRoom, organise, type Point } from './open.ts';
 import { mayAddSection } from './sections.tsx';
 
-/** The menu keeps this far from the window's edges. */
+/** The minimum distance between the menu and the window's edges. */
 const MARGIN_PX = 8;
 
 const placesFor = (room: Room): { id: string; name: string }[] => [
@@ -28,7 +28,7 @@ const placesFor = (room: Room): { id: string; name: string }[] => [
   { id: usualSection(room), name: t(usualSection(room)) },
 ];
 
-/** The menu of a room in the sidebar. It opens at the pointer, but not under a finger, which would hide it. */
+/** The context menu of a room. It opens at the pointer, except on touch screens, where the finger would hide it. */
 export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null {
   const room = roomOf(id).value;
   const menu = useRef<HTMLDivElement>(null);
@@ -48,7 +48,7 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
   const move = (section: string): void => {
     moveRoom(id, section);
     closeDialog();
-    // The link that had the focus is drawn anew in its section.
+    // The focused link is re-created in its new section, so restore the focus.
     setTimeout(() =>
       document.querySelector<HTMLElement>(`.room-link[href="/rooms/${id}"]`)?.focus({ preventScroll: true }),
     );
@@ -113,7 +113,7 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
             <Icon of={isMuted ? Bell : BellOff} size={16} /> {t(isMuted ? 'unmute-room' : 'mute-room')}
           </button>
         )}
-        {/* A slip of the finger must not end what only an invitation brings back. */}
+        {/* Public rooms only: after an accidental tap, a private room would need a new invitation. */}
         {room.visibility === 'VISIBILITY_PUBLIC' && room.role === 'ROLE_MEMBER' && (
           <button type="button" class="item" role="menuitem" onClick={leave}>
             <Icon of={LogOut} size={16} /> {t('leave')}
@@ -124,7 +124,7 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
   );
 }
 
-/** The same choice among a room's details. */
+/** The section choice in the room's details panel. */
 export function SectionChoice({ room }: { room: Room }): VNode {
   return (
     <label class="notify">

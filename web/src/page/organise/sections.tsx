@@ -1,4 +1,4 @@
-// The reader's own sections of the sidebar: their order, their names and their rooms.
+// Edits the user's custom sidebar sections: their order, names and rooms.
 import { ArrowDown, ArrowUp, Pencil, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -17,7 +17,7 @@ import { markAllRead } from '../unread.ts';
 import { t } from '../words.ts';
 import { closeDialog, organise } from './open.ts';
 
-/** With these bounds the account's settings have space left for some hundred rooms. */
+/** These limits leave space for a few hundred rooms in the account's settings. */
 const MOST_SECTIONS = 20;
 const LONGEST_NAME = 40;
 
@@ -145,7 +145,7 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
   );
 }
 
-/** Many rooms are chosen at once, by a part of their names. The list has one tab stop. */
+/** A filterable list of checkboxes for choosing many rooms at once. The list is a single tab stop. */
 function RoomChecks({ chosen, onChange }: { chosen: string[]; onChange: (rooms: string[]) => void }): VNode {
   const [words, setWords] = useState('');
   const [first] = useState(new Set(chosen));

@@ -1,4 +1,4 @@
-// A room's topic and people, and what one may do about them.
+// The details panel: a room's topic, members and settings.
 import { Files, LogOut, UserPlus } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -26,7 +26,7 @@ import { panel } from './open.ts';
 import { RoomChanges } from './room-changes.tsx';
 
 const PAGE = 200;
-/** A longer list stands last, as nobody would find what stood below it. */
+/** A longer member list is placed last, because it would hide the controls below it. */
 const FEW_MEMBERS = 8;
 const ROLES: RoleJson[] = ['ROLE_OWNER', 'ROLE_MEMBER', 'ROLE_GUEST'];
 
@@ -76,7 +76,7 @@ export function Details({ id }: { id: string }): VNode | null {
   );
 }
 
-/** The words for what somebody reads who comes in now. */
+/** Returns the message id that describes how much history a new member can read. */
 function accessOf({ visibility, historyShared }: Room): string {
   return visibility === 'VISIBILITY_PUBLIC'
     ? 'public-text'
@@ -106,7 +106,7 @@ function Leave({ room }: { room: Room }): VNode {
 
 const NOTIFY: RoomNotifyJson[] = ['ROOM_NOTIFY_ALL', 'ROOM_NOTIFY_MENTIONS', 'ROOM_NOTIFY_NOTHING'];
 
-/** For the reader alone, on all devices. */
+/** The user's notification setting for the room, shared by all their devices. */
 function Notify({ id }: { id: string }): VNode {
   const chosen = notifyOf(roomOf(id).value);
   return (
@@ -185,7 +185,7 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
   useEffect(() => {
     read('').catch(tell);
   }, [id, count, asked]);
-  // Who governs the room first, then by name.
+  // Sort by role, owners first, and then by name.
   const rank = ({ person = '', role }: MemberJson): string =>
     `${ROLES.indexOf(role ?? 'ROLE_MEMBER')} ${nameOf(personOf(person).value)}`;
   const sorted = [...members].sort((a, b) => rank(a).localeCompare(rank(b)));

@@ -1,4 +1,4 @@
-// Bringing people into a room: one by one, or all who are in a group now.
+// Invites users to a room, individually or as the current members of a group.
 import { UsersRound } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -19,7 +19,7 @@ import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
 const MOST_OFFERED = 3;
-/** Each of its people takes a request, and a line in the room. */
+/** Each member costs one request and one event in the room. */
 const LARGEST_GROUP = 200;
 
 interface Invited {

@@ -1,4 +1,4 @@
-// What stands beside the room: one thing at a time.
+// Tracks which side panel is open. There is at most one.
 import { signal } from '@preact/signals';
 import { isNarrow } from '../ui/keys.ts';
 
@@ -12,5 +12,5 @@ export type Panel =
 
 export const panel = signal<Panel | undefined>(undefined);
 
-/** On a phone there is no room for both. */
+/** Whether the panel covers the room, as it does on narrow screens. */
 export const coversRoom = (): boolean => panel.value !== undefined && isNarrow();

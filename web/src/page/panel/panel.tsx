@@ -1,4 +1,4 @@
-// What stands beside a room: on a phone, over it.
+// The side panel of a room. On a phone, it covers the room.
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -33,17 +33,17 @@ export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): V
     return () => removeEventListener('keydown', key);
   }, []);
   useLayoutEffect(() => (coversRoom() ? closeOnBack(close) : undefined), []);
-  // Whoever has no mouse goes on in the panel, and afterwards where they came from.
+  // Move the keyboard focus into the panel, and restore it when the panel closes.
   const aside = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     const before = document.activeElement as HTMLElement;
-    // A message's buttons are gone by the time that the panel closes.
+    // Return to the message, because its buttons are gone by the time the panel closes.
     const from = before.closest<HTMLElement>('.room-main [data-seq]') ?? before;
     const shown = aside.current;
     shown?.focus({ preventScroll: true });
     return () => {
       if (!shown?.contains(document.activeElement)) return;
-      // On a phone the room can take the focus only once nothing covers it.
+      // On a phone, the room can take the focus only after the panel has been removed.
       queueMicrotask(() => from.focus({ preventScroll: true }));
     };
   }, []);

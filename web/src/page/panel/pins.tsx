@@ -16,7 +16,7 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 
-/** The messages that somebody pinned for everybody in the room. */
+/** Lists a room's pinned messages. */
 export function Pins({ open }: { open: OpenRoom }): VNode {
   const [pins, setPins] = useState<EventJson[]>();
   const rows = open.rows.value;
@@ -55,19 +55,19 @@ function unpin(room: string, targetSeq: string | undefined): void {
 
 interface ExcerptProps {
   event: EventJson;
-  /** Its room, where there are several. */
+  /** The room's name, for lists that span several rooms. */
   where?: string | undefined;
   isNew?: boolean | undefined;
   children?: ComponentChildren;
 }
 
-/** All of it leads where its first link does, but for what can be pressed by itself, and for a text that somebody marks. */
+/** Makes a click anywhere on an excerpt follow its first link, unless it hits a control or selects text. */
 function follow({ target, currentTarget }: MouseEvent): void {
   const isOwn = (target as Element).closest('a, button') !== null || getSelection()?.isCollapsed === false;
   if (!isOwn) (currentTarget as Element).querySelector('a')?.click();
 }
 
-/** A message out of its place, which leads there. */
+/** Shows a message outside its room, with a link to it. */
 export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode {
   const { room, seq, sender = '', text = '', time = '', files = [] } = event;
   const said = saidWith(text, files);

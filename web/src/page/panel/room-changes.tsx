@@ -1,4 +1,4 @@
-// What changes a room for all its members. Each change says what follows from it before it is made.
+// Room settings that affect all members. Each change explains its consequences before it is made.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Room } from '../../shared/news.ts';
@@ -8,7 +8,7 @@ import { request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { t } from '../words.ts';
 
-/** The room's own event brings the change, to whoever made it as to all others. */
+/** No callback is needed: the change arrives as a room event, for its author as for all other members. */
 const nothing = (): void => undefined;
 
 export function RoomChanges({ room }: { room: Room }): VNode | null {
@@ -45,7 +45,7 @@ export function RoomChanges({ room }: { room: Room }): VNode | null {
   );
 }
 
-/** It moves at once, and goes back if the change is refused. */
+/** Toggles optimistically, and reverts if the change is refused. */
 function PostingSwitch({ room: { id, postingRestricted = false } }: { room: Room }): VNode {
   const [isOn, setOn] = useState(postingRestricted);
   useEffect(() => setOn(postingRestricted), [postingRestricted]);

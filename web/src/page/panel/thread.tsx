@@ -1,4 +1,4 @@
-// A thread beside its room: the same messages, and a place to answer.
+// The thread panel: a thread's messages, and a composer for replies.
 import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { DropPlace } from '../files/attach.tsx';

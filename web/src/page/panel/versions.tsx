@@ -1,4 +1,4 @@
-// A message's texts, newest first: what was edited stays on the record.
+// Lists a message's versions, newest first. Edited text stays in the audit log.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListHistoryResponseJson } from '../../gen/hansard/v1/message_pb.ts';
@@ -13,7 +13,7 @@ import { t } from '../words.ts';
 const PAGE = 1000;
 
 export function Versions({ open, seq }: { open: OpenRoom; seq: number }): VNode {
-  // A reply is none of the rows, but they are told anew when it changes.
+  // Subscribe to the rows. A reply is not a row, but the signal also fires when a reply changes.
   open.rows.value;
   const edited = open.find(seq)?.edited ?? 0;
   const [versions, setVersions] = useState<EventJson[]>();
@@ -41,7 +41,7 @@ export function Versions({ open, seq }: { open: OpenRoom; seq: number }): VNode 
   );
 }
 
-/** The message and its edits stand in the room's one order, between its own seq and the newest edit's. */
+/** Scans the room's history from the message to its latest edit, and returns all of its versions. */
 async function readVersions(room: string, seq: number, edited: number, stop: AbortSignal): Promise<EventJson[]> {
   const found: EventJson[] = [];
   let after = seq - 1;

@@ -1,4 +1,4 @@
-// The pieces of Web Push in other pages.
+// Web Push components that other pages load on demand.
 import { lazy } from '../ui/lazy.tsx';
 
 const load = () => import('./push.tsx');

@@ -1,4 +1,4 @@
-// What people see of Web Push: whether it works here, their browsers that get it, and what an iPhone needs first.
+// The Web Push settings: the status in this browser, the user's subscribed browsers, and a setup hint for iOS.
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { dayWithin } from '../../model/time.ts';
@@ -53,7 +53,7 @@ export function PushSettings(): VNode {
   );
 }
 
-/** In the place of the one-time offer. */
+/** Shown instead of the one-time offer to enable notifications. */
 export function HomeScreenHint(): VNode {
   return (
     <section class="ask" aria-label={t('notifications')}>

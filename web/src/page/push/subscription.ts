@@ -1,4 +1,4 @@
-// Keeps this browser subscribed to Web Push for as long as whoever is signed in wants notifications, and no longer.
+// Keeps this browser subscribed to Web Push exactly as long as the signed-in user wants notifications.
 import { computed, effect, signal } from '@preact/signals';
 import type { ListCredentialsResponseJson } from '../../gen/hansard/v1/account_pb.ts';
 import type { ListPushSubscriptionsResponseJson, PushSubscriptionJson } from '../../gen/hansard/v1/push_pb.ts';
@@ -12,7 +12,7 @@ await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', impo
 
 /** Shared with the service worker. */
 const CACHE = 'push';
-/** A browser that can't reach its push service may never answer. */
+/** A browser that cannot reach its push service may never respond. */
 const PATIENCE_MS = 20_000;
 const UNIMPLEMENTED = 12;
 
@@ -20,10 +20,10 @@ type State = 'off' | 'pending' | 'on' | 'no-worker' | 'unsupported' | 'token' | 
 const REFUSALS: Record<string, State> = { BROWSERS_ONLY: 'token', PUSH_SERVICE_REFUSED: 'refused' };
 
 export const state = signal<State>('off');
-/** All of the person's browsers that get pushes. */
+/** All of the user's subscribed browsers. */
 export const devices = signal<PushSubscriptionJson[]>([]);
 
-/** What this browser has told the cluster. */
+/** The subscription that this browser has registered with the cluster. */
 type Registered = Partial<Record<'person' | 'credential' | 'serverKey' | 'endpoint' | 'timeZone', string>>;
 export const registered = (): Registered => JSON.parse(localStorage.getItem(PUSH_KEY) ?? '{}') as Registered;
 
@@ -34,7 +34,7 @@ effect(() => {
   void reconcile();
 });
 
-/** Brings the browser and the cluster in line with what is wanted, in one tab at a time. */
+/** Brings the browser's and the cluster's subscription in line with the preference. Runs in one tab at a time. */
 export async function reconcile(): Promise<void> {
   if (link.peek() === 'connecting' || link.peek() === 'offline') return;
   try {
@@ -52,7 +52,7 @@ async function settle(): Promise<State> {
   const serverKey = await readDevices();
   const { credential, serverKey: keyBefore } = registered();
   if (credential && (keyBefore !== serverKey || !ownDevice())) {
-    // If key and sign-in are as they were, the person has removed this browser from another one.
+    // If the server key and the credential are unchanged, the user removed this subscription from another browser.
     const { credentials = [] } = await call<ListCredentialsResponseJson>('AccountService/ListCredentials', {});
     const isRemoved = keyBefore === serverKey && credentials.some(({ id }) => id === credential);
     if (isRemoved && (await browserSubscription())?.endpoint === registered().endpoint) prefer({ notify: false });
@@ -106,7 +106,7 @@ const ownDevice = () => devices.peek().find(({ credential }) => credential === r
 const browserSubscription = async () =>
   (await navigator.serviceWorker?.getRegistration())?.pushManager?.getSubscription();
 
-/** Returns the key to subscribe with, in base64. */
+/** Reloads `devices`, and returns the server's subscription key in Base64. */
 async function readDevices(): Promise<string> {
   const found = await call<ListPushSubscriptionsResponseJson>('AccountService/ListPushSubscriptions', {});
   devices.value = found.subscriptions ?? [];
@@ -118,7 +118,7 @@ export async function remove({ credential }: PushSubscriptionJson): Promise<void
   await readDevices();
 }
 
-/** Gives the endpoint up, and takes away what pushes have shown. It needs no router. */
+/** Unsubscribes in the browser, and closes the notifications of pushes. Works without a router. */
 async function forget(): Promise<void> {
   await (await browserSubscription())?.unsubscribe();
   if (!registered().person) return;
@@ -128,7 +128,7 @@ async function forget(): Promise<void> {
   localStorage.removeItem(PUSH_KEY);
 }
 
-/** Notes that the page notifies of a room's seq or a reminder's time; false if a push has done so already. */
+/** Records that the page notifies of a room's seq or a reminder's time. Returns false if a push already did. */
 export async function claim(key: string, mark: number): Promise<boolean> {
   if (!registered().person) return true;
   const cache = await caches.open(CACHE);

@@ -1,4 +1,4 @@
-// Cases, and who may read what for each.
+// Lists cases and their auditors' scopes.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { AuditScopeJson, CaseJson } from '../../gen/hansard/v1/audit_pb.ts';

@@ -1,4 +1,4 @@
-// Puts messages into a collection of the case, with why they are there.
+// Adds messages to a case's collection, with a note and tags.
 import type { VNode } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 import type { CollectionJson, LookJson, MessagePlaceJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -21,7 +21,7 @@ interface Props {
 export const readCollections = (look: LookJson): Promise<CollectionJson[]> =>
   readAll<CollectionJson>('ListCollections', 'collections', { case: look.case });
 
-/** What people type between commas. */
+/** Parses comma-separated tags. */
 export const tagsOf = (text: string): string[] => text.split(',').flatMap(tag => tag.trim() || []);
 
 export function Collect({ look, places, title, isLink, onDone }: Props): VNode {
@@ -44,7 +44,7 @@ export function Collect({ look, places, title, isLink, onDone }: Props): VNode {
   );
 }
 
-/** One that is there, or a new one. */
+/** A field for the name of an existing or a new collection. */
 function Names({ look }: { look: LookJson }): VNode {
   const id = useId();
   const [known, setKnown] = useState<CollectionJson[]>([]);

@@ -1,4 +1,4 @@
-// Collections of a case: what matters in it, why, and how it is handed over.
+// A case's collections: their messages and notes, and their export.
 import { FolderOpen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// Who has confirmed a message since when, and who has not.
+// Shows an auditor which users have confirmed a message and when, and which have not.
 import './confirmations.css';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -15,7 +15,7 @@ const PAGE = 1000;
 interface Props {
   look: LookJson;
   room: string;
-  /** The message's. */
+  /** The seq of the message. */
   seq: string;
 }
 
@@ -24,7 +24,7 @@ interface Found {
   due: number;
 }
 
-/** In the order of their answers; those without one come last. */
+/** Returns the users in the order of their confirmations. Users who have not confirmed come last. */
 async function read({ look, room, seq }: Props): Promise<Found> {
   const people: AcknowledgementJson[] = [];
   let page: AuditAcknowledgementsResponseJson = {};
@@ -37,7 +37,7 @@ async function read({ look, room, seq }: Props): Promise<Found> {
   return { people: people.sort((a, b) => order(a) - order(b)), due: Date.parse(page.due ?? '') };
 }
 
-/** It is asked for by a click, as it is a look of its own. */
+/** Loads only on a click, because it is a separate audited access. */
 export function Confirmations(props: Props): VNode {
   const [found, setFound] = useState<Found>();
   const toggle = (): void => (found ? setFound(undefined) : void read(props).then(setFound, tell));
