@@ -1,6 +1,6 @@
 const FRESH_MS = 60_000;
 
-/** Reads a list once in a while, however often it is asked for. */
+/** Wraps `read` so that its result is cached for a minute. Failures are not cached. */
 export function remembered<Item>(read: () => Promise<Item[]>): () => Promise<Item[]> {
   let known: Promise<Item[]> | undefined;
   let since = 0;

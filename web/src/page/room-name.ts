@@ -1,12 +1,12 @@
-// The servers take any name, as they can't tell of private rooms. The page keeps people from making two that look the same.
+// Prevents duplicate room names in the client. The servers accept any name, since a refusal would reveal private rooms.
 import { roomsBy } from './directory.ts';
 import { rooms } from './session.ts';
 import { refused } from './ui/form-dialog.tsx';
 
-/** In an office that is cut off, the list of public rooms may not come. */
+/** In an isolated office, the list of public rooms may never arrive. */
 const PATIENCE_MS = 2000;
 
-/** Throws if a public room or one of the reader's own has this name, other than `room` itself. */
+/** Throws if a public room or one of the user's rooms, other than `room`, has this name. */
 export async function refuseTakenName(wanted: string, room?: string): Promise<void> {
   const late = new Promise<[]>(resolve => setTimeout(resolve, PATIENCE_MS, []));
   const others = await Promise.race([roomsBy('ROOM_FILTER_PUBLIC').catch(() => []), late]);

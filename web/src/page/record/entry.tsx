@@ -1,4 +1,4 @@
-// One entry of a talk as an auditor sees it: with its number in the record, its time to the second, and what became of it.
+// One entry of a conversation as an auditor sees it, with its seq, its time to the second, and its later changes.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListVersionsResponseJson, LookJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -22,11 +22,11 @@ interface Props {
   entry: TalkEntryJson;
   look: LookJson;
   room: string;
-  /** Somebody came for it. */
+  /** Whether this entry is the target of the link that opened the page. */
   isSought: boolean;
 }
 
-/** They say something about another entry. */
+/** Event kinds that refer to another entry. */
 const ABOUT = new Set([
   'redaction',
   'reaction',
@@ -116,7 +116,7 @@ function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VN
   );
 }
 
-/** What a scanner or a records officer said of a file. */
+/** A scanner's verdict on a file, or its release by a records officer. */
 function Judged({
   event: { kind, sender = '', targetSeq = '', fileVerdict: { state, found = '' } = {}, time = '' },
 }: {
@@ -158,7 +158,7 @@ function About({ event }: { event: EventJson }): VNode {
   );
 }
 
-/** A message as it was first said, its edits, and what hid it. */
+/** A message's original text, its edits, and its deletion. */
 function Versions({ look, room, seq }: { look: LookJson; room: string; seq: string }): VNode | null {
   const [found, setFound] = useState<EventJson[]>();
   useEffect(() => {

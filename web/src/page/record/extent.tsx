@@ -1,4 +1,4 @@
-// What a scope or a hold is about: people, groups, rooms, days and words. Each part that is said narrows it.
+// Shows and edits the extent of a scope or legal hold: users, groups, rooms, dates and words. Each field narrows it.
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -20,10 +20,10 @@ import { zonedMoment } from './zoned.ts';
 const MOST = 8;
 const ROOM_ID = /[0-9a-f]{32}/;
 
-/** Rooms that the reader is in no more, or never was, by what others called them. */
+/** The cached names of rooms that the current user is not a member of. */
 const names = new Map<string, string>();
 
-/** Draws anew once the names of rooms are known that the reader is not in. */
+/** Loads the names of rooms that the user is not a member of, and re-renders when they arrive. */
 export function useRoomNames(rooms: readonly string[]): void {
   const [, draw] = useState(0);
   useEffect(() => {
@@ -44,7 +44,7 @@ export function RoomName({ id }: { id: string }): VNode {
   return <>{roomName(id)}</>;
 }
 
-/** In words, such as "What Ann could see, in ops, since 1 March". */
+/** Describes an extent in words, such as "What Ann could see, in ops, since 1 March". */
 export function ExtentText({ extent }: { extent: ExtentJson | undefined }): VNode {
   const { people = [], groups = [], rooms = [], from, until, words = [] } = extent ?? {};
   const [, draw] = useState(0);
@@ -76,14 +76,14 @@ export function roomName(id: string): string {
   return (room ? titleOf(room) : names.get(id)) || id.slice(0, 8);
 }
 
-/** Whether it says anything: all of the record is never meant. */
+/** Whether no field is set. Such an extent is rejected, because it would cover the entire audit log. */
 export const isEmptyExtent = (extent: ExtentJson): boolean =>
   !Object.values(extent).some(part => (Array.isArray(part) ? part.length : part));
 
 interface FieldsProps {
   extent: ExtentJson;
   change: (extent: ExtentJson) => void;
-  /** Holds are about words, too, and about people, not groups. */
+  /** A legal hold can also filter by words, but not by groups. */
   isHold?: boolean;
 }
 
@@ -218,7 +218,7 @@ export function GroupPicker({ onPick }: PickerProps): VNode {
   return <Choice label={t('find-group')} words={words} onWords={setWords} items={items} />;
 }
 
-/** Rooms that the reader knows; of others, and of direct talks, the address or the id. */
+/** Picks a room that the user knows by name. Other rooms and DMs are picked by pasting their URL or id. */
 export function TalkPicker({ onPick }: PickerProps): VNode {
   const [words, setWords] = useState('');
   const [others, setOthers] = useState<RoomJson[]>([]);

@@ -1,4 +1,4 @@
-// The search of auditors, and what it found: to be opened in its talk, or put into a collection.
+// The auditors' search form and its results, which can be opened in their conversation or added to a collection.
 import { Search } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -17,7 +17,7 @@ import { otherTextOf, TextKind } from './readers.tsx';
 import { nameOfTalk } from './talk-name.ts';
 import { zonedMoment } from './zoned.ts';
 
-/** Without words there is no excerpt, but for the beginning. */
+/** A search without terms returns no excerpt, so this many leading characters are shown instead. */
 const LONGEST = 240;
 
 export function Find({ look }: { look: LookJson }): VNode {

@@ -1,4 +1,4 @@
-// What an auditor looked for last, in all that their scopes show: each version of each message, deleted ones too.
+// The state of an auditor's last search. It covers every version of each message in their scopes, even if deleted.
 import { signal } from '@preact/signals';
 import type { LookJson, RecordHitJson, SearchRecordResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { messageOf } from '../room/open-room.ts';
@@ -6,14 +6,14 @@ import { callOnce } from '../session.ts';
 import { meet } from './pages.ts';
 
 const PAGE = 50;
-/** A page may be empty and yet not be the last: so many are read for one that has something. */
+/** A page may be empty without being the last. This is the maximum number of pages read to find a hit. */
 const MOST_PAGES = 10;
 
 export interface Wanted {
   text: string;
-  /** Who said it; empty: anybody. */
+  /** The sender's id. Empty means any sender. */
   person: string;
-  /** Moments as ISO has them; empty: any. */
+  /** ISO 8601 times. Empty means unbounded. */
   from: string;
   until: string;
 }
@@ -21,16 +21,15 @@ export interface Wanted {
 export interface Finding {
   wanted: Wanted;
   hits: RecordHitJson[];
-  /** For what follows; empty at the end. */
+  /** The next page token. Empty after the last page. */
   next: string;
-  /** Up to when all has been searched, milliseconds; 0 if nobody said. */
+  /** The time up to which the index has been searched, in milliseconds. 0 if unknown. */
   until: number;
   state: 'looking' | 'found' | { refused: string };
 }
 
 export const finding = signal<Finding | undefined>(undefined);
 
-/** Nothing of it is needed any more. */
 export function endFinding(): void {
   finding.value = undefined;
 }
@@ -39,7 +38,7 @@ export function find(look: LookJson, wanted: Wanted): Promise<void> {
   return read(look, { wanted, hits: [], next: '', until: 0, state: 'looking' });
 }
 
-/** Reads on where the list ends. */
+/** Loads the next page of results. */
 export function findMore(look: LookJson): void {
   const now = finding.peek();
   if (now?.next) void read(look, { ...now, state: 'looking' });

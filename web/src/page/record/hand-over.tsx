@@ -1,5 +1,5 @@
-// A collection leaves the company: with what proves it, for whoever has no access here. A router writes the archive, by the code that the
-// command has; the page saves it.
+// Exports a collection with its proofs, for recipients outside the company. A router builds the archive with the same
+// code as `hansard audit export`, and the page saves it.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LookJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -11,7 +11,7 @@ import { t } from '../words.ts';
 
 const FORMATS = ['html', 'eml', 'rsmf'];
 
-/** As routers take it. */
+/** The export options, as sent to the router. */
 interface Options {
   formats: string[];
   files: boolean;
@@ -20,17 +20,17 @@ interface Options {
   firstNumber: number;
 }
 
-/** What a router says of the archive that it has written. */
+/** The router's summary of the archive. */
 interface Saved {
   folder: string;
   filesLeftOut: number;
-  /** Where passages that are kept back stand as well. */
+  /** Other places in which masked passages also appear. */
   shownElsewhere: string;
 }
 
 const FIRST: Options = { formats: ['html'], files: true, withoutNotes: false, numbers: '', firstNumber: 1 };
 
-/** As one word of a shell. */
+/** Quotes text as a single shell word. */
 const quoted = (text: string): string => (/^[\w.,/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
 
 function optionsOf(form: FormData): Options {
@@ -43,7 +43,7 @@ function optionsOf(form: FormData): Options {
   };
 }
 
-/** The command that writes the same. */
+/** Returns the command line that produces the same export. */
 function commandOf(look: LookJson, collection: string, options: Options, table: string): string {
   const { formats, files, withoutNotes, numbers, firstNumber } = options;
   const all = {
@@ -75,7 +75,7 @@ async function saveArchive(wanted: object): Promise<Saved> {
   const answer = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(wanted) });
   if (!answer.ok) {
     const fault = faultOf(await answer.json().catch(() => undefined));
-    // The page's own words for such reasons are about files that somebody sends.
+    // Clear the reason, because the page's translations of these reasons refer to file uploads.
     throw new Refused({ ...fault, reason: '', message: fault.message || answer.statusText });
   }
   const said = (name: string): string => decodeURIComponent(answer.headers.get(`hansard-${name}`) ?? '');

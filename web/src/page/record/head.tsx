@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 
-/** What a page is about, with what can be done beside it. */
+/** A page's description, with its actions beside it. */
 export function Head({ text, children }: { text: string; children?: ComponentChildren }): VNode {
   return (
     <div class="beside spread">

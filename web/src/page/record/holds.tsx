@@ -1,4 +1,4 @@
-// What must be kept, whatever else is asked for.
+// Legal holds, which protect messages from retention and erasure.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CaseJson, ExtentJson, HoldJson } from '../../gen/hansard/v1/audit_pb.ts';

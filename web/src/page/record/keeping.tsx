@@ -1,4 +1,4 @@
-// How long messages are kept: by room, by group, and all others.
+// Retention periods by room, by group, and the default.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RetentionJson, SetRetentionResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -74,7 +74,7 @@ function nameOfRule({ room, group }: RetentionJson): string {
   return group ? t('keep-group', { name: groupName(group) }) : t('keep-everything');
 }
 
-/** To keep less than now takes a second person's yes. */
+/** Sets or clears a retention rule. Shortening retention requires a second person's approval. */
 async function set(retention: RetentionJson, clear = false): Promise<void> {
   const { act } = await request<SetRetentionResponseJson>('AuditService/SetRetention', { retention, clear });
   if (!act) return;

@@ -1,4 +1,4 @@
-// Why an auditor looks: asked once, kept in this page's memory, and sent with every look, whose entry has it.
+// The case and reason for an auditor's access. They are entered once, kept in memory, and logged with every request.
 import { signal } from '@preact/signals';
 import { Eye } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
@@ -13,13 +13,13 @@ import { readAll } from './pages.ts';
 
 const looking = signal<LookJson | undefined>(undefined);
 
-/** What was found for a reason ends with it. */
+/** Ends the access, and discards the search results that were obtained under it. */
 function end(): void {
   looking.value = undefined;
   endFinding();
 }
 
-/** Shows something to who has said why they look. */
+/** Renders its children once the auditor has given a case and a reason. */
 export function ForLook({ children }: { children: (look: LookJson) => ComponentChildren }): VNode {
   const look = looking.value;
   if (!look) return <Why />;

@@ -1,4 +1,4 @@
-// What was done with the record, and why: each look, hold, erasure and the like is an entry, and here is the list of them.
+// Lists audit events, such as audited accesses, legal holds and erasures, with their reasons.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListDeedsResponseJson, RecordDeedJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -15,7 +15,7 @@ import { meet } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 const PAGE = 100;
-/** A page may have none, though more follow. */
+/** A page may be empty without being the last. */
 const MOST_PAGES = 10;
 
 function nameOfPerson(id: string): string | undefined {

@@ -15,7 +15,7 @@ import { ExtentFields, isEmptyExtent } from './extent.tsx';
 const DAY_MS = 86_400_000;
 const LIVES = [7, 30, 90, 365];
 
-/** Lets an auditor read something for a case, once a second person has agreed. */
+/** Requests a scope for an auditor in a case. It takes effect after a second person's approval. */
 export function NewScope({ number, onDone }: { number: string; onDone: () => void }): VNode {
   const [auditor, setAuditor] = useState('');
   const [extent, setExtent] = useState<ExtentJson>({});

@@ -1,4 +1,4 @@
-// The notice that talks are recorded: what it says, who has accepted it, and who has not.
+// Manages the notice that conversations are recorded: its text, and which users have accepted it.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { AcceptanceJson, GetNoticeResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -18,7 +18,7 @@ import { readAll } from './pages.ts';
 interface Found {
   notice: GetNoticeResponseJson['notice'];
   accepted: AcceptanceJson[];
-  /** Ids of those who still have to. */
+  /** The ids of the users who have not accepted it yet. */
   missing: string[];
 }
 
@@ -67,7 +67,7 @@ export function NoticePage(): VNode {
   );
 }
 
-/** Of thousands it is the number that counts. */
+/** The maximum number of names listed. Further users are only counted. */
 const MOST = 200;
 
 function People({ title, people }: { title: string; people: [id: string, note: string][] }): VNode {

@@ -1,11 +1,11 @@
-// Lists of AuditService, read to their end or page by page.
+// Helpers for loading the paged lists of `AuditService`.
 import { call, personOf } from '../session.ts';
 
 const PAGE = 1000;
-/** A list that goes on after so many pages is shown as far as that. */
+/** Longer lists are truncated. */
 const MOST_PAGES = 20;
 
-/** All of a list: `field` is what the response calls it. */
+/** Fetches the pages of a list, and concatenates their `field` arrays. */
 export async function readAll<Item>(
   method: string,
   field: string,
@@ -24,7 +24,7 @@ export async function readAll<Item>(
   return all;
 }
 
-/** Asks for the names of people who are about to be shown. */
+/** Starts loading the names of users who are about to be shown. */
 export function meet(people: readonly (string | undefined)[]): void {
   for (const id of people) if (id) personOf(id);
 }

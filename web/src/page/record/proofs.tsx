@@ -1,4 +1,4 @@
-// Whether the record is whole: this browser checks the signatures itself, and remembers how each part of the record stood.
+// Verifies the audit log in the browser: checks the signatures, and stores each shard's checkpoint for the next check.
 import { CircleAlert, CircleCheck } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -13,17 +13,17 @@ import { t } from '../words.ts';
 import { Head } from './head.tsx';
 import { zonedMoment, zonedTime } from './zoned.ts';
 
-/** It stays when somebody signs out: it has hashes alone, and the longer it is kept the more it proves. */
+/** Kept across sign-outs: it holds no message content, and an older checkpoint proves more. */
 const KEPT = 'hansard.checkpoints';
-/** A router may be a moment behind, and a shard's new leader has to gather signatures first. */
+/** Retry, because a router may lag briefly, and a shard's new leader must first collect signatures. */
 const TRIES = 10;
 const AGAIN_MS = 1000;
 const PASSING = new Set(['unsigned', 'older', 'silent']);
-/** The record of people, rights and machines. */
+/** The shard id of `meta`, whose audit log covers users, permissions and nodes. */
 const META = '0'.repeat(32);
 
 interface Part extends Checked {
-  /** When the record stood so; long ago where nobody has said anything since. */
+  /** The time of the checkpoint. It is old if the shard has had no entries since. */
   made: number;
 }
 
@@ -70,7 +70,7 @@ export function Proofs(): VNode {
     look().then(setFound, error => setFault(error instanceof DOMException ? t('proof-cannot') : messageOf(error)));
   };
   useEffect(() => {
-    // Without https a browser has no cryptography.
+    // Browsers provide Web Crypto only in secure contexts.
     if (isSecureContext) read();
     else setFault(t('proof-cannot'));
   }, []);

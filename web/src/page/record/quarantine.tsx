@@ -1,4 +1,4 @@
-// Files that nobody can open: those with a virus, and those that no scanner can look into, which an officer may open.
+// Lists quarantined files: infected files, and files that cannot be scanned, which a records officer may release.
 import { ShieldAlert, ShieldQuestionMark } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';

@@ -1,4 +1,4 @@
-// Who could read a message, by the names that they had then; and when it was written, if a reviewer had to let it through.
+// Shows which users could read a message, by their names at that time, and when a held message was written.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ListTalkResponseJson, LookJson, NameChangeJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -11,13 +11,13 @@ import { zonedMoment } from './zoned.ts';
 
 interface Reader {
   id: string;
-  /** Absent for whoever has never had one of their own. */
+  /** Undefined if the user has never had a name. */
   name: string | undefined;
 }
 
 interface Found {
   readers: Reader[];
-  /** Beyond those that are named. */
+  /** The number of readers beyond those listed. */
   more: number;
 }
 
@@ -40,13 +40,13 @@ async function read(look: LookJson, room: string, { seq = '0', time = '', sender
   const names = Map.groupBy(await namesOf(ids), ({ person }) => person);
   const nameThen = (id: string): string | undefined => {
     const all = names.get(id) ?? [];
-    // Whoever had none yet has the first one, as in exports.
+    // If the user had no name at that time, use their first name change, as exports do.
     return (all.findLast(change => Date.parse(change.time ?? '') <= Date.parse(time)) ?? all[0])?.name;
   };
   return { readers: ids.map(id => ({ id, name: nameThen(id) })), more: Number(peopleCount) - people.length };
 }
 
-/** It is asked for by a click, as it is a look of its own. */
+/** Loads only on a click, because it is a separate audited access. */
 export function Readers({ look, room, event }: { look: LookJson; room: string; event: EventJson }): VNode | null {
   const [found, setFound] = useState<Found>();
   if (event.kind === 'scheduled') return null;
@@ -70,7 +70,7 @@ export function Readers({ look, room, event }: { look: LookJson; room: string; e
   );
 }
 
-/** The time of a message that was held is that of its release, which may be days after its writer was done with it. */
+/** Shows when a held message was written. Its own time is the time of its release, which may be days later. */
 export function Released({ event: { written, recovered, releasedBy = '' } }: { event: EventJson }): VNode | null {
   if (!written) return null;
   if (recovered) return <p class="released">{t('audit-recovered', { time: zonedMoment(Date.parse(written)) })}</p>;
@@ -81,13 +81,13 @@ export function Released({ event: { written, recovered, releasedBy = '' } }: { e
   );
 }
 
-/** What was scheduled had no readers: if it was sent, that is a message of its own. */
+/** Shows when a scheduled message was due. It has no readers; if it was sent, the sent message is a separate entry. */
 export function Scheduled({ event: { kind, due } }: { event: EventJson }): VNode | null {
   if (kind !== 'scheduled' || !due) return null;
   return <p class="released">{t('audit-scheduled-for', { time: zonedMoment(Date.parse(due)) })}</p>;
 }
 
-/** What a user wrote in an entry that is not a message. */
+/** Returns the user-written text of an entry that is not a message. */
 export function otherTextOf({ name, topic, reason, reaction }: EventJson): string {
   return [name, topic, reason, reaction].filter(Boolean).join(' · ');
 }

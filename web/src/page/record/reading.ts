@@ -1,4 +1,4 @@
-// Reads one talk, from its newest entry up, as it was at a moment.
+// Loads a conversation for an auditor as it was at a given time, starting from the newest entry.
 import { useEffect, useState } from 'preact/hooks';
 import type { ListTalkResponseJson, LookJson, ParticipantJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { GapJson } from '../../shared/news.ts';
@@ -7,24 +7,24 @@ import { call } from '../session.ts';
 import { meet } from './pages.ts';
 
 const PAGE = 200;
-/** Above every seq. */
+/** Greater than every seq. */
 export const END = String(Number.MAX_SAFE_INTEGER);
 
 export interface View {
-  /** A moment, as ISO has it; empty: now. */
+  /** An ISO 8601 time. Empty means now. */
   at: string;
-  /** With what was changed and deleted, each as it was written. */
+  /** Whether to include edited and deleted messages with their original text. */
   asWritten: boolean;
-  /** The entry that somebody came for; 0: the newest. */
+  /** The seq to open the conversation at. 0 means the newest entry. */
   near: number;
 }
 
 export interface Reading {
   entries: TalkEntryJson[];
   gaps: GapJson[];
-  /** The first seq that was read; 1 at the talk's beginning. */
+  /** The first loaded seq. 1 at the start of the conversation. */
   from: number;
-  /** The last one. */
+  /** The last loaded seq. */
   to: number;
   head: number;
   people: ParticipantJson[];
@@ -33,7 +33,7 @@ export interface Reading {
 
 export interface Talk {
   reading: Reading | undefined;
-  /** What went wrong. */
+  /** The error message, if loading failed. */
   fault: string;
   older(): void;
   newer(): void;
@@ -86,7 +86,7 @@ export function useTalk(look: LookJson, room: string, { at, asWritten, near }: V
   };
 }
 
-/** An empty page is the beginning. */
+/** Returns a page's seq range. An empty page means the start of the conversation. */
 const ends = ({ fromSeq = '0', toSeq = '0' }: ListTalkResponseJson): { from: number; to: number } => ({
   from: Number(fromSeq) || 1,
   to: Number(toSeq),

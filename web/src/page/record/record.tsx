@@ -1,5 +1,5 @@
-// For who answers for the record: cases, what auditors read, holds, looks and the notice. A chunk of its own, with its own words: nobody else
-// loads it.
+// The compliance pages: cases, conversations, legal holds, audit events and the notice. Only auditors and records
+// officers need them, so they form a chunk with its own translations.
 import '../../styles/record.css';
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -21,7 +21,7 @@ import { Talks } from './talks.tsx';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-/** By the address's second part; the first that the reader may see comes first. */
+/** `name` is the second segment of the URL. The first tab that the user may see is the fallback. */
 const TABS: { name: string; forOfficers: boolean; page: () => VNode }[] = [
   { name: 'talks', forOfficers: false, page: () => <Talks /> },
   { name: 'collections', forOfficers: false, page: () => <Collections /> },
@@ -50,7 +50,7 @@ export function Record(): VNode {
 
 function Tabs({ names, now }: { names: string[]; now: string }): VNode {
   const nav = useRef<HTMLElement>(null);
-  // On a phone some are out of sight.
+  // On a phone, the current tab may be scrolled out of view.
   useEffect(() => {
     nav.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
   }, [now]);

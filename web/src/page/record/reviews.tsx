@@ -1,4 +1,4 @@
-// The review queue: what waits for a reviewer before anybody sees it, what a rule has found, and what was drawn at random.
+// The review queue: messages held for review, messages flagged by a rule, and random samples.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type {
@@ -21,7 +21,7 @@ import { meet } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 const PAGE = 50;
-/** A page may have none, though more follow. */
+/** A page may be empty without being the last. */
 const MOST_PAGES = 20;
 const HELD = 'REVIEW_REASON_HELD';
 
@@ -64,7 +64,7 @@ function Queue({ look, isDecided }: { look: LookJson; isDecided: boolean }): VNo
       pageToken = answer.nextPageToken ?? '';
     }
     meet(found.flatMap(({ writer, peer, decidedBy }) => [writer, peer, decidedBy]));
-    // What nobody sees yet is more urgent than what has passed.
+    // Held messages are more urgent than messages that were already delivered.
     if (!isDecided) found.sort((a, b) => Number(b.reason === HELD) - Number(a.reason === HELD));
     setItems(before => (from ? [...(before ?? []), ...found] : found));
     setNext(pageToken);
@@ -163,7 +163,7 @@ function Decide({
     event.preventDefault();
     const decision = (event.submitter as HTMLButtonElement).value as ReviewDecisionJson;
     const said = String(new FormData(event.currentTarget as HTMLFormElement).get('note')).trim();
-    // What has passed needs no more words than that somebody has seen it.
+    // A delivered message needs no note, so default to the name of the decision.
     const note = said || t('review-decide', { decision });
     setBusy(true);
     setFault('');

@@ -2,7 +2,7 @@ import type { ScopedRoomJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
-/** As it is called where one is no member: by its name, or by the two people of a direct talk. */
+/** Returns a conversation's name for a non-member: the room's name, or the names of a DM's two members. */
 export function nameOfTalk({ name, pair = [] }: ScopedRoomJson): string {
   return name || pair.map(id => nameOf(personOf(id).value)).join(', ');
 }

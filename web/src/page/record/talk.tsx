@@ -1,4 +1,4 @@
-// A talk as its people saw it, at any moment, with who was in the room then.
+// Shows an auditor a conversation as its members saw it at a given time, with the members of that time.
 import { ArrowLeft, Users, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -17,7 +17,7 @@ import { nameOfTalk } from './talk-name.ts';
 import { findTalk } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
-/** Whether there is room for who was there beside the talk. */
+/** Matches if there is space for the member list beside the conversation. */
 const WIDE = '(min-width: 1000px)';
 
 export function Talk({ room }: { room: string }): VNode {
@@ -75,7 +75,7 @@ function Shown({ look, room }: { look: LookJson; room: string }): VNode {
   );
 }
 
-/** When one looks at it, and whether with all that was written. */
+/** Chooses the point in time, and whether edited and deleted text is included. */
 function Moment({ view: { at, asWritten }, room }: { view: View; room: string }): VNode {
   const change = (at: string, all: boolean): void => {
     const address = new URLSearchParams([...(at ? [['at', at]] : []), ...(all ? [['all', '']] : [])]);
@@ -107,7 +107,7 @@ function Moment({ view: { at, asWritten }, room }: { view: View; room: string })
   );
 }
 
-/** A moment as the browser's field has it: local, to the second. */
+/** Formats a time for a `datetime-local` input, to the second. */
 function localText(moment: string): string {
   const date = new Date(moment);
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
@@ -122,7 +122,7 @@ interface EntriesProps {
   view: View;
 }
 
-/** In the record they are entries of their own; their readers saw what they do. */
+/** These are separate entries in the audit log, but members saw only their effect. */
 const CHANGES = new Set(['edit', 'redaction', 'reaction', 'reaction_ended']);
 
 type Row = { seq: number; entry?: TalkEntryJson; gap?: GapJson };

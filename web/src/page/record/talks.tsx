@@ -1,4 +1,4 @@
-// The talks in which an auditor's scopes show something.
+// Lists the conversations that an auditor's scopes cover.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { LookJson, ScopedRoomJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -18,10 +18,12 @@ export function Talks(): VNode {
   return <ForLook>{look => <List look={look} />}</ForLook>;
 }
 
-/** What was read for this look, so that a talk knows its name, and the way back asks for nothing. The next look is an entry of its own. */
+/**
+ * The list is cached per audited access, for names and for going back. A new access loads it again, which is logged.
+ */
 let known: { look: LookJson; rooms: Promise<ScopedRoomJson[]> } | undefined;
 
-/** A talk's row in the list, read if it is not at hand. */
+/** Returns a conversation's item in the list, loading the list if necessary. */
 export async function findTalk(look: LookJson, room: string): Promise<ScopedRoomJson | undefined> {
   return (await readTalks(look)).find(one => one.room === room);
 }
@@ -39,7 +41,7 @@ function readTalks(look: LookJson): Promise<ScopedRoomJson[]> {
   return rooms;
 }
 
-/** What a talk is called, also one in which the auditor is no member. */
+/** Shows a conversation's name, even if the auditor is not a member. */
 export function TalkName({ look, room }: { look: LookJson; room: string }): VNode {
   const [talk, setTalk] = useState<ScopedRoomJson>();
   useEffect(() => {

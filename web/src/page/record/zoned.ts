@@ -1,4 +1,4 @@
-// Times as evidence has them: to the second, and with their zone, so that two offices quote the same one.
+// Formats times for evidence: to the second and with the UTC offset, so that they are unambiguous across offices.
 import { language } from '../../model/time.ts';
 
 const CLOCK = { hour: 'numeric', minute: '2-digit', second: '2-digit', timeZoneName: 'shortOffset' } as const;

@@ -1,4 +1,4 @@
-// What people do with messages.
+// The user's actions on messages.
 import { signal } from '@preact/signals';
 import { saidWith } from '../../model/files.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
@@ -14,15 +14,15 @@ import { t } from '../words.ts';
 import { chosenIn } from './members.ts';
 import { messageOf } from './open-room.ts';
 
-/** A message that is about to be deleted, once somebody has said yes. */
+/** The message whose deletion awaits the user's confirmation. */
 export const removing = signal<Entry | undefined>(undefined);
 
-/** Whether a room takes messages and changes of them. */
+/** Whether a room accepts new messages and changes to messages. */
 export function isWritable(id = ''): boolean {
   return roomOf(id).value?.closed === false;
 }
 
-/** Whether the reader may send a new message in a room or a thread. Where only owners post, everybody replies. */
+/** Whether the user may send a message in a room or thread. If only owners can post, all members can still reply. */
 export function mayPostIn(place: string): boolean {
   const [id = '', thread] = place.split('/');
   const room = roomOf(id).value;
@@ -34,7 +34,7 @@ export function edit(entry: Entry, place = entry.event.room ?? ''): void {
   putDraft(editIn(place), { text, chosen: chosenIn(text, entry.event), edits: entry.seq });
 }
 
-/** The thread in which a message is answered. The copy of a reply leads to that of the reply, unless it has got one of its own. */
+/** Returns the root seq for a reply to this message. A reply's copy uses the original thread, unless it has its own. */
 export function threadOf({ event, text, thread, seq }: Entry): number {
   return Number(event.threadSeq ?? (thread ? seq : copiedReply(event.room, text)?.threadSeq)) || seq;
 }
@@ -80,7 +80,7 @@ export function tryAgain({ id, room, method, body, files }: Unsent): void {
   void send(room, method, body, { instead: id, files });
 }
 
-/** Whoever wrote it has read what the rules say, and means it. */
+/** Resends a message after the user has confirmed the policy's warning. */
 export function sendAllTheSame(unsent: Unsent): void {
   tryAgain({ ...unsent, body: { ...unsent.body, confirmed: true } });
 }

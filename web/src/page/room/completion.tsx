@@ -1,4 +1,4 @@
-// Completes names after @, emoji after :, rooms after # and commands after / while one writes.
+// Autocompletion in the composer: names after @, emoji after :, rooms after # and commands after /.
 import { UsersRound } from 'lucide';
 import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';
@@ -22,27 +22,27 @@ import { isNonMember, membersOf, readMembers } from './members.ts';
 
 const MOST = 7;
 const MOST_GROUPS = 3;
-/** One letter after a colon is a smiley more often than a search. */
+/** A single letter after a colon is more often an emoticon than a search. */
 const EMOJI_LETTERS = 2;
 
 export interface Offer {
-  /** The id of a person, a group or a room; an emoji; a command. */
+  /** The id of a user, group or room, or an emoji, or a command. */
   key: string;
   text: string;
-  /** Where the text goes, if not in the place of a word after @ or a colon. */
+  /** The index at which the replacement starts. Defaults to the start of the word after @ or a colon. */
   from?: number;
   content: VNode;
 }
 
 export interface Completion {
   list: VNode | null;
-  /** Looks at what stands before the cursor. */
+  /** Updates the suggestions for the text before the cursor. */
   look(field: HTMLTextAreaElement): void;
-  /** Whether the key was meant for the list. */
+  /** Handles a key press. Returns whether the list consumed it. */
   key(event: KeyboardEvent): boolean;
 }
 
-/** `onChosen` hears who was chosen, and where the name stands in the text. */
+/** `onChosen` receives the id of a picked mention, and its range in the text. */
 export function useCompletion(room: string, onChosen: (id: string, from: number, to: number) => void): Completion {
   const id = useId();
   const [offers, setOffers] = useState<Offer[]>([]);
@@ -61,7 +61,7 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
       replaceShortcode(field).catch(() => undefined);
       return;
     }
-    // Enter may come before the answer, and must not take a name that no longer fits.
+    // Enter may be pressed before the new suggestions arrive, so drop those that no longer match.
     if (before.mark === '@' && offers.length)
       setOffers(offers.filter(({ text }) => completes(text.slice(1), before.word)));
     const isStill = (): boolean => wordBefore(field.value, field.selectionStart)?.word === before.word;
@@ -91,7 +91,7 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
   const key = (event: KeyboardEvent): boolean => {
     const offer = offers[at];
     if (!offer) return false;
-    // What is offered is for the place where the cursor stood.
+    // The suggestions apply only to the cursor's previous position.
     if (/^(?:ArrowLeft|ArrowRight|Home|End)$/.test(event.key)) setOffers([]);
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) setAt((at + step + offers.length) % offers.length);
@@ -105,7 +105,7 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
   const list = offers.length ? (
     <div class="completion" id={id} role="listbox" aria-label={t('completions')}>
       {offers.map((offer, index) => (
-        // biome-ignore lint/a11y/useKeyWithClickEvents: the field hears the keys
+        // biome-ignore lint/a11y/useKeyWithClickEvents: the text field handles the keys
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the field
         <div
           key={offer.key}
@@ -131,12 +131,12 @@ async function people(room: string, word: string): Promise<Offer[]> {
   await readMembers(room);
   const wanted = fold(word);
   const names = [...membersOf(room), ...namedGroups()].map(({ name }) => fold(name)).concat(NAMES_OF_EVERYBODY);
-  // The name is complete, so Enter sends.
+  // The name is complete, so close the list and let Enter send the message.
   if (word.includes(' ') && names.includes(wanted.trim())) return [];
   const found = membersOf(room)
     .filter(({ id, name }) => id !== me.peek() && completes(name, word))
     .map(({ id, name }) => ({ id, name, begins: fold(name).startsWith(wanted) }));
-  // Who is called so comes before who has it as a further name.
+  // Names that start with the query come before names that only contain it as a later word.
   found.sort((a, b) => Number(b.begins) - Number(a.begins) || a.name.localeCompare(b.name));
   const offers = found.slice(0, MOST).map(({ id }) => personOffer(room, id));
   const groups = (await readMentionableGroups().catch(() => []))
@@ -165,13 +165,13 @@ async function people(room: string, word: string): Promise<Offer[]> {
     ),
   };
   const all = EVERYBODY.startsWith(wanted) || NAMES_OF_EVERYBODY.includes(wanted) ? [everybody] : [];
-  // However many people fit, some groups are offered.
+  // Reserve space for groups, however many users match.
   const here = [...offers.slice(0, MOST - groups.length), ...groups, ...all];
   if (here.length || !word || names.some(name => wanted.startsWith(`${name} `))) return here;
   return newcomers(room, word);
 }
 
-/** Colleagues who are not known to be in the room. */
+/** Suggests users who are not known to be members of the room. */
 async function newcomers(room: string, word: string): Promise<Offer[]> {
   const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
   return (await findPeople(word.trim()))
@@ -195,13 +195,13 @@ function personOffer(room: string, id: string): Offer {
   };
 }
 
-/** A name that was typed to its end, as `:tada:`, becomes its emoji. */
+/** Replaces a complete shortcode, such as `:tada:`, with its emoji. */
 async function replaceShortcode(field: HTMLTextAreaElement): Promise<void> {
   const before = field.value.slice(0, field.selectionStart);
   const [, name] = /(?:^|\s)(:[\w+-]+):$/.exec(before) ?? [];
   if (!name || isInCode(before)) return;
   const all = (await readEmoji()).flatMap(({ emoji }) => emoji);
-  // Custom emoji stand last, and keep their names.
+  // Custom emoji are last in the list, and stay as shortcodes.
   const [found] = all.findLast(([text, , words]) => text === `${name}:` || words.split(' ').includes(name)) ?? [];
   if (!found || found.startsWith(':') || !field.value.startsWith(before)) return;
   const cursor = field.selectionStart - name.length - 1 + found.length;
