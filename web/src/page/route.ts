@@ -1,11 +1,11 @@
-// The page's address: /rooms/ID, /rooms/ID/SEQ, /search?text=…, so that everything can be linked to and the browser's buttons work.
+// Routing by URL (/rooms/ID, /rooms/ID/SEQ, /search?text=…), so that every view has a link and Back and Forward work.
 import { signal } from '@preact/signals';
 
 const here = (): string => location.pathname + location.search;
 const current = signal(here());
-/** The current entry of the history was made for a cover that has been closed since, so Back would seem to do nothing. */
+/** The current history entry belongs to an overlay that has been closed, so Back would seem to do nothing. */
 let isLeftOver = false;
-/** What closes each cover, the uppermost last. They share one entry of the history. */
+/** The close functions of the open overlays, topmost last. They share one history entry. */
 let covers: (() => void)[] = [];
 addEventListener('popstate', () => {
   if (isLeftOver) history.back();
@@ -15,7 +15,7 @@ addEventListener('popstate', () => {
   current.value = here();
 });
 
-/** Has Back close something that covers the page, as people expect on a phone. Returns what to call once it is closed. */
+/** Makes Back close an overlay, as users expect on a phone. Returns a function to call once the overlay has closed. */
 export function closeOnBack(close: () => void): () => void {
   if (!history.state?.covers) history.pushState({ covers: true }, '');
   isLeftOver = false;
@@ -26,17 +26,17 @@ export function closeOnBack(close: () => void): () => void {
   };
 }
 
-/** The parts of the address after the slash: `['rooms', 'ID']`. */
+/** Returns the segments of the URL's path: `['rooms', 'ID']`. */
 export function route(): string[] {
   return (current.value.split('?')[0] as string).split('/').filter(Boolean);
 }
 
-/** What the address says after its question mark. */
+/** Returns the URL's query parameters. */
 export function asked(): URLSearchParams {
   return new URLSearchParams(current.value.split('?')[1]);
 }
 
-/** Ascends when somebody follows a link to where they are: they may have scrolled away from it since. */
+/** Incremented when the user follows a link to the current URL, since they may have scrolled away from its target. */
 export const revisits = signal(0);
 
 export function go(path: string, instead = false): void {
@@ -49,7 +49,7 @@ export function go(path: string, instead = false): void {
   current.value = path;
 }
 
-/** Follows links within the page without loading it anew. */
+/** Handles clicks on internal links without reloading the page. */
 export function followLinks(event: MouseEvent): void {
   const link = (event.target as Element).closest('a');
   const isPlain = event.button === 0 && !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey);

@@ -1,4 +1,4 @@
-// Where one writes. The text belongs to the browser's field alone, so that typing draws nothing else.
+// The message composer. The textarea is uncontrolled, so that typing does not re-render other components.
 import { ArrowUp, Smile, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -31,7 +31,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   const [isEmpty, setEmpty] = useState(true);
   const extras = writingExtras.value;
   const { id: room, writingPlace: place } = open;
-  // A change of a message is a draft of its own, which stands before the new text of the same place.
+  // An edit has its own draft, which takes precedence over the draft of a new message in the same place.
   const edits = drafted.value.has(editIn(place)) ? draftOf(editIn(place)).edits : undefined;
   const here = edits ? editIn(place) : place;
   const mayWrite = edits ? isWritable(room) : mayPostIn(place);
@@ -42,7 +42,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   const files = edits ? [] : attachedTo(place);
   const goes = !edits && going.value.has(place);
 
-  // What stands here when one comes, edits, gives up an edit, or has written in another tab.
+  // Fill the field on entering a room, on starting or cancelling an edit, and after changes from another tab.
   const [read, again] = [draftsRead.value, refilled.value];
   const fill = (): void => {
     const writing = draftOf(here);
@@ -53,7 +53,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     grow(field.current);
     setEmpty(!writing.text.trim());
   };
-  // Before the next key, which may come before the page is drawn.
+  // A layout effect, because the next key press may come before the next paint.
   useLayoutEffect(fill, [here, edits, read, again, goes, mayWrite]);
   useEffect(() => {
     if (edits || matchMedia('(hover: hover)').matches) field.current?.focus();
@@ -72,14 +72,14 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     const over = bytesOf(text) - MOST_BYTES;
     if (over > 0) return say(t('too-long', { over }));
     if (files.some(({ state }) => state === 'refused')) return say(t('files-in-the-way'));
-    // A command must not go out as text only because the part that runs it is missing.
+    // Do not send a command as plain text just because the chunk that runs it failed to load.
     if (!extras && /^\/\w+(?:\s|$)/.test(writing.text)) return say(`${t('part-missing')}. ${t('part-missing-text')}`);
     const isSame = edits !== undefined && text === textOf(open, edits);
     if (extras && !isReviewed && !isSame)
       return extras.review(room, here, Boolean(sendAt), () => void submit(sendAt, true));
     if (files.length) return letGo(place);
     void (edits ? changeIn(place, writing, isSame) : sayIn(place, writing, [], sendAt));
-    // At once: the next letter belongs to the next message.
+    // Clear the field synchronously, because the next key press belongs to the next message.
     fill();
     if (field.current) completion.look(field.current);
   };
@@ -87,13 +87,13 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   const key = (event: KeyboardEvent): void => {
     if (isComposing(event) || completion.key(event)) return;
     const textarea = event.currentTarget as HTMLTextAreaElement;
-    // On a phone it begins a new line, as everywhere there.
+    // On touch devices, Enter inserts a line break, as is usual there.
     if (event.key === 'Enter' && !event.shiftKey && !isTouch()) {
       if (endsInCode(textarea.value) && !hasCommand(event)) return;
       event.preventDefault();
       void submit();
     } else if (event.key === 'Escape' && edits) {
-      // The panel beside the room stays.
+      // Prevent Escape from also closing the side panel.
       event.preventDefault();
       dropDraft(here);
     } else if (event.key === 'ArrowUp' && !textarea.value) {
@@ -179,7 +179,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           class="send"
           aria-label={t('send')}
           title={t('send')}
-          // The field keeps the focus, and with it a phone its keyboard.
+          // Keep the focus in the field, so that a phone's keyboard stays open.
           onMouseDown={event => event.preventDefault()}
           disabled={(isEmpty && !files.length) || goes}
         >
@@ -193,7 +193,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   );
 }
 
-/** The newest text of a message, where it is at hand. */
+/** Returns a message's latest text, if the message is loaded. */
 function textOf(open: OpenRoom, seq: number): string | undefined {
   const entry = open.find(seq);
   return entry && saidWith(entry.text, entry.event.files);
@@ -201,7 +201,7 @@ function textOf(open: OpenRoom, seq: number): string | undefined {
 
 const growsByItself = CSS.supports('field-sizing', 'content');
 
-/** As high as its text, in browsers that don't do it themselves. */
+/** Resizes the field to fit its text, in browsers without `field-sizing`. */
 function grow(field: HTMLTextAreaElement): void {
   if (growsByItself) return;
   field.style.height = 'auto';

@@ -1,4 +1,4 @@
-// A room's messages: virtual rows, one tab stop, and a place that one comes back to.
+// A room's message list. It is virtualised, is a single tab stop, and restores its scroll position.
 import { ArrowDown } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -17,9 +17,9 @@ import type { OpenRoom } from './open-room.ts';
 import { comeNear, goAway } from './tools.tsx';
 import { UnsentRow } from './unsent.tsx';
 
-/** More is read when so few rows are left before an end. */
+/** More history is loaded when fewer than this many rows remain at either end. */
 const AHEAD = 30;
-/** What can be pressed within a message: its writer, links, files, reactions and replies. */
+/** The focusable parts of a message: its author, links, files, reactions and replies. */
 const PARTS = ':is(a, button):not(.tools *, dialog *)';
 
 export function MessageList({ open }: { open: OpenRoom }): VNode {
@@ -28,9 +28,9 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   const rows = open.rows.value;
   const last = rows.at(-1)?.seq ?? 0;
   const waiting = unsent.value.filter(({ room, method, body, seq, refused }) => {
-    // A reply that was refused shows in its room too, as its thread may be closed by then.
+    // A refused reply is also shown in its room, because its thread may have been closed.
     const isHere = room === open.id && (Number(body.threadSeq ?? 0) === open.root || (refused && !open.root));
-    // An edit shows in its message; one that was refused needs a place of its own.
+    // A pending edit is shown in its message, but a refused edit needs its own row.
     return isHere && (method === 'MessageService/SendMessage' || refused) && !(seq && seq <= last);
   });
   const waitingIds = waiting.map(({ id }) => id).join();
@@ -53,12 +53,12 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     if (open.sought) focusOn(scroller.current, open.sought);
     const reading = open.readings.peek();
     return () => {
-      // Where the history was read anew, the list is led to another place.
+      // Save the position, unless the history was reloaded at a different position.
       if (open.readings.peek() === reading) open.place = list.hold;
     };
   }, [open, list]);
 
-  // A thread's buttons may come after its messages, and must not push out of sight what somebody came for.
+  // A thread's buttons may load after its messages, and must not push the target message out of view.
   useEffect(() => {
     if (open.root && open.sought && !list.wasMoved) list.show(placeIn(open));
   }, [extras, hasLevel3.value]);
@@ -81,9 +81,9 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   const move = (event: KeyboardEvent): void => {
     const target = event.target as HTMLElement;
     const row = target.closest<HTMLElement>('[data-seq]');
-    // Buttons and menus have their own keys; from a link in a text one goes on to the next message.
+    // Buttons and menus handle their own keys. From a link in a text, the arrows move to the next message.
     if (!row || target.closest('.tools, [popover], dialog, textarea, input')) return;
-    // Alt and an arrow lead to another room, or back.
+    // Alt or Meta with an arrow key switches rooms or navigates back.
     if (event.altKey || event.metaKey) return;
     if (event.key === 'Enter' && target === row) {
       event.preventDefault();
@@ -110,14 +110,16 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     const row = target.closest<HTMLElement>('[data-seq]');
     if (!row) return;
     const isFromOutside = !scroller.current?.contains(event.relatedTarget as Node | null);
-    // Whoever comes by keyboard comes to the message, and not to a link that happens to be its last word.
+    // Keyboard focus from outside should land on the message, not on a link at the end of its text.
     if (isFromOutside && target.closest('.text') && target.matches(':focus-visible')) return row.focus();
-    // On a phone the buttons of a message that a link led to would cover the one above.
+    // On a phone, the toolbar of a linked message would cover the message above it.
     if (!isTouch() || Number(row.dataset.seq) !== open.sought) comeNear(event);
     setActive(Number(row.dataset.seq));
   };
 
-  /** A text unfolds downwards from where it is being read, and folds up towards its button. */
+  /**
+   * Anchors the scroll position: a text expands downwards from the reading position, and collapses towards its button.
+   */
   const holdFolding = ({ target, currentTarget }: MouseEvent): void => {
     const toggle = (target as Element).closest('.text-toggle');
     const row = toggle?.closest('.row');
@@ -134,7 +136,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     else void open.open(roomOf(open.id).peek()?.head);
   };
 
-  // Whoever writes wants to see it stand there.
+  // Scroll to the end when the user sends a message.
   const written = useRef(waiting.length);
   useEffect(() => {
     if (waiting.length > written.current) toEnd();
@@ -143,7 +145,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
 
   return (
     <div class="messages">
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: the rows in it take the focus */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: the rows inside are focusable */}
       <div
         class="scroller"
         ref={scroller}
@@ -198,13 +200,13 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   );
 }
 
-/** A time says its day and its seconds once somebody points at it: to write that takes longer than the rest of a row. */
+/** Adds the full date and time as a tooltip on hover. Formatting it costs more than rendering the rest of a row. */
 function tellMoment({ target }: PointerEvent): void {
   const time = (target as Element).closest<HTMLTimeElement>('time:not([title])');
   if (time) time.title = momentOf(Date.parse(time.dateTime));
 }
 
-/** Where the list stands at first: at what somebody came for, where they were, at what is new, or at the end. */
+/** Returns the initial position: the linked message, the saved position, the first unread message, or the end. */
 function placeIn(open: OpenRoom): Hold {
   const rows = open.rows.peek();
   const at = (seq: number, by: 'top' | 'middle'): Hold => {
@@ -221,23 +223,23 @@ function focusOn(scroller: HTMLElement | null, seq: number): void {
   scroller?.querySelector<HTMLElement>(`[data-seq="${seq}"]`)?.focus({ preventScroll: true });
 }
 
-/** What somebody has before their eyes is read. */
+/** Marks the visible rows as read, if the page has the focus. */
 function look(open: OpenRoom, list: AnchoredList): void {
   if (document.hidden || !document.hasFocus()) return;
-  // Whoever goes on to the newest by themselves has done with what a link led them past.
+  // A user who scrolls to the end has finished with the messages that a link skipped.
   if (list.wasMoved && list.hold === 'end' && open.hasNewest.peek()) open.toNewest();
   const seen = list.inSight();
   if (seen) open.saw(...seen);
 }
 
-/** What is not there has no time: the row above it counts. */
+/** Returns the time of the nearest row above, skipping gaps, which have no time. */
 function timeAbove(rows: readonly Entry[], at: number): number {
   let above = at - 1;
   while (rows[above]?.time === 0) above--;
   return rows[above]?.time ?? 0;
 }
 
-/** Where all is new, no line is needed. */
+/** Whether the "new messages" line goes above this entry. It is omitted if all messages are new. */
 function isFirstNew(entry: Entry, before: Entry | undefined, newAbove = Number.POSITIVE_INFINITY): boolean {
   return before !== undefined && before.seq <= newAbove && entry.seq > newAbove;
 }

@@ -1,4 +1,4 @@
-// One row of a room: a message, or a quiet line.
+// One row of a room: a message or a system line.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { saidWith } from '../../model/files.ts';
@@ -24,20 +24,20 @@ import { SystemLine } from './system-line.tsx';
 import { Replies } from './thread.tsx';
 import { Tools } from './tools.tsx';
 
-/** Messages of one person stand together under one time for so long. */
+/** Consecutive messages from one sender in the same window of this length share a header. */
 const TOGETHER_MS = 5 * 60_000;
 
 interface RowProps {
   entry: Entry;
   before: Entry | undefined;
-  /** When what stands above was written; 0 at the top. */
+  /** The time of the row above, or 0 at the top. */
   timeAbove: number;
-  /** The first that is new to the reader. */
+  /** Whether this is the first unread message. */
   isFirstNew: boolean;
   isActive: boolean;
-  /** Beside the room, where all are of one thread. */
+  /** Whether the row is in the thread panel. */
   isInThread: boolean;
-  /** Somebody came for it. */
+  /** Whether this message is the target of the link that the user followed. */
   isSought: boolean;
 }
 
@@ -147,7 +147,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
 function Body({ entry, mentioned, isSought }: { entry: Entry; mentioned: Named[]; isSought: boolean }): VNode {
   if (entry.redacted) return <p class="deleted">{t('deleted')}</p>;
   if (entry.event.call) {
-    // A thread's pages don't say who has joined, but its room's do.
+    // A thread's pages do not list the call's participants, but the room's pages do.
     const { joined } = openedRoom(entry.event.room)?.find(entry.seq) ?? entry;
     return (
       <div class="text">
@@ -197,7 +197,7 @@ function Reactions({ entry }: { entry: Entry }): VNode {
             onFocus={({ currentTarget }) => currentTarget.matches(':focus-visible') && pointAt(reaction)}
             onBlur={() => pointAt('')}
             onContextMenu={event => {
-              // A long press: a finger has nothing else to ask by.
+              // A long press shows who reacted, since touch screens have no hover.
               event.preventDefault();
               extras?.showReactors(entry);
             }}

@@ -1,4 +1,4 @@
-// What a screen reader says of new messages: one at a time where it is calm, a count where it is not.
+// Announces new messages to screen readers: a single message with its text, or several as a count.
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '../../model/text.ts';
@@ -16,10 +16,10 @@ export function News({ open }: { open: OpenRoom }): VNode {
   const [said, say] = useState('');
   const reading = useRef(open.readings.peek());
   useEffect(() => {
-    // What was there when the room was opened is no news.
+    // Do not announce the messages that were there when the room was opened.
     if (!open.hasNewest.peek() || reading.current !== open.readings.peek()) {
       reading.current = open.readings.peek();
-      // An effect runs after its frame, and the history may have come since `rows` was read.
+      // An effect runs after its frame, and the history may have arrived since `rows` was read.
       told.current = open.rows.peek().at(-1)?.seq ?? 0;
       return;
     }

@@ -1,4 +1,5 @@
-// A room or a thread whose messages are in this page: reads its history at both ends, and hears what happens once it has reached the newest.
+// A room or thread that is open in this page. It loads history in both directions, and receives live events once it has
+// reached the newest message.
 import { effect, type ReadonlySignal, signal } from '@preact/signals';
 import type {
   ListHistoryRequestJson,
@@ -20,12 +21,12 @@ import { markMentionRead, markRepliesRead, markUnread } from '../unread.ts';
 import { ownWords, t } from '../words.ts';
 
 const PAGE = 100;
-/** What is read at once above and below the place where one stopped reading. */
+/** The number of entries initially loaded before the read position. */
 const CONTEXT = 40;
-/** How old a view may be in which one scrolls back, so that a node nearby can answer. */
+/** The staleness accepted when scrolling back, so that a nearby node can respond. */
 const NEAR = '5s';
 
-/** So many are kept for a time without a network, after such a while without an answer. */
+/** This many rows are cached for offline use, and shown if no response arrives within `CACHE_FALLBACK_MS`. */
 const KEPT_ROWS = 60;
 const PATIENCE_MS = 600;
 
@@ -39,34 +40,36 @@ export class OpenRoom implements Watcher {
   private reading: Promise<void> | undefined;
   private generation = 0;
   private marked = 0;
-  /** The mark "unread from here" that the reader found on coming in. One that is set while they are here stays. */
+  /**
+   * The "unread from here" mark at the time of entering the room. A mark that is set during the visit is not cleared.
+   */
   private markOnEntry = 0;
-  /** A room has one read mark, which passes over replies. Those above this seq stay new until their thread is looked at. */
+  /** The room's single read mark skips over replies. Replies after this seq stay new until their thread is viewed. */
   private repliesAbove = 0;
   private readonly seenInThreads = new Map<number, number>();
-  /** The replies that the reader has not seen, by the seq of their thread. */
+  /** The unseen replies, by the seq of their thread's root. */
   readonly newReplies = signal<ReadonlyMap<number, readonly Entry[]>>(new Map());
-  /** The reply that somebody came for, until its thread has led to it. */
+  /** The reply that a link points to, until the thread panel has scrolled to it. */
   readonly soughtReply = signal(0);
   private readonly heedErasures: () => void;
   private readonly heedRoom: () => void;
-  /** Messages above this seq are new to the reader, who has the room open; absent if none was. */
+  /** Messages after this seq are shown as new during this visit. Undefined if there were none. */
   readonly newAbove = signal<number | undefined>(undefined);
-  /** Where the list stood when one left the room. */
+  /** The scroll position when the user left the room. */
   place: Hold | undefined;
-  /** The message that somebody came for, by a link. */
+  /** The seq of the message that a link points to. */
   sought = 0;
-  /** The reader was led past messages that they have not seen, and has not gone on to the newest by themselves. */
+  /** A link skipped unread messages, and the user has not moved to the newest message since. */
   private isAside = false;
-  /** Ascends when the history was read anew, at another place. */
+  /** Incremented each time the history is reloaded. */
   readonly readings = signal(0);
 
   constructor(
     readonly id: string,
-    /** The message that began the thread; 0: the whole room. */
+    /** The seq of the thread's root message, or 0 for the entire room. */
     readonly root = 0,
   ) {
-    // It may show a part far above the newest, of which nothing else is told.
+    // Handle erasures separately, because a timeline far from the newest message receives no live events.
     this.heedErasures = effect(() => {
       const here = erased.value.filter(({ room }) => room === id);
       for (const event of here) this.timeline.forget(event);
@@ -81,14 +84,14 @@ export class OpenRoom implements Watcher {
     this.heedRoom = effect(() => {
       this.countReplies();
       const isAway = Boolean(roomOf(id).value?.asOf);
-      // What was read in the meantime is of an earlier time.
+      // History that was loaded while the room was unreachable is outdated.
       if (wasAway && !isAway) queueMicrotask(() => this.reset());
       wasAway = isAway;
     });
     void this.open();
   }
 
-  /** Where its draft stands. */
+  /** The key of this room's or thread's draft. */
   get writingPlace(): string {
     return this.root ? `${this.id}/${this.root}` : this.id;
   }
@@ -99,11 +102,11 @@ export class OpenRoom implements Watcher {
   get state(): ReadonlySignal<Loading> {
     return this.loading;
   }
-  /** Whether the newest message is here, and later ones come by themselves. */
+  /** Whether the newest message is loaded, so that later messages arrive live. */
   get hasNewest(): ReadonlySignal<boolean> {
     return this.reached;
   }
-  /** The newest seq that it knows of. */
+  /** The last loaded seq. */
   get heard(): number {
     return this.timeline.to;
   }
@@ -115,9 +118,9 @@ export class OpenRoom implements Watcher {
     return this.timeline.find(seq);
   }
 
-  /** The messages at hand that stand with this one: in its thread, or else in the room. */
+  /** Returns the loaded messages in the same thread as this event, or in the room if it is not a reply. */
   beside({ threadSeq }: EventJson): EventJson[] {
-    // Whoever shows them is drawn anew when they change.
+    // Subscribe the calling component to changes of the rows.
     this.shown.value;
     return this.timeline.rows.flatMap(({ event, redacted }) =>
       !redacted && event.threadSeq === threadSeq ? event : [],
@@ -128,7 +131,7 @@ export class OpenRoom implements Watcher {
     return this.timeline.whoReacted(seq, reaction);
   }
 
-  /** The reader's own newest message, if it is at hand. */
+  /** Returns the user's newest loaded message. */
   ownLast(): Entry | undefined {
     return this.shown.peek().findLast(({ event, redacted }) => {
       return event.kind === 'message' && event.sender === me.peek() && !redacted;
@@ -139,14 +142,14 @@ export class OpenRoom implements Watcher {
     return indexIn(this.shown.peek(), seq);
   }
 
-  /** Leads to a message that somebody came for. A reply opens its thread, and so does `?thread` in the address. */
+  /** Jumps to a linked message. For a reply, or with `?thread` in the URL, also opens the thread. */
   async show(seq: number): Promise<void> {
     this.sought = seq;
     this.isAside = true;
     await this.open(seq);
-    // A page that a notification has opened may be ended without another chance.
+    // Cache now, because a page that a notification opened may be killed without warning.
     this.keep();
-    // If it fails the mention stays new, which loses nothing.
+    // If this fails, the mention just stays unread.
     if (hasLevel3.peek() && roomOf(this.id).peek()?.mentions && this.find(seq))
       markMentionRead(this.id, seq).catch(() => undefined);
     const root = asked().has('thread') ? seq : Number(this.find(seq)?.event.threadSeq);
@@ -155,7 +158,7 @@ export class OpenRoom implements Watcher {
     if (seq !== root) this.soughtReply.value = seq;
   }
 
-  /** The seq above which the room is new to the reader, or marked as unread by them. */
+  /** Returns the seq after which messages are unread or marked as unread. */
   private readUpTo(): number | undefined {
     const room = roomOf(this.id).peek();
     if (this.root || !room) return undefined;
@@ -163,7 +166,7 @@ export class OpenRoom implements Watcher {
     return room.unread ? room.read : undefined;
   }
 
-  /** Reads anew around a message, or where one stopped reading. */
+  /** Reloads the history around a message, or around the read position. */
   async open(at?: number): Promise<void> {
     const generation = ++this.generation;
     const head = roomOf(this.id).peek()?.head ?? 0;
@@ -179,7 +182,7 @@ export class OpenRoom implements Watcher {
         start < head ? this.read({ afterSeq: String(start), pageSize: PAGE }) : undefined,
       ]);
       if (generation !== this.generation) return;
-      // The office's copy of a room that can't be reached may lack the last that was heard of it.
+      // The local office's copy of an unreachable room may lack the latest entries that this page has seen.
       const end = older.asOf && !this.root ? Math.min(start, Number(older.headSeq)) : start;
       this.timeline = new Timeline(me.peek(), end, this.root);
       this.timeline.addPage(older);
@@ -193,7 +196,7 @@ export class OpenRoom implements Watcher {
     }
   }
 
-  /** What was here last time, until a router answers. */
+  /** Shows the cached history until a router responds. */
   private async showKept(generation: number): Promise<void> {
     const page = await readHistory(this.id).catch(() => undefined);
     if (!page || generation !== this.generation || this.loading.peek() !== 'loading') return;
@@ -203,7 +206,7 @@ export class OpenRoom implements Watcher {
     this.loading.value = 'kept';
   }
 
-  /** For a time without a network. Who has signed out leaves nothing. */
+  /** Caches the newest rows for offline use, unless the user has signed out. */
   keep(): void {
     if (me.peek() && this.reached.peek() && !this.root)
       void keepHistory(this.id, this.timeline.newest(KEPT_ROWS)).catch(() => undefined);
@@ -214,7 +217,7 @@ export class OpenRoom implements Watcher {
     return this.more(async () => {
       const part = { beforeSeq: String(this.timeline.from), pageSize: PAGE };
       const near = this.root ? undefined : await this.read({ ...part, maxStaleness: NEAR });
-      // A view from before what was heard already could show what has been deleted since.
+      // A view that is older than the loaded events could show messages that have since been deleted.
       const page = near && Number(near.headSeq) >= this.timeline.to ? near : await this.read(part);
       return () => this.timeline.addPage(page);
     });
@@ -243,7 +246,7 @@ export class OpenRoom implements Watcher {
         add();
         this.draw();
       })
-      // Signed out, or no member any more: the page says so elsewhere.
+      // The user was signed out or removed from the room, which the page reports elsewhere.
       .catch(() => undefined)
       .finally(() => {
         this.reading = undefined;
@@ -255,7 +258,7 @@ export class OpenRoom implements Watcher {
     if (!this.root) return call('MessageService/ListHistory', { room: this.id, ...part });
     const wanted = { room: this.id, rootSeq: String(this.root), ...part };
     const page = await call<ListThreadResponseJson>('MessageService/ListThread', wanted);
-    // Between its messages there is nothing of the thread, and neither is there towards where we stand.
+    // The thread has no messages between this page and the requested seq, so extend the page's range up to that seq.
     return part.beforeSeq
       ? { ...page, fromSeq: page.fromSeq || String(this.root), toSeq: String(Number(part.beforeSeq) - 1) }
       : { ...page, fromSeq: String(Number(part.afterSeq) + 1) };
@@ -298,7 +301,7 @@ export class OpenRoom implements Watcher {
     this.showRows();
     const first = this.find(this.root)?.event.sender;
     if (first) began.set(this.writingPlace, first);
-    // A thread's messages come as they read now.
+    // A thread's messages already arrive with their latest text.
     if (!this.root) for (const seq of this.timeline.missingEdits()) void this.readEdit(seq);
   }
 
@@ -311,19 +314,19 @@ export class OpenRoom implements Watcher {
     this.showRows();
   }
 
-  /** Leads to the newest: what is passed over by that counts as read. */
+  /** Called on moving to the newest message. Skipped messages then count as read. */
   toNewest(): void {
     this.isAside = false;
     this.sought = 0;
   }
 
-  /** Somebody has these rows before their eyes. All above them is read as well, unless a link has led past it. */
+  /** Marks the visible rows and all earlier rows as read, unless a link skipped unread messages. */
   saw(first: number, last: number): void {
     const rows = this.shown.peek();
     const [from, to] = [rows[first], rows[Math.min(last, rows.length - 1)]];
     if (!from || !to) return;
     if (this.root) return open.get(this.id)?.sawThread(this.root, to.seq);
-    // What was kept of last time may begin far below what was read.
+    // The cached history may start far after the read mark.
     if (this.loading.peek() !== 'ready') return;
     if (this.isAside && this.firstUnread() < from.seq) return;
     this.isAside = false;
@@ -334,7 +337,9 @@ export class OpenRoom implements Watcher {
     this.markRead(to === rows.at(-1) && this.reached.peek() ? this.timeline.to : to.seq);
   }
 
-  /** The reader has seen a thread up to a reply. The read mark follows as far as nothing else is unread. */
+  /**
+   * Marks a thread as seen up to a reply, and advances the room's read mark to just before the first unread message.
+   */
   sawThread(root: number, seq: number): void {
     if (seq <= (this.seenInThreads.get(root) ?? 0)) return;
     this.seenInThreads.set(root, seq);
@@ -356,18 +361,18 @@ export class OpenRoom implements Watcher {
   private markRead(upTo: number): void {
     if (upTo <= this.readMark) return;
     this.marked = upTo;
-    // If it fails, the next one says it as well.
+    // If this fails, the next read mark covers it.
     request('MessageService/MarkRead', { room: this.id, seq: String(upTo) }).catch(() => undefined);
   }
 
-  /** The first seq that may be a message which the reader has not seen. */
+  /** Returns the first seq that may be an unseen message. */
   private firstUnread(): number {
     const { timeline, readMark } = this;
     if (timeline.from > readMark + 1) return readMark + 1;
     return timeline.unseen(readMark, this.seenInThreads)[0]?.seq ?? timeline.to + 1;
   }
 
-  /** The reader comes back, to the place where they stopped reading if there is something new. */
+  /** Called when the user enters the room. If there are unread messages, the list starts at the read position. */
   entered(): void {
     this.markOnEntry = roomOf(this.id).peek()?.marked ?? 0;
     // The read mark was moved elsewhere, such as on another device.
@@ -377,14 +382,14 @@ export class OpenRoom implements Watcher {
     if (read === undefined) return;
     this.newAbove.value = read;
     this.place = undefined;
-    // A link has led elsewhere last time: to go on from there would count all that lies between as read.
+    // If a link loaded another range last time, continuing from there would mark everything in between as read.
     const isElsewhere = this.timeline.from > read + 1 || this.timeline.to < read;
     if (this.loading.peek() !== 'ready' || !isElsewhere) return;
     this.loading.value = 'loading';
     void this.open();
   }
 
-  /** The reader goes elsewhere: what is here now is old news when they come back. */
+  /** Called when the user leaves the room. The current messages are no longer shown as new on the next visit. */
   left(): void {
     this.newAbove.value = undefined;
     this.sought = 0;
@@ -400,7 +405,7 @@ export class OpenRoom implements Watcher {
   }
 }
 
-/** Why something was refused, for people. */
+/** Returns the user-facing text of a refusal. */
 export function textOf({ reason, message, note = '' }: Fault): string {
   const own = ownWords(reason);
   return own ? `${own} ${note}`.trim() : sentence(message);
@@ -416,9 +421,9 @@ export function messageOf(error: unknown): string {
   return String(error);
 }
 
-/** Whom a message of a place answers: who began its thread, as far as that was open or its room knows. `edits`: the message, if it is there. */
+/** Returns the author of the thread that a message replies to, if known. `edits` is the seq of an edited message. */
 export function whomAnswers(place: string, edits = 0): string {
-  // From feature level 3 on replies reach a thread's people by their inbox, without a mention.
+  // From feature level 3, replies reach a thread's participants through the inbox, without a mention.
   if (hasLevel3.peek()) return '';
   const [room = '', thread] = place.split('/');
   const here = open.get(room);
@@ -426,13 +431,13 @@ export function whomAnswers(place: string, edits = 0): string {
   return began.get(`${room}/${root}`) ?? here?.find(Number(root))?.event.sender ?? '';
 }
 
-/** A room whose messages are at hand. */
+/** Returns a room if its messages are loaded. */
 export const openedRoom = (id = ''): OpenRoom | undefined => open.get(id);
 
-/** By the places of the threads that were open. */
+/** The authors of the root messages of threads that have been opened, by thread key. */
 const began = new Map<string, string>();
 
-/** Rooms that stay ready to be shown at once. */
+/** The number of recently opened rooms that stay loaded. */
 const KEPT = 6;
 const open = new Map<string, OpenRoom>();
 

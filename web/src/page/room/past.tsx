@@ -1,4 +1,4 @@
-// What somebody had read of a room in which they are no more: nobody takes that from them.
+// Shows the history that a former member could read before they left the room.
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ListHistoryResponseJson } from '../../gen/hansard/v1/message_pb.ts';
@@ -26,7 +26,7 @@ export function Past({ id }: { id: string }): VNode | null {
     setRead({ timeline, rows: [...timeline.rows] });
   };
   useEffect(() => {
-    // Who never was in the room has read nothing.
+    // The request fails for a user who was never a member.
     readBefore(Number.MAX_SAFE_INTEGER).catch(() => undefined);
   }, [id]);
   const isThere = Boolean(read?.rows.length);

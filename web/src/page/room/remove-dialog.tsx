@@ -4,13 +4,13 @@ import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { removeNow, removing } from './actions.ts';
 
-/** Deleting hides a message from everybody for good, so it asks. */
+/** Asks for confirmation, because deleting permanently hides a message from all members. */
 export function RemoveDialog(): VNode | null {
   const entry = removing.value;
   if (!entry) return null;
   const close = (): void => {
     removing.value = undefined;
-    // The button that has opened the dialog is gone, so the keyboard goes on at its message.
+    // The button that opened the dialog is gone, so move the focus to its message.
     requestAnimationFrame(() => {
       if (document.activeElement !== document.body) return;
       document.querySelector<HTMLElement>(`[data-seq="${entry.seq}"]`)?.focus({ preventScroll: true });

@@ -1,4 +1,4 @@
-// One room: its head, its messages, and where one writes.
+// A room's page: its header, messages and composer.
 import { ArrowLeft, Building2, Files, Pin, Search, Star, UserPlus, Users } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
@@ -87,7 +87,7 @@ function Known({ id, at }: { id: string; at: number }): VNode {
   );
 }
 
-/** Whether what is around the messages is there: they are drawn right after it, in a task of their own, so that no click waits for all. */
+/** Becomes true one task after mounting. Rendering the messages in a separate task keeps clicks responsive. */
 function useDrawn(): boolean {
   const [isDrawn, setDrawn] = useState(false);
   useLayoutEffect(() => {
@@ -97,7 +97,7 @@ function useDrawn(): boolean {
   return isDrawn;
 }
 
-/** A room that nobody has looked into with this browser waits for a connection. */
+/** The placeholder for a room without cached history, which needs a connection to load. */
 function NotYet(): VNode {
   return link.value === 'offline' ? <Empty title={t('no-network')} text={t('room-not-kept')} /> : <Loading />;
 }
@@ -206,7 +206,7 @@ function Archived({ room }: { room: Room }): VNode {
   );
 }
 
-/** Whoever has just made a room looks for how to bring others into it. */
+/** Prompts the only member of a room to invite others. */
 function Alone({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
   if (room && isNotes(room)) return <p class="alone">{t('notes-text')}</p>;

@@ -1,4 +1,4 @@
-// What is written in a place, a room or a thread of it, becomes a message.
+// Turns the draft of a room or thread into a message.
 
 import { type Chosen, moveChosen } from '../../model/mentions.ts';
 import { copyOfReply } from '../../model/reply-copy.ts';
@@ -14,15 +14,17 @@ import { whomAnswers } from './open-room.ts';
 export const SEND = 'MessageService/SendMessage';
 export const SCHEDULE = 'MessageService/ScheduleMessage';
 
-/** Without the blanks around it. Of several lines the first keeps its own: it may be a row of a table, or code. The
- * last keeps its tabs, which are empty cells. */
+/**
+ * Trims surrounding whitespace. A multi-line text keeps the indentation of its first line, which may be code or a table
+ * row, and the trailing tabs of its last line, which are empty cells.
+ */
 export function trimmed({ text, chosen = [] }: Writing): { text: string; chosen: Chosen[] } {
   const lines = text.replace(/^(?:[^\S\n]*\n)+|(?:\n\s*| +)$/g, '');
   const left = lines.includes('\n') ? lines : lines.trim();
   return { text: left, chosen: moveChosen(chosen, text, left) };
 }
 
-/** With `sendAt` it is scheduled for then. */
+/** Sends a draft, or schedules it if `sendAt` is set. */
 export async function sayIn(
   place: string,
   writing: Writing,
@@ -45,7 +47,7 @@ export async function sayIn(
   await keepOrSay(place, sending);
 }
 
-/** Puts a new text in the place of a message's, unless it is the same. */
+/** Sends an edit of a message, unless the text is unchanged. */
 export async function changeIn(place: string, writing: Writing, isSame: boolean): Promise<void> {
   const [room = ''] = place.split('/');
   const { text, chosen } = trimmed(writing);
@@ -57,7 +59,7 @@ export async function changeIn(place: string, writing: Writing, isSame: boolean)
   await keepOrSay(draft, send(room, 'MessageService/EditMessage', body, { place: draft }));
 }
 
-/** Where the browser's store takes nothing, the text ends as a draft by itself, and whoever has no network now has to know. */
+/** If the outbox could not be stored, deletes the draft separately, and warns an offline user that it is not saved. */
 async function keepOrSay(place: string, sending: Promise<boolean>): Promise<void> {
   if (await sending) return;
   if (!draftOf(place).text) setDraft(place, { text: '' });

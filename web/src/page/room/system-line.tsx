@@ -1,4 +1,4 @@
-// What happened in a room besides messages, in one quiet line.
+// A single line for a room event that is not a message.
 import type { VNode } from 'preact';
 import { timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
@@ -38,14 +38,14 @@ const KNOWN = new Set([
 interface Props {
   entry: Entry;
   isActive: boolean;
-  /** After another one of its kind. */
+  /** Whether the row above is also a system line. */
   goesOn: boolean;
 }
 
 export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
   const { event, arrivals } = entry;
   const extras = writingExtras.value;
-  // Only the rule book removes people without somebody who does.
+  // A removal without a sender was made by the policy.
   const kind = event.kind === 'removed' && !event.sender ? 'parted' : (event.kind ?? '');
   const followsOrigin = !event.sender && /parted|closed/.test(kind) && roomOf(event.room ?? '').peek()?.origin;
   const isOfBranch = kind.startsWith('branch_') || event.origin || followsOrigin;

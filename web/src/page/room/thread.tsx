@@ -1,4 +1,4 @@
-// How a thread shows in its room: how many replies its first message has, and how many of them are new.
+// The summary below a thread's root message: the number of replies, and how many are new.
 import type { VNode } from 'preact';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';

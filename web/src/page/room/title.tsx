@@ -1,4 +1,4 @@
-// What a room is called: its name, or those of the other people.
+// A room's title: its name, or the names of the other members.
 
 import { computed } from '@preact/signals';
 import { Archive, Hash, Lock, StickyNote, Users } from 'lucide';
@@ -30,7 +30,7 @@ export function titleOf(room: Room): string {
   return room.peer ? nameOf(personOf(room.peer).value) : seen(room.name);
 }
 
-/** Sorting takes a while where there are hundreds. */
+/** A computed signal, because sorting hundreds of rooms is slow. */
 export const roomsByTitle = computed(() => {
   const { compare } = new Intl.Collator(language(), { numeric: true });
   const titles = new Map(rooms.value.map(room => [room, titleOf(room)]));

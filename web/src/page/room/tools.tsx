@@ -1,4 +1,4 @@
-// What can be done with a message: shown beside it while the pointer or the focus is there.
+// The message toolbar, shown while a message is hovered or focused.
 
 import { signal } from '@preact/signals';
 import {
@@ -32,32 +32,32 @@ import { copyLink, edit, isWritable, pin, react, remove, showThread, showVersion
 
 const QUICK = ['👍', '✅', '👀'];
 
-/** The seq of the message that the pointer or the focus is at; beside the room, in a thread, it counts as a negative number. */
+/** The seq of the hovered or focused message. It is negated for a message in the thread panel. */
 const near = signal(0);
 
-/** By the mouse, by the focus, or by a tap: a finger that only passes over the messages means none of them. */
+/** Shows the toolbar on hover, focus or tap. A finger that only scrolls over messages is ignored. */
 export function comeNear(event: Event): void {
   if (event.type === 'pointerover' && (event as PointerEvent).pointerType === 'touch') return;
   const row = (event.target as Element).closest<HTMLElement>('[data-seq]');
-  // An open menu keeps its message.
+  // The toolbar stays at its message while a menu is open.
   if (row && !document.querySelector(':popover-open'))
     near.value = Number(row.dataset.seq) * (row.closest('.thread') ? -1 : 1);
 }
 
-/** A finger leaves whenever it is lifted, and that is before it has pressed anything. */
+/** Hides the toolbar. Ignores touch, where the pointer leaves on lifting the finger, before the click. */
 export function goAway(event: PointerEvent): void {
   if (event.pointerType !== 'touch' && !document.querySelector(':popover-open, .tools :focus')) near.value = 0;
 }
 
-/** Whoever taps elsewhere has done with a message. */
+/** A click outside the messages hides the toolbar. */
 addEventListener('click', event => {
   if (!(event.target as Element).closest('.messages, [popover], dialog')) near.value = 0;
 });
 
-/** From a message to its buttons, and from there back to it. */
+/** Handles keys in the toolbar: the arrows move between buttons, and Escape returns to the message. */
 function walk(event: KeyboardEvent): void {
   const toolbar = event.currentTarget as HTMLElement;
-  // An open menu has its own keys.
+  // An open menu handles its own keys.
   if ((event.target as Element).parentElement !== toolbar) return;
   if (event.key === 'Escape') {
     event.preventDefault();
@@ -65,7 +65,9 @@ function walk(event: KeyboardEvent): void {
   } else focusNext(event, toolbar, ':scope > button', true);
 }
 
-/** A message is changed in the field below it: on a phone that of the room can't be seen from a thread. */
+/**
+ * A message in a thread is edited in the thread's composer, because a phone does not show the room's composer there.
+ */
 function threadPlaceOf({ event, seq }: Entry): string {
   return `${event.room}/${Number(event.threadSeq ?? 0) || seq}`;
 }
@@ -87,7 +89,7 @@ export function Tools({ entry, isInThread }: ToolsProps): VNode {
   );
 }
 
-/** Stays when the pointer has gone. */
+/** Marks a saved message. Unlike the toolbar, it is always shown. */
 function SavedMark({ kept: { remindAt } }: { kept: Saved }): VNode {
   return (
     <p class="saved-mark">
@@ -105,7 +107,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
   const mayRemove = mayChange && (isOwn || room?.role === 'ROLE_OWNER');
   const toolbar = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    // There they stand above the message, which may be the first on the screen.
+    // On touch screens the toolbar is above the message, and may be off screen.
     if (isTouch()) toolbar.current?.scrollIntoView({ block: 'nearest' });
   }, []);
   const own = (emoji: string): boolean => entry.reactions.some(({ reaction, own }) => own && reaction === emoji);
@@ -157,7 +159,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
             close();
             act();
           };
-          // A dialog gives the focus back to where it was, and these buttons may be gone by then.
+          // Focus the message first: a dialog restores the previous focus, and these buttons may be gone by then.
           const fromMessage = (act: () => void) =>
             then(() => {
               toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });

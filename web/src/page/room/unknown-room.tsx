@@ -1,4 +1,5 @@
-// An address that leads to a room which is none of the reader's: a public one can be joined, and what one had read before stays.
+// The page for a room that the user is not a member of. A public room can be joined, and former members see its
+// history.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';

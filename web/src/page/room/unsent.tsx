@@ -1,4 +1,4 @@
-// What was written and is not on the record yet: it waits, somebody looks at it first, or the server says why not.
+// A message that is not committed yet: it is pending, held for review, or refused.
 import {
   CircleQuestionMark,
   Clock3,
@@ -61,7 +61,7 @@ export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean 
   );
 }
 
-/** Why it is not there, and what can be done. */
+/** Explains why a message was not sent, and offers the possible actions. */
 function Why({ unsent }: { unsent: Unsent }): VNode {
   const fault = unsent.refused ?? { code: 2, reason: '', message: '' };
   const { reason, note } = fault;

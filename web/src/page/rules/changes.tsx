@@ -3,10 +3,10 @@ import { useMemo } from 'preact/hooks';
 import { changesOf } from '../../model/changes.ts';
 import { t } from '../words.ts';
 
-/** So many lines around a change are shown; the others are a click away. */
+/** The number of context lines shown around a change. */
 const AROUND = 3;
 
-/** A book with its line numbers, as refusals name them. Where it is not the one in force, what it changes is marked. */
+/** Shows a policy with line numbers, which error messages refer to. Differences from the active policy are marked. */
 export function Changes({ before, after }: { before: string; after: string }): VNode | null {
   const lines = useMemo(() => changesOf(before.trimEnd(), after.trimEnd()), [before, after]);
   if (!after.trim()) return null;
@@ -15,7 +15,7 @@ export function Changes({ before, after }: { before: string; after: string }): V
   return (
     <>
       {changed.length > 0 && <p class="quiet">{t('rules-changes')}</p>}
-      {/* It scrolls, so the keyboard has to reach it. */}
+      {/* A scrollable region must be focusable. */}
       <section class="lines-of-book" tabIndex={0} aria-label={t('rules-book')}>
         <ol>
           {lines.map(

@@ -1,4 +1,5 @@
-// What a rule book would have stopped of the last days' messages. What rules find tells what was said, so it is a look for a case.
+// A policy dry run: shows which recent messages a policy would have blocked. Rule matches reveal message content, so it
+// is an audited access that needs a case.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { AuditScopeJson } from '../../gen/hansard/v1/audit_pb.ts';
@@ -12,12 +13,12 @@ import { call, me } from '../session.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-/** Rooms that are shown: those in which most would have changed. */
+/** The maximum number of rooms shown. The most affected rooms come first. */
 const MOST = 50;
 
 interface Found {
   rooms: RehearsedRoomJson[];
-  /** By the names of content rules. */
+  /** Keyed by the name of the content rule. */
   rules: Map<string, { answer: string; messages: number }>;
   messages: number;
   isPartial: boolean;
@@ -42,7 +43,7 @@ async function rehearse(wanted: object): Promise<Found> {
   return found;
 }
 
-/** The cases in which the reader may read something. */
+/** Returns the cases in which the user has a scope to read messages. */
 async function readCases(): Promise<string[]> {
   const scopes = await readAll<AuditScopeJson>('ListScopes', 'scopes');
   const reads = ({ auditor, state, ends = '', reviewsAlone, figuresAlone }: AuditScopeJson): boolean =>

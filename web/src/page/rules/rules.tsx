@@ -1,4 +1,4 @@
-// The rule book, for operators: who may talk to whom, each version, what it changes, whom it would part, and how the next one is asked for.
+// The policy page for operators: who may message whom, each version with its changes and effects, and new proposals.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetPolicyResponseJson, ProposePolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
@@ -17,7 +17,7 @@ import { Rehearsal } from './rehearsal.tsx';
 import { Splits } from './splits.tsx';
 import { Table } from './table.tsx';
 
-/** What a first book may begin with: as comments, so that it says nothing by itself. */
+/** A template for the first policy. It is commented out, so that it has no effect until edited. */
 const EXAMPLE = `# [segments.support]
 # groups = ["Support"]
 
@@ -33,7 +33,7 @@ const EXAMPLE = `# [segments.support]
 # and = ["outside"]
 `;
 
-/** By the version from which each began. */
+/** Keyed by the version that each draft is based on. */
 const drafts = new Map<number, string>();
 
 type Book = Required<Pick<GetPolicyResponseJson, 'version' | 'text'>> & { since?: string | undefined };
@@ -46,7 +46,7 @@ async function readBook(version: number): Promise<Book> {
 export function Rules(): VNode {
   const [force, setForce] = useState<Book>();
   const [fault, setFault] = useState('');
-  // What is in force changes when somebody says yes.
+  // The active policy changes when a request is approved.
   useEffect(() => {
     readBook(0).then(setForce, error => setFault(messageOf(error)));
   }, [acts.value]);
@@ -66,14 +66,14 @@ export function Rules(): VNode {
   );
 }
 
-/** All that were ever proposed, the newest first. */
+/** Returns all versions that were ever proposed, newest first. */
 function versionsOf(force: Book): number[] {
   const proposed = acts.value.map(({ what }) => Number(what?.putUpBook?.version ?? 0));
   const newest = Math.max(Number(force.version), ...proposed, Number(asked().get('version') ?? 0));
   return Array.from({ length: newest }, (_, at) => newest - at);
 }
 
-/** The text that is being written. It outlives a visit to another page, such as that of the cases. */
+/** Holds the text being edited. It survives a visit to another page, such as the cases. */
 function useDraft(version: number): [string | undefined, (text: string | undefined) => void] {
   const [draft, setDraft] = useState(drafts.get(version));
   const change = (text: string | undefined): void => {

@@ -8,10 +8,13 @@ import { call } from '../session.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
-/** Whoever parts more has read enough of them. */
+/** The maximum number of affected rooms that are loaded and listed. */
 const MOST = 200;
 
-/** Rooms and direct talks that lose people once a book is in force. Without a text: the rules in force that have lately ended for somebody. */
+/**
+ * Lists the rooms and DMs that would lose members under a policy. With an empty text, lists the active rules that
+ * recently stopped applying to some users.
+ */
 export function Splits({ text }: { text: string }): VNode {
   const [found, setFound] = useState<SplitRoomJson[]>();
   const [ending, setEnding] = useState<EndingRuleJson[]>([]);

@@ -1,4 +1,4 @@
-// Who may talk to whom, at a glance: what the rule book says of each two zones and segments.
+// A matrix of the policy's verdict for each pair of zones and segments.
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ListGroupMembersResponseJson, PersonJson } from '../../gen/hansard/v1/person_pb.ts';
@@ -18,7 +18,7 @@ import { readGroups } from '../groups.ts';
 import { call } from '../session.ts';
 import { t } from '../words.ts';
 
-/** So many of a group tell to which zones its people belong. */
+/** The number of a group's members that are sampled to find its zones. */
 const MEMBERS = 200;
 
 const zoneOf = ({ zone }: PersonJson): Zone =>
@@ -59,7 +59,7 @@ export function Table({ text }: { text: string }): VNode | null {
   return (
     <section>
       <h2>{t('sides')}</h2>
-      {/* It scrolls, so the keyboard has to reach it. */}
+      {/* A scrollable region must be focusable. */}
       <div class="sides" tabIndex={0}>
         <table>
           <thead>
@@ -91,7 +91,7 @@ export function Table({ text }: { text: string }): VNode | null {
   );
 }
 
-/** Where it depends on more than the two, so says the table. */
+/** Returns the common verdict, or `depends` if the verdicts differ. */
 const meetingOf = (found: Verdict[]): string =>
   found.length > 1 && new Set(found.map(({ meeting }) => meeting)).size > 1 ? 'depends' : (found[0]?.meeting ?? 'free');
 
