@@ -1,4 +1,4 @@
-// What the reader keeps for later, over all rooms, and the choice of a reminder's time.
+// The page with the user's saved messages from all rooms, and the dialog for setting a reminder.
 import { AlarmClock, AlarmClockOff, BookmarkX } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -37,13 +37,13 @@ const MORNING = 9;
 const EVENING = 18;
 
 export function SavedPage(): VNode {
-  // Messages may have been changed since they were read, and they come and go with their rooms.
+  // Reload, because messages may have been edited, and their availability depends on room membership.
   useEffect(() => void readSaved(), [rooms.value.length]);
   const first = new Set(due.value.map(keyOf));
   const all = saved.value && [...due.value, ...saved.value.filter(one => !first.has(keyOf(one)))];
   return (
     <Page title={t('saved-messages')}>
-      {/* Reminders to confirm lead here. */}
+      {/* Read confirmation reminders link to this page. */}
       {due.value.length > 0 && <Unacknowledged />}
       {savedFault.value && (
         <Empty title={t('saved-unread')} text={savedFault.value}>
@@ -70,7 +70,7 @@ function Item({ one, isDue }: { one: Saved; isDue: boolean }): VNode {
   const known = roomOf(room).value;
   const where = known && (known.peer ? t('direct-talk') : titleOf(known));
   const clear = ({ currentTarget }: MouseEvent): void => {
-    // This button is about to go.
+    // Move the focus, because this button is about to be removed.
     ((currentTarget as Element).previousElementSibling as HTMLElement | null)?.focus();
     save(one).catch(tell);
   };
@@ -114,7 +114,7 @@ function Item({ one, isDue }: { one: Saved; isDue: boolean }): VNode {
   );
 }
 
-/** What people mostly mean, on their own clock. */
+/** Returns the common reminder times, in the user's time zone. */
 function usualTimes(): [word: string, time: Date][] {
   const now = new Date(clusterNow());
   const at = (days: number, hour: number): Date =>
@@ -123,7 +123,7 @@ function usualTimes(): [word: string, time: Date][] {
   const times: [string, Date][] = [['in-an-hour', new Date(now.getTime() + HOUR_MS)]];
   if (now.getHours() < EVENING - 1) times.push(['this-evening', at(0, EVENING)]);
   times.push(['tomorrow', at(1, MORNING)]);
-  // On a Sunday that is tomorrow.
+  // On a Sunday, next Monday is the same as tomorrow.
   if (toMonday > 1) times.push(['next-monday', at(toMonday, MORNING)]);
   return times;
 }
@@ -137,7 +137,7 @@ export function RemindDialog({ place }: { place: Place }): VNode {
     return localValue(new Date(set > clusterNow() ? set : clusterNow() + HOUR_MS).toISOString());
   });
   const close = (): void => {
-    // An answer may come when this one is closed, and that of another message is open.
+    // The response may arrive after this dialog has closed and another message's dialog has opened.
     if (reminding.peek() === place) reminding.value = undefined;
   };
   const remind = async (time: Date | undefined): Promise<void> => {
@@ -159,7 +159,7 @@ export function RemindDialog({ place }: { place: Place }): VNode {
     event.preventDefault();
     void remind(new Date(String(new FormData(event.currentTarget as HTMLFormElement).get('time'))));
   };
-  // The dialog may have been open for a while.
+  // Compute the time again, because the dialog may have been open for a while.
   const choose = (word: string): void => void remind(new Map(usualTimes()).get(word) ?? new Date(0));
   return (
     <Dialog title={t('reminder')} onClose={close}>

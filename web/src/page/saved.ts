@@ -1,4 +1,4 @@
-// The messages that the reader keeps for later, and their reminders.
+// The user's saved messages and their reminders.
 import { computed, effect, signal, untracked } from '@preact/signals';
 import type { ListSavedResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import { askTime, clusterNow } from '../shared/clock.ts';
@@ -10,7 +10,7 @@ import { say } from './ui/toast.tsx';
 import { t } from './words.ts';
 
 const PAGE = 1000;
-/** A timer stands still while a laptop sleeps, and one of more than 24 days fires at once: the clock is looked at so often. */
+/** The longest timer used. Timers pause while a laptop sleeps, and fire immediately if longer than 24 days. */
 const LOOK_MS = 15_000;
 
 export interface Place {
@@ -19,26 +19,26 @@ export interface Place {
 }
 
 export interface Saved extends Place {
-  /** Absent where it is not available any more. */
+  /** Undefined if the message is no longer available. */
   event: EventJson | undefined;
-  /** Milliseconds; 0: never. */
+  /** In milliseconds. 0 means no reminder. */
   remindAt: number;
 }
 
-/** The one that was saved last first; undefined until they are read. */
+/** The most recently saved message first. Undefined until loaded. */
 export const saved = signal<readonly Saved[] | undefined>(undefined);
-/** Why they could not be read. Only their own page says so. */
+/** The error from loading the list. It is shown only on the saved messages page. */
 export const savedFault = signal('');
-/** Those whose time has come, the oldest reminder first. */
+/** The messages whose reminder is due, oldest first. */
 export const due = signal<readonly Saved[]>([]);
-/** The message for which somebody is choosing a time. */
+/** The message for which the reminder dialog is open. */
 export const reminding = signal<Place | undefined>(undefined);
 
 export const keyOf = ({ room, seq }: Place): string => `${room}/${seq}`;
 const byKey = computed(() => new Map(saved.value?.map(one => [keyOf(one), one])));
 export const savedAt = (place: Place): Saved | undefined => byKey.value.get(keyOf(place));
 
-/** Without a time it has no reminder from now on. The session tells all its pages of the change, this one too. */
+/** Saves a message. Without `remindAt`, clears its reminder. The worker notifies all pages, including this page. */
 export function save({ room, seq }: Place, remindAt?: Date): Promise<unknown> {
   return request('MessageService/SaveMessage', { room, seq, ...(remindAt && { remindAt: remindAt.toISOString() }) });
 }
@@ -50,12 +50,12 @@ export function unsave({ room, seq }: Place): Promise<unknown> {
 let isReading = false;
 let isStale = false;
 
-/** One reading follows the other, so no answer overtakes a newer one, and all changes that come meanwhile cost one more. */
+/** Reloads the list. Loads run one at a time, so responses stay in order; calls during a load cause one more load. */
 export async function readSaved(): Promise<void> {
   isStale = true;
   if (isReading) return;
   isReading = true;
-  // By a wrong clock the wrong ones would be due.
+  // A wrong local clock would make the wrong reminders due.
   await askTime();
   while (isStale && me.peek()) {
     isStale = false;
@@ -82,7 +82,7 @@ async function readPages(): Promise<Saved[]> {
 }
 
 function learn(list: Saved[] | undefined): void {
-  // What is due when the page opens has its number in the sidebar, and is no news at each reload.
+  // Reminders that are already due on page load are counted in the sidebar, but not announced on every reload.
   const isNews = saved.peek() !== undefined;
   saved.value = list;
   lookAtClock(isNews);
@@ -123,7 +123,7 @@ effect(() => {
 effect(() => {
   if (!erased.value.length || !saved.peek()?.some(({ room, seq }) => isErased(room, seq))) return;
   untracked(() => learn(saved.peek()?.map(one => (isErased(one.room, one.seq) ? { ...one, event: undefined } : one))));
-  // An answer that is under way may still have them.
+  // A response in flight may still contain the erased messages.
   void readSaved();
 });
 

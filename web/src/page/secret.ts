@@ -1,9 +1,9 @@
-// Secrets are drawn here, and the server gets to know their hashes alone.
+// Secrets are generated in the browser. The server receives only their hashes.
 
 export interface Secret {
-  /** As a token, or in an invitation's link. */
+  /** The secret as used in a token or an invitation link. */
   text: string;
-  /** SHA-256, as ProtoJSON has bytes. */
+  /** The SHA-256 hash in Base64, as ProtoJSON encodes bytes. */
   hash: string;
 }
 
@@ -18,5 +18,5 @@ function base64(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes));
 }
 
-/** Browsers hash on https, and on the machine itself. */
+/** Web Crypto is available only over HTTPS and on localhost. */
 export const canDraw = crypto.subtle !== undefined;

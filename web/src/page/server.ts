@@ -1,4 +1,4 @@
-// What the cluster can do, and whether the reader may operate it.
+// The cluster's features, and the current user's roles.
 import { computed, effect, signal } from '@preact/signals';
 import type { GetAccountResponseJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ListScopesResponseJson } from '../gen/hansard/v1/audit_pb.ts';
@@ -8,21 +8,21 @@ import { learnTime } from '../shared/clock.ts';
 import { call, callOnce, learnPeople, level, link, me } from './session.ts';
 
 export const isOperator = signal(false);
-/** Threads, mentions and pins: a cluster that is not wholly upgraded refuses them. */
+/** Threads, mentions and pins, which need feature level 2. */
 export const canTalk = signal(false);
-/** Group talks, the inbox, scheduled messages and all else of feature level 3, likewise. */
+/** Group DMs, the inbox, scheduled messages and the other features of level 3. */
 export const hasLevel3 = signal(false);
-/** There is a search, though it may be silent now. */
+/** The cluster has search, though it may be unavailable at the moment. */
 export const canSearch = signal(false);
-/** How large a file may be, bytes; 0: there is no place for files. */
+/** The maximum file size in bytes. 0 if the cluster has no file store. */
 export const mostBytes = signal(0);
-/** Answers for holds, retention and what auditors read. */
+/** Whether the user is a records officer, who manages legal holds, retention and scopes. */
 export const isOfficer = signal(false);
-/** Whether the part for auditors has something for the reader. */
+/** Whether the user has access to the compliance pages. */
 export const hasRecord = signal(false);
-/** Whether there is a rule book, by which one may have to ask for a contact. */
+/** Whether to offer the contacts page: a policy is active, or the user is an operator. */
 export const hasContacts = signal(false);
-/** Profiles, absences and credentials, likewise. */
+/** Whether the cluster supports profiles, absences and credentials. */
 export const hasAccounts = signal(false);
 export const account = signal<GetAccountResponseJson>({});
 const isLevel1 = computed(() => level.value === 1);
@@ -56,7 +56,7 @@ effect(() => {
     () => undefined,
   );
   if (canSearch.peek()) return;
-  // Nothing is as old as that.
+  // A probe that matches no message.
   callOnce('SearchService/SearchMessages', { pageSize: 1, before: '1970-01-02T00:00:00Z' }).then(
     () => {
       canSearch.value = true;
@@ -80,7 +80,7 @@ export async function readAccount(): Promise<void> {
   }
 }
 
-/** Asks what else there is for the reader, once somebody looks at a list of pages. */
+/** Checks which additional pages the user can access. Called when a list of pages is shown. */
 export function readRoles(): void {
   callOnce<ListScopesResponseJson>('AuditService/ListScopes', { pageSize: 1 }).then(
     ({ scopes = [] }) => {
@@ -90,7 +90,7 @@ export function readRoles(): void {
       hasRecord.value = false;
     },
   );
-  // Everybody may ask about themselves: there is a rule book if any version answers.
+  // Every user may query the policy about themselves. A version other than 0 means that a policy is active.
   callOnce<ExplainPolicyResponseJson>('PolicyService/ExplainPolicy', { person: me.peek() }).then(
     ({ version = '0' }) => {
       hasContacts.value = isOperator.value || version !== '0';

@@ -1,4 +1,4 @@
-// The page's side of the session: what the worker tells becomes signals, and what people do goes to the worker.
+// The page's side of the session: turns the worker's updates into signals, and sends the user's actions to the worker.
 import { batch, computed, effect, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import { hasNews, inboxCount, isForReader, standsFirst } from '../model/sidebar.ts';
@@ -32,21 +32,21 @@ export const me = signal('');
 export const level = signal(0);
 export const office = signal<News['office']>(undefined);
 const kept = signal<Unsent[]>([]);
-/** On its way into the browser's store. */
+/** Changes that the worker's outbox has not accepted yet. */
 const written = signal<Unsent[]>([]);
-/** What was written and is not on the record yet. */
+/** The user's changes that are not committed yet. */
 export const unsent = computed(() => [...kept.value, ...written.value]);
 /** The user's acknowledged changes that have no off-site copy yet. */
 export const provisional = signal<ProvisionalMark[]>([]);
 
 const roomSignals = new Map<string, Signal<Room | undefined>>();
-/** Ascends whenever a room comes, goes or is listed otherwise. */
+/** Incremented when a room is added or removed, or its listing changes. */
 const roomList = signal(0);
 export const rooms: ReadonlySignal<Room[]> = computed(() => {
   roomList.value;
   return [...roomSignals.values()].map(room => room.peek()).filter(room => room !== undefined);
 });
-/** Whether the person's rooms are known yet. */
+/** Whether the user's rooms have been loaded. */
 export const roomsKnown = signal(false);
 
 export function roomOf(id: string): Signal<Room | undefined> {
@@ -58,7 +58,7 @@ export function roomOf(id: string): Signal<Room | undefined> {
   return found;
 }
 
-/** Adds up a number over all rooms as they stand now. */
+/** Sums a value over the current state of all rooms. */
 export const sumOverRooms = (count: (room: Room) => number): number =>
   rooms.value.reduce((sum, room) => sum + count(roomOf(room.id).value ?? room), 0);
 
@@ -74,24 +74,24 @@ export function presenceOf(person: string): Signal<Presence | undefined> {
   return found;
 }
 
-/** What has just told that contents are gone for good: whoever still shows them takes them out. */
+/** The latest erasure and expiry events. Components that show the affected content must remove it. */
 export const erased = signal<readonly EventJson[]>([]);
 
-/** Whether a message is among them. */
+/** Whether the latest erasure events include this message. */
 export const isErased = (room = '', seq = ''): boolean =>
   erased.value.some(event => event.room === room && event.goneSeqs?.includes(seq));
 
-/** These ascend whenever one of the person's own lists, or the account's settings, are to be read anew. */
+/** Each of these is incremented when the corresponding list, or the account's settings, must be reloaded. */
 export const savedChanges = signal(0);
 export const scheduledChanges = signal(0);
 export const unacknowledgedChanges = signal(0);
 export const threadChanges = signal(0);
 export const settingsChanges = signal(0);
 
-/** The newest call of which this page is to tell. */
+/** The latest call that this page should ring for. */
 export const incomingCall = signal<EventJson | undefined>(undefined);
 
-/** Who types, by room. */
+/** The users who are typing, by room. */
 export const typing = signal<ReadonlyMap<string, readonly string[]>>(new Map());
 
 function isTyping(room: string, person: string, is: boolean): void {
@@ -113,7 +113,7 @@ function heardTyping(room: string, person: string): void {
 }
 
 export interface Watcher {
-  /** The newest seq that it has heard of. */
+  /** The last seq that the watcher has received. */
   readonly heard: number;
   told(told: { event?: EventJson; gap?: GapJson }[]): void;
   reset(): void;
@@ -123,17 +123,17 @@ let onNotify: (events: EventJson[]) => void = () => undefined;
 let onRead: (room: string) => void = () => undefined;
 
 interface Asked {
-  /** It is said again to another worker: whatever changes something carries a request id. */
+  /** Resent if the worker is replaced. That is safe, because every change carries a request id. */
   message: ToWorker;
   resolve(body: never): void;
   reject(why: Refused): void;
 }
 const answers = new Map<number, Asked>();
 let lastCall = 0;
-/** By what the page has begun, should it have to begin again. */
+/** The `begin` message, kept for resending to a replacement worker. */
 let begun: Extract<ToWorker, { do: 'begin' }> | undefined;
 
-/** How often the worker is asked whether it lives, and how often it may say nothing to that. */
+/** The heartbeat interval, and the number of missed replies after which the worker is replaced. */
 const BEAT_MS = 2500;
 const MOST_SILENT = 3;
 let unanswered = 0;
@@ -174,8 +174,10 @@ setInterval(() => {
   worker.post({ do: 'alive' });
 }, BEAT_MS);
 
-/** The worker lives in the process of one of the tabs, and ends with it, or when the system wants its memory; nobody is told. All that this page
- * waits for is asked of another one, which may be that of the next tab by now. */
+/**
+ * Replaces the worker, and resends everything that is pending. A worker dies without notice when the tab that hosts it
+ * closes, or when the system needs memory. The replacement may already have been started by another tab.
+ */
 function takeOver(): void {
   unanswered = 0;
   worker.close();
@@ -191,18 +193,20 @@ function takeOver(): void {
 }
 
 let routers: readonly string[] = [];
-/** Whether it is the address of a router of this company's, each of which serves the same rooms. */
+/** Whether an origin belongs to one of the company's routers, which all serve the same rooms. */
 export const isOwn = (origin: string): boolean => origin === location.origin || routers.includes(origin);
 
-/** Whose things this page has in its memory, whether they are still signed in or not. */
+/** The user whose data this page holds in memory, even after they have signed out. */
 let owner = '';
 
-/** Somebody else is here now. What was read for whoever was here before is in many places: a page that is loaded anew has none of it. */
+/**
+ * Reloads the page after the user has changed. That is the only reliable way to drop all of the previous user's data.
+ */
 function beginAnew(): void {
   me.value = '';
-  // It lets in whoever was here before.
+  // This token authenticates the previous user.
   sessionStorage.removeItem('hansard.token');
-  // What was looked for stands after the question mark.
+  // Drop the query string, which may contain the previous user's search.
   location.replace(location.origin + location.pathname);
 }
 
@@ -257,13 +261,13 @@ function hearNews(news: News): void {
     }
   });
   if (!news.notify) return;
-  // Who does not say so at once is taken for dead, and another page is asked.
+  // Confirm immediately, or the worker assumes that this page is dead and asks another page.
   worker.post({ do: 'alive' });
   for (const event of news.notify) if (event.call) incomingCall.value = event;
   onNotify(news.notify);
 }
 
-/** All that decides where and how lists show a room. They are not drawn anew for every message. */
+/** The fields that determine how a room is listed. Lists re-render only when these change, not for every message. */
 const listingOf = (room: Room): string =>
   [room.name, room.peers, room.visibility, room.closed, hasNews(room), isForReader(room), standsFirst(room)].join();
 
@@ -284,14 +288,14 @@ export function begin(token?: string): void {
   worker.post(begun);
 }
 
-/** Somebody has just signed in by this page. Another person may still be here, such as who has sent the invitation. */
+/** Starts a session after a sign-in on this page. Another user, such as the inviter, may still have been signed in. */
 export function beginSignedIn(): void {
-  // The token that the page had is somebody else's.
+  // Discard the page's token, which belongs to the previous user.
   begun = { do: 'begin' };
   worker.post({ do: 'begin', signedIn: true });
 }
 
-/** Calls the routers; comes back when the outcome is known. */
+/** Calls a method on the routers. Settles when the outcome is known. */
 export function call<Answer>(method: string, body: object, once = false): Promise<Answer> {
   return ask(id => ({ do: 'call', id, method, body, once }));
 }
@@ -304,23 +308,23 @@ function ask<Answer>(say: (id: number) => ToWorker): Promise<Answer> {
   });
 }
 
-/** For what the page asks a router beside the session, such as files. Empty if nobody is signed in. */
+/** Returns a token for HTTP requests outside the session, such as for files. Empty if no user is signed in. */
 export async function accessToken(): Promise<string> {
   return (await ask<{ token: string }>(id => ({ do: 'token', id }))).token;
 }
 
-/** A call that is refused where nobody answers it now, instead of being tried until somebody does. */
+/** Like `call`, but fails on a transient error instead of retrying. */
 export function callOnce<Answer>(method: string, body: object): Promise<Answer> {
   return call(method, body, true);
 }
 
-/** What the company's rules want to know before something is done. */
+/** The pending confirmation prompt, for example a warning from the policy. */
 export const question = signal<{ note: string; answer(yes: boolean): void } | undefined>(undefined);
 
 /** Loads the code for offices. Resolves to nothing in a cluster without homes, or if loading fails. */
 export const loadOffices = async () => office.peek() && import('./offices/offices.tsx').catch(() => undefined);
 
-/** A request with an id of its own, for what changes something. Where the rules ask whether it is meant so, the person is asked. */
+/** Sends a change with a new request id. If the policy requires confirmation, asks the user and resends it. */
 export async function request<Answer>(method: string, body: object): Promise<Answer> {
   try {
     const answer = await call<Answer & object>(method, { requestId: drawId(), ...body });
@@ -339,18 +343,20 @@ export async function request<Answer>(method: string, body: object): Promise<Ans
 }
 
 interface Sending {
-  /** Where its draft stood. */
+  /** The key of the draft to delete. */
   place?: string;
-  /** What was refused, and is sent anew by this. */
+  /** The id of the refused change that this change replaces. */
   instead?: string;
   files?: readonly SentFile[] | undefined;
 }
 
-/** A store that says nothing for so long is broken. */
+/** Storage that does not respond within this time is considered broken. */
 const PATIENCE_MS = 2000;
 
-/** Keeps what was written in the browser's store, then has it sent. What that has no room for is sent all the same: it would only not outlive a
- * reload before it is there. Returns whether it was kept. */
+/**
+ * Stores a change in the outbox, and has the worker send it. If it cannot be stored, it is still sent, but does not
+ * survive a reload. Returns whether it was stored.
+ */
 export async function send(
   room: string,
   method: string,
@@ -402,18 +408,18 @@ export function refresh(): void {
   worker.post({ do: 'refresh' });
 }
 
-/** Who notifies of messages, and takes that back once a room is read. */
+/** Registers the handlers that show notifications, and that close them once a room is read. */
 export function notifyBy(notify: typeof onNotify, read: typeof onRead): void {
   onNotify = notify;
   onRead = read;
 }
 
 const people = new Map<string, Signal<PersonJson | undefined>>();
-/** What the cluster does by itself has nobody's id. */
+/** The cluster's own actions have an empty user id. */
 people.set('', signal({ name: 'Hansard' }));
 const asked: string[] = [];
 
-/** A person by id; read when first wanted, many at once. */
+/** Returns a signal with a user's profile. Profiles are loaded on first use, in batches. */
 export function personOf(id: string): Signal<PersonJson | undefined> {
   let found = people.get(id);
   if (!found) {
@@ -432,13 +438,13 @@ async function readPeople(): Promise<void> {
     learnPeople(answer.people ?? []);
     void keepPeople(answer.people ?? []).catch(() => undefined);
   } catch {
-    // Signed out; the page asks anew after the next sign-in.
+    // Signed out. The profiles are requested again after the next sign-in.
     for (const id of ids) people.delete(id);
   }
   if (asked.length) void readPeople();
 }
 
-/** Comes back once all of them are known. */
+/** Loads the profiles of these users that are not known yet. */
 export async function meet(ids: readonly string[]): Promise<void> {
   const unknown = ids.filter(id => !people.get(id)?.peek()).slice(0, 1000);
   if (!unknown.length) return;
@@ -446,7 +452,7 @@ export async function meet(ids: readonly string[]): Promise<void> {
   learnPeople(answer.people ?? []);
 }
 
-/** Reads a person again whose presence or profile may have changed. */
+/** Reloads a user whose presence or profile may have changed. */
 export function rereadPerson(id: string): void {
   staleProfiles.delete(id);
   if (people.get(id)?.peek() && asked.push(id) === 1) setTimeout(readPeople, 5);
@@ -456,7 +462,7 @@ export function rereadPerson(id: string): void {
 const staleProfiles = new Set<string>();
 whileActive(SELDOM_MS, () => staleProfiles.forEach(rereadPerson));
 
-/** Names as they were last time, where there is no network. */
+/** Falls back to the cached profiles if the session is not up yet. */
 setTimeout(async () => {
   if (link.peek() !== 'up')
     learnPeople((await readKeptPeople().catch(() => [])).filter(({ id }) => !people.get(id ?? '')?.peek()));
@@ -481,5 +487,5 @@ function tellLook(): void {
 effect(tellLook);
 for (const change of ['visibilitychange', 'focus', 'blur']) addEventListener(change, tellLook);
 addEventListener('pagehide', () => worker.post({ do: 'leave' }));
-// Back from the browser's memory of pages: nothing that the page knew is sure any more.
+// A page restored from the back/forward cache has stale state, so reload it.
 addEventListener('pageshow', event => event.persisted && location.reload());

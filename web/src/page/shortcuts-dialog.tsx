@@ -4,7 +4,7 @@ import { Dialog } from './ui/dialog.tsx';
 import { commandKey, isMac } from './ui/keys.ts';
 import { t } from './words.ts';
 
-/** What can be done without a mouse. */
+/** Lists the keyboard shortcuts. */
 export function ShortcutsDialog(): VNode {
   const alt = isMac ? '⌥' : 'Alt';
   const keys: [key: string, does: string][] = [

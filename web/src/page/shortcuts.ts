@@ -1,4 +1,4 @@
 import { signal } from '@preact/signals';
 
-/** Whether the list of keys is shown. */
+/** Whether the keyboard shortcuts dialog is open. */
 export const shortcuts = signal(false);

@@ -1,4 +1,4 @@
-// Who one is, by whatever ways the company offers.
+// The sign-in page, with the methods that the company offers.
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { PERMISSION_DENIED, Refused } from '../session/fault.ts';
@@ -10,7 +10,7 @@ import { Loading } from './ui/states.tsx';
 import { post, readWaysAtPublicName, type Ways } from './ways.ts';
 import { t } from './words.ts';
 
-/** Signs somebody in and begins the session; else says why not. */
+/** Signs in and starts the session. Returns an error message, or an empty string on success. */
 async function signIn(path: string, body: object): Promise<string> {
   try {
     await post(path, body);

@@ -1,4 +1,4 @@
-// How one can be reached. It is kept when the laptop closes, and seen by whoever is about to write.
+// Sets the user's availability. It persists while they are offline, and is shown to users who write to them.
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import type { AbsenceJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
@@ -16,7 +16,7 @@ const CHOICES: [AvailabilityJson, string][] = [
   ['AVAILABILITY_AWAY', 'away'],
 ];
 const own = signal<AvailabilityJson>('AVAILABILITY_AVAILABLE');
-/** The one that somebody is about to choose, and says more of. */
+/** The availability for which the absence dialog is open. */
 export const choosing = signal<AvailabilityJson | undefined>(undefined);
 
 export function become(availability: AvailabilityJson, more: AbsenceJson = {}): void {
@@ -54,7 +54,7 @@ export function StatusMenu({ close }: { close: () => void }): VNode {
   );
 }
 
-/** A moment as the browser's field has it: local, to the minute. */
+/** Formats a time for a `datetime-local` input, to the minute. */
 export function localValue(moment: string): string {
   const date = new Date(moment);
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);

@@ -1,4 +1,4 @@
-// Preferences are the same on all devices: the account keeps them, beside what other clients keep there.
+// Syncs preferences between devices through the account's settings, which other clients also use.
 import { effect, untracked } from '@preact/signals';
 import { adopt, preferAs, preferences, shared, unsynced } from './preferences.ts';
 import { tell } from './room/actions.ts';
@@ -8,7 +8,7 @@ import { say } from './ui/toast.tsx';
 import { t } from './words.ts';
 
 const KEY = 'web';
-/** As much as an account keeps. */
+/** The size limit of an account's settings. */
 const MOST_BYTES = 8192;
 
 function parse(settings = '{}'): Record<string, object | undefined> {
@@ -19,7 +19,7 @@ function parse(settings = '{}'): Record<string, object | undefined> {
   }
 }
 
-/** In another tab somebody else may have come: what they choose is not for the account that this page knows. */
+/** Another user may have signed in from another tab. Their preferences must not be saved to this page's account. */
 const isOwn = (): boolean => preferences.peek().person === me.peek();
 
 effect(() => {
@@ -42,7 +42,7 @@ effect(() => {
   if (unsynced.value && hasAccounts.value && !isSaving) void save();
 });
 
-/** One change is saved after the other, as each needs the revision that the last one has made. */
+/** Saves changes one at a time, because each save needs the revision from the previous save. */
 async function save(): Promise<void> {
   isSaving = true;
   while (unsynced.peek() && hasAccounts.peek() && isOwn()) {
@@ -58,7 +58,7 @@ async function save(): Promise<void> {
       (error: unknown) => error,
     );
     await readAccount();
-    // Where another device was first, this change is made again on top of what that chose.
+    // If another device saved first, apply this change again on top of its settings.
     if (fault && account.peek().settingsRevision !== revision) continue;
     if (fault) tell(fault);
     if (unsynced.peek() === change) unsynced.value = undefined;

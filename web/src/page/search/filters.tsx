@@ -1,4 +1,4 @@
-// What narrows a search besides its words: each choice is a button that takes it away again.
+// The search filters. Each active filter is shown as a button that removes it.
 import { AtSign, CalendarDays, Hash, Paperclip, UserRound, X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -18,7 +18,7 @@ import { t } from '../words.ts';
 
 const MOST_ROOMS = 8;
 const DAY_MS = 86_400_000;
-/** Days back from today. */
+/** The preset date ranges, as days before today. */
 const SPANS = [0, 6, 29];
 
 interface Props {
@@ -114,7 +114,7 @@ function Labelled({ icon, text }: { icon: typeof Hash; text: string }): VNode {
   );
 }
 
-/** Something that was chosen, and can be taken away. */
+/** An active filter, which a click removes. */
 function Chosen({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
   return (
     <button type="button" class="chip chosen" title={t('take-filter')} onClick={onClick}>

@@ -1,4 +1,4 @@
-// What was looked for last and what was found: it stays while one reads a hit in its room, and is there at once when one comes back.
+// The last search and its results. They are kept while the user views a hit, so that going back is instant.
 import { effect, signal } from '@preact/signals';
 import type { SearchHitJson, SearchMessagesResponseJson } from '../../gen/hansard/v1/search_pb.ts';
 import { addressOf, isBlank, type Query, requestOf, widened } from '../../model/search.ts';
@@ -8,35 +8,35 @@ import { route } from '../route.ts';
 import { callOnce, erased, isErased } from '../session.ts';
 
 const PAGE = 30;
-/** A page may be empty and yet not be the last: so many are read for one that has something. */
+/** A page may be empty without being the last. This is the maximum number of pages read to find a hit. */
 const MOST_PAGES = 10;
-/** How soon it is asked again, where no search answers. */
+/** The retry delay while search is unavailable. */
 const AGAIN_MS = 3000;
-/** The same words find something new after such a while. */
+/** Repeating a search after this time fetches new results. */
 const FRESH_MS = 10_000;
 
 export interface Found {
-  /** What was looked for, as an address. */
+  /** The query, as a URL. */
   address: string;
-  /** `silent`: no search answers now, and it is tried again. */
+  /** `silent`: search is unavailable, and the request is being retried. */
   state: 'blank' | 'looking' | 'found' | 'silent' | { refused: string };
-  /** The text as the server is asked for it. */
+  /** The search text as sent to the server. */
   text: string;
   hits: SearchHitJson[];
-  /** For what follows; empty at the end. */
+  /** The next page token. Empty after the last page. */
   next: string;
-  /** Up to when all has been searched, milliseconds; 0 if nobody said. */
+  /** The time up to which the index has been searched, in milliseconds. 0 if unknown. */
   until: number;
   /** Some rooms were unreachable, so hits may be missing. */
   incomplete?: boolean;
-  /** When it was found, milliseconds. */
+  /** When the results arrived, in milliseconds. */
   time: number;
 }
 
 const NOTHING: Found = { address: '', state: 'blank', text: '', hits: [], next: '', until: 0, time: 0 };
 
 export const found = signal(NOTHING);
-/** The hit that somebody opened, until they come back. */
+/** The hit that the user opened, until they return to the results. */
 export const opened = { path: '' };
 let again: ReturnType<typeof setTimeout> | undefined;
 
@@ -46,7 +46,7 @@ effect(() => {
   found.value = { ...now, hits: now.hits.filter(({ event }) => !isErased(event?.room, event?.seq)) };
 });
 
-/** Looks for something else than before; what was found stands until there is an answer. */
+/** Starts a search. The previous results stay visible until the response arrives. */
 export function look(query: Query): void {
   const address = addressOf(query);
   const { address: before, time } = found.peek();
@@ -54,13 +54,13 @@ export function look(query: Query): void {
   opened.path = '';
   if (address === before && (isBack || Date.now() - time < FRESH_MS)) return;
   clearTimeout(again);
-  // The index ranks whole words only, so the best matches are sought among those first.
+  // The index ranks only complete words, so a search by relevance first tries without prefix terms.
   const text = query.best ? query.text : widened(query.text);
   if (isBlank(query)) found.value = { ...NOTHING, address };
   else void read(query, { ...found.peek(), address, text, state: 'looking' });
 }
 
-/** Reads on where the list ends. */
+/** Loads the next page of results. */
 export function lookOn(query: Query): void {
   const now = found.peek();
   if (now.next && now.state === 'found') void read(query, { ...now, state: 'looking' }, now.next);

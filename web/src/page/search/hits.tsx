@@ -1,4 +1,4 @@
-// Messages that were found, each with the words around what was looked for. The arrow keys walk them, Enter leads to the room.
+// The search hits, each with an excerpt. The arrow keys move between them, and Enter opens a hit in its room.
 import { MessageSquareReply, Paperclip } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -17,13 +17,13 @@ import { seen } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { opened } from './found.ts';
 
-/** Without words there is no excerpt, but for the beginning. */
+/** A search without terms returns no excerpt, so this many leading characters are shown instead. */
 const LONGEST = 240;
 
 interface Props {
   hits: SearchHitJson[];
   address: string;
-  /** Above the first one. */
+  /** Focuses the search field. Called on moving up from the first hit. */
   toField: () => void;
 }
 
@@ -61,7 +61,7 @@ export function Hits({ hits, address, toField }: Props): VNode {
   );
 }
 
-/** Where it was said; of a direct talk, with whom. */
+/** Returns the room's name, or a description of the DM. */
 function placeOf(room: Room, sender: string): string {
   if (!room.peer) return titleOf(room);
   return room.peer === sender ? t('direct-talk') : t('direct-with', { name: titleOf(room) });

@@ -1,4 +1,4 @@
-// Finds what was said, in all that the reader may see.
+// The page for searching all messages that the user may see.
 import { ArrowLeft, Search as Glass } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -15,9 +15,9 @@ import { type Found, found, look, lookOn } from './found.ts';
 import { Hits } from './hits.tsx';
 import { useSuggestions } from './suggest.tsx';
 
-/** While somebody types, nothing is asked for. */
+/** The debounce delay while typing. */
 const PAUSE_MS = 200;
-/** The index follows within seconds; what is older is worth a word. */
+/** The index normally lags by seconds. A larger lag is shown to the user. */
 const BEHIND_MS = 30_000;
 
 export function Search(): VNode {
@@ -25,7 +25,7 @@ export function Search(): VNode {
   const address = addressOf(query);
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => look(query), [address]);
-  // Who comes back to a list goes on in it.
+  // When the user returns to existing results, leave the focus in the list.
   useEffect(() => {
     if (!found.peek().hits.length) field.current?.focus();
   }, []);
@@ -60,7 +60,7 @@ interface FieldProps {
   onKeyDown: (event: KeyboardEvent) => void;
 }
 
-/** The text belongs to the field while somebody types. */
+/** The search field. It keeps its own text while the user types. */
 function Field({ field, query, change, onKeyDown }: FieldProps): VNode {
   const { text } = query;
   const [typed, setTyped] = useState(text);
@@ -70,12 +70,12 @@ function Field({ field, query, change, onKeyDown }: FieldProps): VNode {
     change({ text: typed });
   };
   useEffect(() => {
-    // A filter that is half written would find nothing.
+    // A partially typed filter would find nothing.
     if (typed === given.current || wordOf(typed)) return;
     const soon = setTimeout(give, PAUSE_MS);
     return () => clearTimeout(soon);
   }, [typed]);
-  // Another one came by the address, as by the browser's own buttons.
+  // The text changed through the URL, for example with the browser's Back button.
   useEffect(() => {
     if (text === given.current) return;
     given.current = text;
@@ -145,7 +145,7 @@ function Content({ query, found, toField }: { query: Query; found: Found; toFiel
   );
 }
 
-/** Up to when all has been searched. */
+/** Shows the time up to which the index has been searched. */
 function Until({ found: { until, hits } }: { found: Found }): VNode {
   const time = dayAndTimeOf(until);
   return (

@@ -1,4 +1,4 @@
-// Completes `from:`, `in:` and `has:` while one types: what is picked becomes a filter, so that nobody has to know how names are written.
+// Autocompletes `from:`, `in:` and `has:`. A picked suggestion becomes a filter, so users need not know exact names.
 
 import { AtSign, Paperclip } from 'lucide';
 import type { VNode } from 'preact';
@@ -24,11 +24,11 @@ interface Offer {
 
 export interface Suggestions {
   list: VNode | null;
-  /** Whether the key was meant for the list. */
+  /** Handles a key press. Returns whether the list consumed it. */
   key(event: KeyboardEvent): boolean;
 }
 
-/** `pick` gets the filter, what was picked, and the text without the word that asked for it. */
+/** `pick` receives the filter, the picked id, and the text without the partial filter. */
 export function useSuggestions(text: string, pick: (filter: Filter, id: string, rest: string) => void): Suggestions {
   const id = useId();
   const [offers, setOffers] = useState<Offer[]>([]);
@@ -64,7 +64,7 @@ export function useSuggestions(text: string, pick: (filter: Filter, id: string, 
   const list = offers.length ? (
     <div class="suggestions" id={id} role="listbox" aria-label={t('completions')}>
       {offers.map((offer, index) => (
-        // biome-ignore lint/a11y/useKeyWithClickEvents: the field hears the keys
+        // biome-ignore lint/a11y/useKeyWithClickEvents: the text field handles the keys
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the field
         <div
           key={offer.id}
@@ -84,7 +84,7 @@ export function useSuggestions(text: string, pick: (filter: Filter, id: string, 
 
 async function people(begin: string): Promise<Offer[]> {
   const found = (await findPeople(begin, MOST)).map(({ id = '' }) => id).filter(id => id !== me.peek());
-  // As one may write `from:me`.
+  // Support `from:me`.
   const own = 'me'.startsWith(begin.toLowerCase()) ? [me.peek()] : [];
   return [...own, ...found].slice(0, MOST).map(id => ({
     id,
@@ -108,7 +108,7 @@ function ownRooms(begin: string): Offer[] {
   }));
 }
 
-/** Their ids are the fields of a query that they set. */
+/** Suggestions for `has:`. Each id is the `Query` field that the suggestion sets. */
 function contents(begin: string): Offer[] {
   const all = [
     ...(hasLevel3.peek() ? [{ id: 'withFile', word: 'file', icon: Paperclip, label: t('has-file') }] : []),

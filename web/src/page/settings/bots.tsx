@@ -1,4 +1,4 @@
-// Programs that talk by themselves: each belongs to a person, who gives it tokens.
+// The user's bots. Each bot has an owner, who creates its tokens.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';

@@ -1,4 +1,4 @@
-// By what one signs in: each can be ended, and takes its sessions with it.
+// The user's credentials. Revoking a credential also ends its sessions.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CredentialJson, ListCredentialsResponseJson } from '../../gen/hansard/v1/account_pb.ts';
@@ -39,12 +39,12 @@ export function Credentials(): VNode {
   );
 }
 
-/** `asked` ascends when there may be others. */
+/** Increment `reloads` to reload the list. */
 export function CredentialList({ person, asked }: { person: string; asked: number }): VNode {
   const [found, setFound] = useState<CredentialJson[]>([]);
   const read = (): void => {
     call<ListCredentialsResponseJson>('AccountService/ListCredentials', { person }).then(
-      // Whom one has invited signs in by that, and not oneself.
+      // Hide the invitations that the user created, since they sign in the invitee.
       ({ credentials = [] }) =>
         setFound(credentials.filter(({ kind }) => person || kind !== 'CREDENTIAL_KIND_INVITATION')),
       tell,

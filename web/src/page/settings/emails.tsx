@@ -7,7 +7,7 @@ import { call, request } from '../session.ts';
 import { t } from '../words.ts';
 
 export function Emails(): VNode {
-  // What was chosen, while it is under way.
+  // The chosen value, while it is being saved.
   const [wanted, setWanted] = useState<boolean>();
   const change = async (isOn: boolean): Promise<void> => {
     setWanted(isOn);

@@ -6,7 +6,7 @@ import { Dialog } from '../ui/dialog.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
-/** Makes a passkey for the reader, who gives it a name to know it by among others. */
+/** Creates a passkey for the user, with a label to tell it apart from their other passkeys. */
 export function NewPasskey({ onDone }: { onDone: () => void }): VNode {
   const [isOpen, setOpen] = useState(false);
   const [isBusy, setBusy] = useState(false);

@@ -1,4 +1,4 @@
-// A token for a script: shown once, as nobody but its holder has it.
+// Creates a token for a script. It is shown only once, because the server stores only its hash.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { clusterNow } from '../../shared/clock.ts';

@@ -9,7 +9,7 @@ import { t } from '../words.ts';
 
 const SHORTEST = 10;
 
-/** Chooses a password. All other browsers of the person are signed out by it. */
+/** Sets a new password, which signs the user out of all other browsers. */
 export function ChangePassword({ onDone }: { onDone: () => void }): VNode {
   const [isOpen, setOpen] = useState(false);
   const [fault, setFault] = useState('');

@@ -1,4 +1,4 @@
-// What one says of oneself.
+// Edits the user's own profile.
 import type { VNode } from 'preact';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { OwnFace } from '../colleagues/lazy.ts';
@@ -11,7 +11,7 @@ import { t } from '../words.ts';
 
 const FIELDS = ['name', 'title', 'office'] as const;
 
-/** Cities that browsers know by names that people there have given up. */
+/** Time zones that browsers list under an outdated city name. */
 const RENAMED: Record<string, string> = {
   'Asia/Calcutta': 'Asia/Kolkata',
   'Asia/Katmandu': 'Asia/Kathmandu',
@@ -27,7 +27,7 @@ const current = (zone: string): string => RENAMED[zone] ?? zone;
 export function Profile(): VNode {
   const person = personOf(me.value).value;
   const chosen = current(person?.timeZone || Intl.DateTimeFormat().resolvedOptions().timeZone);
-  // Browsers list no UTC, and a directory may name any zone.
+  // Include the current zone: browsers do not list UTC, and a directory may set any zone.
   const zones = [...new Set([chosen, ...Intl.supportedValuesOf('timeZone').map(current)])].sort();
   const save = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -45,7 +45,7 @@ export function Profile(): VNode {
   return (
     <section key={person?.id}>
       <h2>{t('profile')}</h2>
-      {/* The buttons come later, and must not move what somebody is about to press below them. */}
+      {/* The buttons load later, and must not shift the controls below them. */}
       <div class="picture-choice">
         <Avatar id={me.value} size="l" />
         {hasLevel3.value && <OwnFace />}

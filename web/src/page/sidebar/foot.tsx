@@ -1,4 +1,4 @@
-// What stands below the rooms: what waits, the offer of notifications, and the reader's own menu.
+// The bottom of the sidebar: pending items, the offer to enable notifications, and the user's menu.
 import { effect, signal } from '@preact/signals';
 import {
   Activity,
@@ -33,7 +33,7 @@ import { MenuItem, Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 import { IconButton } from './links.tsx';
 
-/** Whoever operates has one page for all of it; others are told of what they can see or decide. */
+/** Links to pending items. Operators and records officers get one link; other users get one per kind of request. */
 export function Waiting(): VNode | null {
   if (isOfficer.value) {
     return waiting.value ? (
@@ -58,7 +58,9 @@ export function Waiting(): VNode | null {
   );
 }
 
-/** Notifications are offered once their use is plain: the reader has written and may get an answer, or has missed something said to them. */
+/**
+ * Notifications are offered once they are clearly useful: the user has sent a message, or has an unread DM or mention.
+ */
 const awaitsAnswers = signal(false);
 effect(() => {
   if (unsent.value.length || rooms.value.some(isForReader)) awaitsAnswers.value = true;
@@ -70,7 +72,7 @@ export function AskToNotify(): VNode | null {
   if (!awaitsAnswers.value || !canNotify || notify || askedToNotify || Notification.permission !== 'default')
     return null;
   const answer = async (wanted: boolean): Promise<void> => {
-    // The browser's own question may never be answered.
+    // Record the offer first, because the user may never answer the browser's permission prompt.
     prefer({ askedToNotify: true });
     prefer({ notify: wanted && (await Notification.requestPermission()) === 'granted' });
   };
@@ -111,7 +113,7 @@ export function Own(): VNode {
   );
 }
 
-/** What others are told of one. */
+/** The user's status as other users see it. */
 function OwnStatus(): VNode | null {
   const { word, until } = reachOf(personOf(me.value).value, undefined);
   if (!word) return null;

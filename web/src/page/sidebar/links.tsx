@@ -1,4 +1,4 @@
-// The rows of the sidebar: pages and rooms, each with what waits there.
+// The sidebar's rows for pages and rooms, with their unread counts.
 import { useComputed } from '@preact/signals';
 import { AtSign, Bookmark, BookUser, MessagesSquare, Pencil } from 'lucide';
 import type { VNode } from 'preact';
@@ -18,7 +18,7 @@ import { t } from '../words.ts';
 import { refusedCount, unacknowledgedCount } from '../writing/lazy.ts';
 
 const MOST_SHOWN = 99;
-/** The type under which a drag carries a room's id. */
+/** The data type under which a dragged room's id is transferred. */
 export const DRAGGED_ROOM = 'application/x-hansard-room';
 
 export function IconButton({
@@ -37,7 +37,7 @@ export function IconButton({
   );
 }
 
-/** They stay in sight however far the rooms are scrolled. */
+/** The links to pages. They do not scroll with the rooms. */
 export function PageLinks(): VNode {
   const newReplies = sumOverRooms(({ replies = [] }) => replies.length);
   // A lost room has no row in the sidebar that could show its failed messages.
@@ -64,7 +64,7 @@ export function PageLinks(): VNode {
   );
 }
 
-/** `isQuiet`: it was said to nobody in particular. */
+/** `isQuiet`: none of the counted messages is addressed to the user. */
 function Badge({ count, isQuiet, word = 'unread' }: { count: number; isQuiet?: boolean; word?: string }): VNode {
   return (
     <span class={isQuiet ? 'badge quiet' : 'badge'}>
@@ -74,7 +74,7 @@ function Badge({ count, isQuiet, word = 'unread' }: { count: number; isQuiet?: b
   );
 }
 
-/** Each looks for itself whether anything has changed for it: there may be hundreds. */
+/** Each link subscribes only to its own state, because there may be hundreds. */
 export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): VNode | null => {
   const room = roomOf(id).value;
   const isHere = useComputed(() => route()[1] === id).value;
@@ -87,7 +87,7 @@ export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): 
   const openMenu = (event: Event): void => {
     event.preventDefault();
     const { right, top } = (event.currentTarget as Element).getBoundingClientRect();
-    // A key has no pointer, so its menu opens beside the room.
+    // A keyboard event has no pointer position, so open the menu beside the room.
     const { clientX, clientY } = event as Partial<MouseEvent>;
     organise({ kind: 'room', id, at: { x: clientX || right, y: clientY || top } });
   };
@@ -118,7 +118,7 @@ export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): 
           hasNews(room) && <span class="badge quiet">{t('new-messages')}</span>
         )}
       </a>
-      {/* The link opens the same menu for keys and fingers. */}
+      {/* Keyboard and touch users open this menu through the link. */}
       <button type="button" class="icon-button" tabIndex={-1} aria-hidden="true" title={t('more')} onClick={openMenu}>
         ⋯
       </button>

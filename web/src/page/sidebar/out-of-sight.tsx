@@ -5,10 +5,13 @@ import type { ListedSection } from '../../model/sidebar.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 
-/** A room of which no more than this shows is out of sight. */
+/** A room counts as out of view if no more than this is visible. */
 const EDGE_PX = 8;
 
-/** Says how many rooms are unread above and below what can be seen, and leads to the nearest: first to those with something for the reader. */
+/**
+ * Shows the number of unread rooms above and below the visible part. A click scrolls to the nearest, preferring rooms
+ * with DMs or mentions.
+ */
 export function OutOfSight({
   nav,
   sections,
@@ -27,7 +30,7 @@ export function OutOfSight({
         links.filter(link => link.getBoundingClientRect().top > bottom - EDGE_PX),
       ]);
     };
-    // It also tells of the size that it finds at first.
+    // The observer also fires once initially.
     const resized = new ResizeObserver(look);
     resized.observe(list);
     list.addEventListener('scroll', look, { passive: true });
@@ -36,7 +39,7 @@ export function OutOfSight({
       list.removeEventListener('scroll', look);
     };
   }, [sections]);
-  // The rooms stay where they are under the pointer when the upper row comes or goes.
+  // Keep the rooms in place under the pointer when the top row appears or disappears.
   const offset = useRef(0);
   useLayoutEffect(() => {
     const list = nav.current;

@@ -9,7 +9,9 @@ import { MenuItem, Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 import { DRAGGED_ROOM, IconButton } from './links.tsx';
 
-/** Can be folded until only what is unread is left of it, and takes rooms that are dragged onto it. Only the reader's own have a `name`. */
+/**
+ * A sidebar section. It collapses to its unread rooms, and accepts dragged rooms. Only custom sections have a `name`.
+ */
 export function Section({
   id,
   name,

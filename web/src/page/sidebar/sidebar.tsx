@@ -1,4 +1,4 @@
-// The reader's rooms and talks, what is unread in them, and the way to everything else.
+// The sidebar: the user's conversations with their unread counts, and the navigation.
 import { Search, SquarePen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -29,7 +29,7 @@ export function Sidebar(): VNode {
   const wasUnread = useMemo(() => open !== undefined && standsFirst(open), [here]);
   const sections = arrange(all, layout, { here, wasUnread, allTalks });
   const firstStop = here ?? sections.flatMap(({ rooms }) => rooms)[0]?.id;
-  // Whoever jumps to a room sees it in the list, too, also after the links to pages have come and taken their space.
+  // Scroll the open room into view, and again after the page links have appeared and taken up space.
   useEffect(() => {
     nav.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [here, canTalk.value, hasLevel3.value]);
