@@ -1,8 +1,8 @@
-// The addresses that may run as scripts: the page's own workers. The browser refuses all others (Trusted Types).
+// The Trusted Types policy. Only the page's own workers may be loaded as script URLs.
 import worker from '../session/worker.ts?worker&url';
 import { languages } from './words.ts';
 
-/** The service worker keeps the words of the language that its address names. */
+/** The service worker caches the translations of the language in its URL. */
 const keeping = (language: string): string => `/sw.js?${language}`;
 const OWN = new Set([worker, ...languages.map(keeping)]);
 

@@ -1,4 +1,4 @@
-// The reader's own marks beside the read mark, which hold on all devices: "unread from here", and which replies they have seen.
+// The user's marks besides the read mark, shared by all devices: "unread from here", and which replies they have seen.
 
 import { hasNews } from '../model/sidebar.ts';
 import type { Room } from '../shared/news.ts';
@@ -6,19 +6,19 @@ import { tell } from './room/actions.ts';
 import { hasLevel3 } from './server.ts';
 import { request, roomOf, rooms } from './session.ts';
 
-/** With seq 0 the mark is cleared. */
+/** Marks a room as unread from `seq`. 0 clears the mark. */
 export function markUnread(room: string, seq: number): void {
   request('MessageService/MarkUnread', { room, seq: String(seq) }).catch(tell);
 }
 
-/** The reader has seen the replies of a thread up to a seq; with root 0, those of all threads. */
+/** Marks a thread's replies as read up to `seq`. Root 0 means all threads. */
 export function markRepliesRead(room: string, seq: number, root = 0): void {
   if (!hasLevel3.peek() && !roomOf(room).peek()?.replies?.length) return;
-  // If it fails they stay new, which loses nothing.
+  // If this fails, the replies just stay unread.
   request('MessageService/MarkRepliesRead', { room, rootSeq: String(root), seq: String(seq) }).catch(() => undefined);
 }
 
-/** The reader has seen a message that may mention them, though not all before it. */
+/** Marks a mention as read, without marking earlier messages as read. */
 export const markMentionRead = (room: string, seq: number): Promise<unknown> =>
   request('MessageService/MarkMentionRead', { room, seq: String(seq) });
 
@@ -28,7 +28,7 @@ export async function markRoomRead({ id, head, marked }: Room): Promise<void> {
   await request('MessageService/MarkRead', { room: id, seq: String(head) });
 }
 
-/** One after the other, as there may be hundreds. */
+/** Marks rooms as read one at a time, because there may be hundreds. */
 export async function markAllRead(): Promise<void> {
   const now = rooms.peek().flatMap(({ id }) => roomOf(id).peek() ?? []);
   for (const room of now.filter(room => hasNews(room) && !room.asOf)) await markRoomRead(room);

@@ -1,7 +1,7 @@
-// The ways in which this company's people sign in.
+// The company's sign-in methods, and HTTP requests that need no session.
 import { faultOf, Refused } from '../session/fault.ts';
 
-/** What `GET /v1/sign-in` says. */
+/** The response of `GET /v1/sign-in`. */
 export interface Ways {
   company?: string;
   demo?: { name: string }[];
@@ -9,7 +9,7 @@ export interface Ways {
   password?: boolean;
   passkey?: boolean;
   ldap?: boolean;
-  /** The routers' public name, if they have one: cookies and passkeys work there alone. */
+  /** The routers' public origin, if configured. Cookies and passkeys work only there. */
   origin?: string | null;
 }
 
@@ -18,7 +18,7 @@ export async function readWays(): Promise<Ways> {
   return answer.ok ? ((await answer.json()) as Ways) : {};
 }
 
-/** The same for who is about to sign in. At another name than the public one, such as an office's, the browser goes there. */
+/** Like `readSignInMethods`, but redirects to the public origin from any other origin, such as an office's. */
 export async function readWaysAtPublicName(): Promise<Ways> {
   const ways = await readWays();
   if (ways.origin && new URL(ways.origin).origin !== location.origin) {
@@ -27,7 +27,7 @@ export async function readWaysAtPublicName(): Promise<Ways> {
   return ways;
 }
 
-/** A call without a session, for who is not let into one yet. */
+/** Calls a method over HTTP, for a user who may not open a session yet. */
 export async function callAlone<Answer>(method: string, body: object): Promise<Answer> {
   const given = sessionStorage.getItem('hansard.token');
   const token = given ?? ((await (await post('/v1/session/token', {})).json()) as { token: string }).token;
@@ -37,7 +37,7 @@ export async function callAlone<Answer>(method: string, body: object): Promise<A
   return (await answer.json()) as Answer;
 }
 
-/** Sends something to the router that served the page; refusals are thrown. */
+/** Posts JSON to the router that served the page. Throws `Refused` on an error status. */
 export async function post(path: string, body: object): Promise<Response> {
   const headers = { 'content-type': 'application/json' };
   const answer = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body) });

@@ -1,4 +1,4 @@
-// What the page says, in the reader's language: each is a file of messages in src/words, loaded when it is needed.
+// Translations. Each language is a Fluent file in src/words, which is loaded on demand.
 import { FluentBundle, FluentResource } from '@fluent/bundle';
 import { speak } from '../model/time.ts';
 
@@ -8,12 +8,12 @@ const files: Files = import.meta.glob<string>('../words/*.ftl', { query: '?raw',
 let bundle = new FluentBundle('en');
 let chosen = 'en';
 
-/** The language that the page speaks. */
+/** Returns the page's language. */
 export const language = (): string => chosen;
 
 export const languages = Object.keys(files).map(path => path.slice('../words/'.length, -'.ftl'.length));
 
-/** The first language of the reader's that there is; English otherwise. */
+/** Returns the first of the preferred languages that is available, or English. */
 export function choose(wanted: readonly string[]): string {
   for (const language of wanted) {
     const base = language.split('-')[0] as string;
@@ -23,7 +23,7 @@ export function choose(wanted: readonly string[]): string {
   return 'en';
 }
 
-/** Without a network the browser may only have the words of the language that was chosen before. */
+/** Loads a language. Falls back to the other languages, because an offline browser may have cached only one of them. */
 export async function load(wanted: string, others = languages.filter(other => other !== wanted)): Promise<void> {
   const regional = navigator.languages.find(language => language.startsWith(wanted)) ?? wanted;
   bundle = new FluentBundle(regional, { useIsolating: false });
@@ -37,14 +37,14 @@ export async function load(wanted: string, others = languages.filter(other => ot
   }
 }
 
-/** Adds the words of a part of the page. A part that is not translated speaks English. */
+/** Adds the translations of a chunk. A chunk that is not translated falls back to English. */
 export async function learnWords(files: Files): Promise<void> {
   const pathOf = (language: string) => Object.keys(files).find(path => path.endsWith(`/${language}.ftl`));
   const text = await files[pathOf(chosen) ?? pathOf('en') ?? '']?.();
   if (text) bundle.addResource(new FluentResource(text));
 }
 
-/** What the page itself says of a refusal; empty where the server's own words do. */
+/** Returns the translation for a refusal's reason, or an empty string if the server's message should be used. */
 export function ownWords(reason: string): string {
   const id = `refused-${reason.toLowerCase().replaceAll('_', '-')}`;
   return bundle.hasMessage(id) ? t(id) : '';

@@ -1,4 +1,4 @@
-// Reads the threads that the reader follows, and reads them anew when something happens there.
+// Loads the threads that the user follows, and reloads them when they change.
 import { useSignalEffect } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { FollowedThreadJson, ListFollowedThreadsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
@@ -7,13 +7,13 @@ import { messageOf } from '../room/open-room.ts';
 import { call, erased, isErased, threadChanges, unreadInInbox, unwatch, type Watcher, watch } from '../session.ts';
 
 export const PAGE = 50;
-/** The list ends with the newest 1,000 threads. */
+/** The list is limited to the newest 1,000 threads. */
 const MOST_PAGES = 20;
-/** Each reading asks all shards, so changes that follow each other closely share one. */
+/** Each load queries all shards, so changes in quick succession share one load. */
 const PAUSE_MS = 500;
 
 interface Followed {
-  /** Absent until they are read. */
+  /** Undefined until loaded. */
   threads?: FollowedThreadJson[] | undefined;
   hasMore?: boolean;
   isIncomplete?: boolean;
@@ -33,7 +33,7 @@ async function read(count: number, onlyUnread: boolean): Promise<Followed> {
       pageSize: PAGE,
       pageToken,
     });
-    // Of a thread that is erased throughout there is nothing to show.
+    // A thread that is completely erased has nothing to show.
     const threads = (page.threads ?? []).filter(({ root, last }) => root || last);
     for (const thread of threads) if (!onlyUnread || unreadIn(thread)) found.set(keyOf(thread), thread);
     isIncomplete ||= page.incomplete ?? false;
@@ -46,13 +46,13 @@ export function readAnew(): void {
   threadChanges.value++;
 }
 
-/** At least `count` of them, if there are so many. */
+/** Loads at least `count` threads, if that many exist. */
 export function useFollowed(count: number, onlyUnread: boolean): Followed {
   const [followed, setFollowed] = useState<Followed>({});
   const turn = useRef(Promise.resolve());
   useEffect(() => {
     let isWanted = true;
-    // One reading waits for the other, and of those that wait only the last is made.
+    // Loads run one at a time, and of the waiting loads only the last runs.
     turn.current = turn.current.then(async () => {
       if (!isWanted) return;
       setFollowed(await read(count, onlyUnread).catch(error => ({ fault: messageOf(error) })));
@@ -73,21 +73,21 @@ export function useFollowed(count: number, onlyUnread: boolean): Followed {
   return followed;
 }
 
-/** A deletion does not say in which thread its message stood. */
+/** Whether an event may affect a thread. A deletion does not name its message's thread, so it always counts. */
 const concerns = (event: EventJson, { room, thread, last }: FollowedThreadJson): boolean =>
   event.room === room &&
   (event.kind === 'redaction' ||
     (event.kind === 'message' && event.threadSeq === thread?.seq) ||
     (event.kind === 'edit' && [thread?.seq, last?.seq].includes(event.targetSeq)));
 
-/** Edits, deletions and the reader's own replies change no count, so the threads' rooms are watched for them. */
+/** Watches the threads' rooms, because edits, deletions and the user's own replies do not change any unread count. */
 function useChangesOf(threads: FollowedThreadJson[]): void {
   const latest = useRef(threads);
   latest.current = threads;
   const ids = [...new Set(threads.map(({ room = '' }) => room))].sort();
   useEffect(() => {
     const watcher: Watcher = {
-      // Nothing from before is asked for.
+      // Do not request past events.
       heard: Number.POSITIVE_INFINITY,
       told: told => {
         if (told.some(({ event }) => event && latest.current.some(thread => concerns(event, thread)))) readAnew();

@@ -1,4 +1,4 @@
-// The threads that the reader follows, over all rooms.
+// The page with the threads that the user follows, from all rooms.
 import './threads.css';
 import { BellOff, CheckCheck } from 'lucide';
 import type { VNode } from 'preact';
@@ -24,14 +24,14 @@ import { keyOf, PAGE, readAnew, unreadIn, useFollowed } from './followed.ts';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-/** More characters than fit into the two lines that a message has here. */
+/** More characters than fit in a message's two lines here. */
 const LONGEST = 300;
 
 export function Threads(): VNode {
   const onlyUnread = asked().has('unread');
   const [count, setCount] = useState(PAGE);
   const { threads, hasMore, isIncomplete, fault } = useFollowed(count, onlyUnread);
-  // The rooms' own counts also know of threads that are not listed yet.
+  // The rooms' counts also cover threads that are not listed yet.
   const unreadRooms = rooms.value
     .flatMap(({ id }) => roomOf(id).value ?? [])
     .filter(

@@ -1,41 +1,43 @@
-// A long list of which only what is on the screen, and a little more, is in the page. It holds on to a row and not to a number of pixels:
-// whatever comes, goes or grows around that row, it stays where the reader has it before their eyes.
+// A virtualised list that renders only the visible rows and a margin. It anchors to a row instead of a pixel offset, so
+// the anchored row stays in place when rows around it are added, removed or resized.
 import { useEffect, useLayoutEffect, useReducer, useRef } from 'preact/hooks';
 
 export type Key = string | number;
 
-/** What stays where it is: the end of the list, or a row, whose lower edge is so many pixels below the upper edge of the list. */
+/** The anchor: the end of the list, or a row whose bottom edge is `at` pixels below the top of the viewport. */
 export type Hold = 'end' | { key: Key; at: number | 'top' | 'middle' };
 
-/** Rows that nobody has measured yet count as this high. What is wrong with that is put right while they are out of sight. */
+/** The assumed height of unmeasured rows. The error is corrected while they are off screen. */
 const ESTIMATE = 48;
-/** How far beyond the screen rows are drawn, and how near their end may come until there are more. */
+/** How far beyond the viewport rows are rendered, and how close their end may come before more are rendered. */
 const BEYOND = 480;
 const NEAR = 360;
-/** So many rows are added at once, and more with each frame: no key, wheel or click waits for all of them. The first ones take longest,
- * a list that moves has to keep up, and one that has moved beyond its rows has to catch up. */
+/**
+ * The number of rows added per frame, so that input never waits for a long render. The first rows are the slowest to
+ * render, a scrolling list must keep up, and a list that has scrolled past its rows must catch up.
+ */
 const MOST_AT_ONCE = { first: 2, still: 4, moving: 6, behind: 12 };
-/** Whoever is so near to the end when something is added there wants to see it. */
+/** Within this distance of the end, the list scrolls to show newly added rows. */
 const FOLLOW = 60;
-/** A list that has not moved for so long stands still. */
+/** The list counts as at rest after this long without scrolling. */
 const STILL_MS = 150;
 
 export class AnchoredList {
-  /** The rows that are in the page: from the first up to before the last. */
+  /** The index range of the rendered rows. `last` is exclusive. */
   first = 0;
   last = 0;
-  /** Whether the newest is in sight, or nearly. */
+  /** Whether the end of the list is visible, or nearly visible. */
   isNearEnd = true;
-  /** Whether the reader has moved the list themselves. */
+  /** Whether the user has scrolled the list. */
   wasMoved = false;
   private keys: readonly Key[] = [];
   private wasWhole = false;
   private readonly heights = new Map<Key, number>();
   private scroller: HTMLElement | undefined;
   private rows: HTMLElement | undefined;
-  /** The height of what stands for the rows above the first. */
+  /** The height of the padding that replaces the rows above `first`. */
   private above = 0;
-  /** Where the list stood when it was last looked at. */
+  /** The last observed `scrollTop`. */
   private top = 0;
   private moving: ReturnType<typeof setTimeout> | undefined;
   private next: number | undefined;
@@ -43,7 +45,7 @@ export class AnchoredList {
   constructor(
     private held: Hold,
     private readonly draw: () => void,
-    /** The reader has come to rest at another place. */
+    /** Called when the user stops scrolling. */
     private readonly rested: () => void,
   ) {}
 
@@ -51,12 +53,12 @@ export class AnchoredList {
     return this.held;
   }
 
-  /** Says which rows there are now, just before they are drawn. */
+  /** Sets the current rows. Called just before they are rendered. */
   take(keys: readonly Key[], isWhole: boolean): void {
     if (keys.at(-1) !== this.keys.at(-1) && this.scroller) {
       const { scrollHeight, scrollTop, clientHeight } = this.scroller;
       const isNear = scrollHeight - scrollTop - clientHeight < FOLLOW;
-      // A further page of what is older than the newest is no news: the reader goes on where they are.
+      // Follow new messages at the end, but keep the position when the added rows are just another page of history.
       if (this.wasWhole && isNear) this.held = 'end';
       else if (!this.wasWhole && this.held === 'end') this.held = this.here(false);
     }
@@ -65,7 +67,7 @@ export class AnchoredList {
     this.wasWhole = isWhole;
     const [top, bottom] = this.range(0);
     const [first, last] = this.range(BEYOND);
-    // It grows out of what is there, or out of the row that is held where the list has gone far.
+    // Grow from the rendered range, or from the anchor row after a long jump.
     const held = this.held === 'end' ? keys.length - 1 : this.placeOf(this.held.key);
     let [from, to] = [Math.max(0, held), held + 1];
     if (start !== undefined && end !== undefined) {
@@ -80,7 +82,7 @@ export class AnchoredList {
     if (this.first > first || this.last < last) this.drawSoon();
   }
 
-  /** Leads to a row, or to the end. */
+  /** Scrolls to a row or to the end. */
   show(hold: Hold): void {
     this.held = hold;
     clearTimeout(this.moving);
@@ -88,7 +90,7 @@ export class AnchoredList {
     this.draw();
   }
 
-  /** Moves the list only if the row is not in sight as a whole. */
+  /** Scrolls only if the row is not completely visible. */
   reveal(key: Key): void {
     const row = this.rowOf(key);
     if (!row || !this.scroller) return this.show({ key, at: 'middle' });
@@ -97,7 +99,7 @@ export class AnchoredList {
     if (over) this.scroller.scrollTop += over;
   }
 
-  /** The places of the first and the last row that can be read on the screen; none where nothing can. */
+  /** Returns the indexes of the first and last readable rows on screen, or undefined if there are none. */
   inSight(): [first: number, last: number] | undefined {
     if (!this.scroller || !this.rows) return undefined;
     const edge = this.scroller.getBoundingClientRect();
@@ -108,7 +110,7 @@ export class AnchoredList {
     return seen.length ? [seen[0] as number, seen.at(-1) as number] : undefined;
   }
 
-  /** Begins to live in the page; returns how to end that. */
+  /** Attaches the list to its elements. Returns a function that detaches it. */
   attach(scroller: HTMLElement, rows: HTMLElement): () => void {
     this.scroller = scroller;
     this.rows = rows;
@@ -125,12 +127,14 @@ export class AnchoredList {
     };
   }
 
-  /** Puts what is held where it belongs, by the true heights of what is in the page. All is written first and read then, as each change between
-   * has the browser lay out the page anew. */
+  /**
+   * Restores the anchor's position using the measured row heights. All writes precede all reads, because interleaving
+   * them forces repeated layouts.
+   */
   place(): void {
     const { scroller, rows, keys } = this;
     if (!scroller || !rows) return;
-    // While a finger or a wheel moves the list, what stands above gives way: to move the list as well would stop it.
+    // During a scroll gesture, adjust the top padding instead of `scrollTop`, since setting that would stop the scroll.
     const givesWay = this.moving !== undefined && this.first > 0;
     if (!givesWay || this.held === 'end') this.pad(rows, this.sum(0, this.first));
     rows.style.paddingBottom = `${this.sum(this.last, keys.length)}px`;
@@ -148,7 +152,7 @@ export class AnchoredList {
     const { key, at } = this.held;
     const box = boxes[this.placeOf(key) - this.first];
     if (!box) return;
-    // Of what is higher than the list one wants to see the beginning.
+    // For a row that is taller than the viewport, show its start.
     const isHigh = box.height > edge.height;
     const wanted = typeof at === 'number' ? at : at === 'top' || isHigh ? box.height : (edge.height + box.height) / 2;
     const over = box.bottom - edge.top - wanted;
@@ -158,7 +162,7 @@ export class AnchoredList {
       if (Math.abs(over) >= 0.5) scroller.scrollTop += over;
       const moved = scroller.scrollTop - this.top;
       this.top += moved;
-      // It has been led to, as near as it can come: from now on it stays where it stands.
+      // The row is as close to its target as it can get, so anchor it at its current offset.
       if (typeof at !== 'number') this.held = { key, at: box.bottom - edge.top - moved };
     }
     this.drawMore(scroller.scrollHeight - this.top - edge.height < 200);
@@ -183,11 +187,11 @@ export class AnchoredList {
     }, STILL_MS);
   }
 
-  /** The list was moved, and the browser's scroll event has not come yet. That event will find nothing left to do. */
+  /** Handles a scroll whose event has not been delivered yet. That event will then find nothing to do. */
   private heedMove(scroller: HTMLElement): void {
     const moved = scroller.scrollTop - this.top;
     const isAtEnd = scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight <= 2;
-    // At its end the browser moves a list too, when rows shrink.
+    // At the end of the list, the browser also scrolls by itself when rows shrink.
     if (!isAtEnd) this.setMoving();
     if (this.held === 'end') {
       if (!isAtEnd && moved < 0) this.held = this.here();
@@ -197,7 +201,7 @@ export class AnchoredList {
     this.top = scroller.scrollTop;
   }
 
-  /** What the reader has before their eyes. */
+  /** Returns the anchor for the current scroll position. */
   private here(mayBeEnd = true): Hold {
     const { scroller, rows } = this;
     if (!scroller || !rows) return this.held;
@@ -209,7 +213,7 @@ export class AnchoredList {
       if (bottom > edge && top < edge + clientHeight)
         return { key: this.keys[this.first + at] as Key, at: bottom - edge };
     }
-    // The scroll bar was drawn to where no rows are yet.
+    // The scroll bar was dragged to a region without rendered rows.
     let end = 0;
     const key = this.keys.find(key => {
       end += this.heightOf(key);
@@ -222,7 +226,7 @@ export class AnchoredList {
     return this.rows?.children[this.placeOf(key) - this.first];
   }
 
-  /** The place of a row; if it is gone, of the one that is there instead. */
+  /** Returns a row's index. If the row is gone, returns the index of the row that took its place. */
   private placeOf(key: Key): number {
     const at = this.keys.indexOf(key);
     if (at >= 0) return at;
@@ -230,7 +234,7 @@ export class AnchoredList {
     return next < 0 ? this.keys.length - 1 : next;
   }
 
-  /** What is on the screen, and so far beyond it, by the heights that are known. */
+  /** Returns the index range of the viewport plus a margin, based on the known heights. */
   private range(beyond: number): [first: number, last: number] {
     const { held, keys } = this;
     const height = this.scroller?.clientHeight || innerHeight;
@@ -245,7 +249,7 @@ export class AnchoredList {
     return [first, last];
   }
 
-  /** Draws again where the screen comes near to the end of what is in the page. */
+  /** Schedules a render if the viewport is near the end of the rendered rows. */
   private drawMore(isNearEnd: boolean): void {
     const [first, last] = this.range(NEAR);
     const isOther = isNearEnd !== this.isNearEnd;
@@ -253,7 +257,7 @@ export class AnchoredList {
     if (isOther || first < this.first || last > this.last) this.drawSoon();
   }
 
-  /** After what is on the screen was painted. */
+  /** Renders after the next paint. */
   private drawSoon(): void {
     this.next ??= requestAnimationFrame(() => {
       setTimeout(() => {
@@ -282,12 +286,12 @@ export class AnchoredList {
 
 interface Options {
   scroller: { current: HTMLElement | null };
-  /** The element that has the rows as its children, and nothing else. */
+  /** The element whose only children are the rows. */
   rows: { current: HTMLElement | null };
   keys: readonly Key[];
-  /** Whether the last row is the newest there is. */
+  /** Whether the last row is the newest that exists. */
   isWhole: boolean;
-  /** Where the list stands at first. */
+  /** The initial anchor. */
   initial: Hold;
   onRest: () => void;
 }
@@ -302,7 +306,7 @@ export function useAnchoredList({ scroller, rows, keys, isWhole, initial, onRest
   list.take(keys, isWhole);
   useLayoutEffect(() => list.attach(scroller.current as HTMLElement, rows.current as HTMLElement), [list]);
   useLayoutEffect(() => list.place());
-  // What is drawn for the first time is before somebody's eyes as well.
+  // Also report a rest after rendering, since the user sees newly rendered rows without scrolling.
   useEffect(() => {
     const soon = setTimeout(() => rest.current(), 2 * STILL_MS);
     return () => clearTimeout(soon);

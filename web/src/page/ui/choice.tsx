@@ -1,4 +1,4 @@
-// A search field above what it finds: the arrow keys walk, Enter takes.
+// A search field above a list of results. The arrow keys move the selection, and Enter picks it.
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { t } from '../words.ts';
@@ -23,7 +23,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
   const id = useId();
   const [at, setAt] = useState(0);
   const chosen = Math.min(at, items.length - 1);
-  // What was picked leaves the list, and Enter must not take whatever moves into its place.
+  // Reset the selection: the picked item leaves the list, and Enter must not pick the item that takes its place.
   const take = (item: ChoiceItem | undefined): void => {
     setAt(0);
     item?.pick();
@@ -67,7 +67,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
         {items.map(({ key, group, content }, index) => (
           <div key={key} role="presentation">
             {group && group !== items[index - 1]?.group && <p class="group">{group}</p>}
-            {/* biome-ignore lint/a11y/useKeyWithClickEvents: the field hears the keys */}
+            {/* biome-ignore lint/a11y/useKeyWithClickEvents: the text field handles the keys */}
             {/* biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the field */}
             <div
               id={`${id}${index}`}
@@ -75,7 +75,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
               class="option"
               aria-selected={index === chosen}
               onPointerMove={() => index !== chosen && setAt(index)}
-              // The next one is looked for in the same field.
+              // Keep the focus in the field for the next search.
               onMouseDown={event => event.preventDefault()}
               onClick={() => take(items[index])}
             >

@@ -1,11 +1,11 @@
-// Emoji that people have added. They travel as `:name:`, which stays where there is no such emoji for the reader.
+// Custom emoji. They are sent as `:name:`, which is shown as text if the reader has no such emoji.
 import type { ComponentChildren, VNode } from 'preact';
 import { pictureOf } from '../colleagues/pictures.ts';
 
-/** A name has a letter, so a time of day has none. */
+/** A name must contain an alphabetic character, so that a time of day does not match. */
 const CODE = /(:(?=[\d_-]{0,31}[a-z])[a-z\d_-]{2,32}:)/;
 
-/** Draws any emoji or reaction. */
+/** Renders a standard or custom emoji. */
 export function EmojiOf({ text, digest }: { text: string; digest?: string | undefined }): VNode {
   const address = CODE.exec(text)?.[0] === text && pictureOf('emoji', text.slice(1, -1), digest);
   return <>{address ? <img class="custom-emoji" src={address} alt={text} title={text} /> : text}</>;

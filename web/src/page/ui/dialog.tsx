@@ -9,13 +9,13 @@ import { isNarrow, isTouch } from './keys.ts';
 interface Props {
   title: string;
   class?: string;
-  /** Without a visible heading, as where a search field says it all. */
+  /** Omits the visible heading, for example when a search field explains the dialog. */
   bare?: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
-/** The browser's own modal dialog: it keeps the focus, and Escape closes it. */
+/** A native modal dialog. It traps the focus, and Escape closes it. */
 export function Dialog({ title, bare, onClose, children, class: kind = '' }: Props): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
@@ -34,7 +34,7 @@ export function Dialog({ title, bare, onClose, children, class: kind = '' }: Pro
       ref={dialog}
       class={kind}
       aria-label={title}
-      // One that has made way for the next must not close that.
+      // A dialog that was replaced by another must not close its replacement.
       onClose={event => event.currentTarget.isConnected && onClose()}
       onClick={event => event.target === event.currentTarget && onClose()}
     >

@@ -1,4 +1,4 @@
-// All emoji, by group or by a word; the data comes when somebody first opens it.
+// The emoji picker, with groups and search. Its data is loaded when it is first opened.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { type Emoji, findEmoji } from '../../model/emoji.ts';
@@ -9,14 +9,13 @@ import { language, t } from '../words.ts';
 import { EmojiOf } from './custom-emoji.tsx';
 import { isComposing } from './keys.ts';
 
-/** A group's emoji. */
 export type EmojiGroup = { icon: string; emoji: Emoji[] };
 
 const files = import.meta.glob<EmojiGroup[]>('../../emoji/*.json', { import: 'default' });
 const SHOWN = 120;
-/** Only custom emoji can be more, each with a picture to fetch. The rest is found by name. */
+/** Only the custom group can exceed this, and each of its emoji needs a fetch. The rest can be found by search. */
 const MOST_OF_GROUP = 500;
-/** Without a network the others don't wait longer for custom emoji. */
+/** How long to wait for custom emoji, for example when offline, before showing only the standard emoji. */
 const PATIENCE_MS = 1000;
 
 export async function readEmoji(): Promise<EmojiGroup[]> {
@@ -55,7 +54,7 @@ export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VN
         onKeyDown={event => {
           const first = found[0];
           if (event.key !== 'Enter' || isComposing(event)) return;
-          // The field that takes the emoji would take the key as well.
+          // The composer that receives the emoji would otherwise also receive the Enter key.
           event.preventDefault();
           if (first) onPick(first[0]);
         }}

@@ -6,19 +6,19 @@ import { t } from '../words.ts';
 import { Dialog } from './dialog.tsx';
 
 interface Props {
-  /** On the button that opens it, and above the form. */
+  /** The label of the opening button, and the dialog's title. */
   title: string;
-  /** On the button that sends it. */
+  /** The label of the submit button. */
   action: string;
   isPrimary?: boolean;
-  /** Stands in a text. */
+  /** Styles the opening button as an inline link. */
   isLink?: boolean | undefined;
   submit: (form: FormData) => Promise<unknown>;
   onDone: () => void;
   children: ComponentChildren;
 }
 
-/** A button, and the form that it opens. */
+/** A button that opens a form in a dialog. */
 export function FormDialog({ title, action, isPrimary, isLink, submit, onDone, children }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const close = (): void => setOpen(false);
@@ -54,7 +54,7 @@ interface FormProps {
   children: ComponentChildren;
 }
 
-/** The fields of a dialog, and its buttons. What is refused says why above them. */
+/** A dialog's fields and buttons. Errors are shown above the buttons. */
 export function Form({ action = t('save'), submit, onCancel, children }: FormProps): VNode {
   const [isBusy, setBusy] = useState(false);
   const [fault, setFault] = useState('');
@@ -89,7 +89,7 @@ export function Form({ action = t('save'), submit, onCancel, children }: FormPro
   );
 }
 
-/** What the page itself asks for, said as the server would. */
+/** Returns a client-side validation error, in the form of a server refusal. */
 export function refused(word: string): Refused {
   return new Refused({ code: 3, reason: '', message: t(word) });
 }

@@ -1,4 +1,4 @@
-// Lucide's drawings, in the colour and size of the text around them.
+// Renders a Lucide icon in the colour of the surrounding text.
 import type { IconNode } from 'lucide';
 import { h, type VNode } from 'preact';
 

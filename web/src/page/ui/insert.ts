@@ -1,8 +1,8 @@
-/** Types a text into a field in the place of what is chosen there, so that the browser's undo brings back what stood there. */
+/** Replaces a field's selection with text, in a way that the browser's undo can revert. */
 export function insert(field: HTMLTextAreaElement, text: string, from?: number): void {
   field.focus();
   if (from !== undefined) field.selectionStart = from;
-  // Nothing else writes into the browser's list of what can be undone.
+  // `execCommand` is the only way to add an entry to the browser's undo stack.
   if (document.execCommand('insertText', false, text)) return;
   field.setRangeText(text, field.selectionStart, field.selectionEnd, 'end');
   field.dispatchEvent(new InputEvent('input', { bubbles: true }));

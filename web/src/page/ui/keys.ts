@@ -1,6 +1,6 @@
 import { t } from '../words.ts';
 
-// One tab stop for a group of things, and the arrow keys within it: up and down in a column, left and right in a row.
+// Moves the focus within a group that is one tab stop: Up and Down in a column, Left and Right in a row.
 export function focusNext(event: KeyboardEvent, within: Element | null, selector: string, isRow = false): void {
   const all = [...(within?.querySelectorAll<HTMLElement>(selector) ?? [])];
   const at = all.indexOf(document.activeElement as HTMLElement);
@@ -11,26 +11,26 @@ export function focusNext(event: KeyboardEvent, within: Element | null, selector
   all.at(next === all.length ? 0 : next)?.focus();
 }
 
-/** What ⌘ is on a Mac, and Ctrl elsewhere. */
+/** On Apple devices the command key is ⌘. Elsewhere it is Ctrl. */
 export const isMac = /Mac|iPhone|iPad/.test(navigator.platform);
 export const hasCommand = (event: KeyboardEvent): boolean =>
-  // Ctrl and Alt together are AltGr, which types letters.
+  // Ctrl with Alt is AltGr, which types characters.
   (isMac ? event.metaKey : event.ctrlKey) && !event.altKey;
 
-/** How a key with that is written. */
+/** Formats a shortcut that uses the command key. */
 export const commandKey = (key: string): string => (isMac ? `⌘ ${key}` : `${t('ctrl')} ${key}`);
 
-/** The Latin letter of a key, whatever Caps Lock says; where the layout has none, the one that stands there on others. */
+/** Returns a key's Latin letter in lower case. On a non-Latin layout, uses the key's physical position instead. */
 export function letterOf({ key, code }: KeyboardEvent): string {
   const letter = key.toLowerCase();
   return /^[a-z]$/.test(letter) ? letter : /^Key[A-Z]$/.test(code) ? (code.at(-1) ?? '').toLowerCase() : letter;
 }
 
-/** Whether a key belongs to an input method that makes a word of it, as for Japanese. Safari ends the word first and tells of its Enter then. */
+/** Whether an input method, as for Japanese, handles the key. Safari ends composition before it reports the Enter. */
 export const isComposing = (event: KeyboardEvent): boolean => event.isComposing || event.keyCode === 229;
 
-/** As narrow as a phone: the list of rooms, a room and what stands beside it each take the whole screen. */
+/** Whether the screen is as narrow as a phone, where the sidebar, the room and the panel each fill the screen. */
 export const isNarrow = (): boolean => matchMedia('(width < 720px)').matches;
 
-/** A phone or a tablet, without a mouse. */
+/** Whether the device is a phone or tablet without a mouse. */
 export const isTouch = (): boolean => matchMedia('(pointer: coarse) and (hover: none)').matches;

@@ -5,7 +5,7 @@ import { tell } from '../room/actions.ts';
 import { t } from '../words.ts';
 import { Empty, Loading } from './states.tsx';
 
-/** A page that is loaded when somebody first goes there, or a piece of one: until then nothing is seen of that. */
+/** Returns a component that is loaded on first use. With `isPiece`, nothing is rendered while it loads. */
 export function lazy<Props extends object>(
   load: () => Promise<FunctionComponent<Props>>,
   isPiece = false,

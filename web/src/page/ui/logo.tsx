@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 
-/** Two lines of a record, the second one being said. */
+/** The Hansard logo. */
 export function Logo(): VNode {
   return (
     <svg class="logo" width="40" height="40" viewBox="0 0 32 32" aria-hidden="true">

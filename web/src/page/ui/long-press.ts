@@ -1,4 +1,4 @@
-// A finger that stays asks what a right click asks. Android tells a page so by `contextmenu`; an iPhone does not, so the page tells itself.
+// Makes a long press act like a right click. Android fires `contextmenu` for it, but iOS does not, so it is emulated.
 
 const LONG_MS = 500;
 
@@ -15,7 +15,7 @@ export function followLongPresses(): void {
     }, LONG_MS);
   });
   for (const end of ['pointerup', 'pointercancel']) addEventListener(end, () => clearTimeout(pressing));
-  // To lift the finger then presses nothing. A busy page may have taken a short tap for a long one.
+  // Suppress the click that follows a long press. Check the duration, since a busy page may misjudge a short tap.
   const swallow = (event: MouseEvent): void => {
     if (isAnswered && event.timeStamp - began >= LONG_MS) {
       event.stopPropagation();

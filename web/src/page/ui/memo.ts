@@ -1,6 +1,6 @@
 import { Component, type ComponentChildren, type ComponentType, createElement, type FunctionComponent } from 'preact';
 
-/** Draws again only for other props: for rows, of which a list has many. */
+/** Wraps a component so that it re-renders only when its props change. Used for list rows. */
 export function memo<Props extends object>(Drawn: FunctionComponent<Props>): ComponentType<Props> {
   return class Memo extends Component<Props> {
     override shouldComponentUpdate(next: Props): boolean {

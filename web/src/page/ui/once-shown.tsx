@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { t } from '../words.ts';
 import { say } from './toast.tsx';
 
-/** A secret that nobody can look up later. */
+/** Shows a secret that cannot be retrieved later. */
 export function OnceShown({ text, hint }: { text: string; hint: string }): VNode {
   const copy = (): void => {
     navigator.clipboard?.writeText(text).then(

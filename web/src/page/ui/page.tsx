@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { t } from '../words.ts';
 import { Icon } from './icon.tsx';
 
-/** A page that is no room: a head, and what it is about. */
+/** The layout of pages other than rooms: a header and the content. */
 export function Page({ title, children }: { title: string; children: ComponentChildren }): VNode {
   return (
     <main class="page">

@@ -8,24 +8,24 @@ import { Choice, type ChoiceItem } from './choice.tsx';
 import { nameOf, whatOf } from './name.ts';
 
 const MOST = 8;
-/** Some of them may be left out. */
+/** More users are requested than shown, because some may be filtered out. */
 const MOST_ASKED = 50;
 
 interface Props {
   onPick: (person: string) => void;
-  /** The reader can be picked, too. */
+  /** Whether the current user can be picked. */
   withReader?: boolean;
-  /** What picking the reader leads to, said beside their name. */
+  /** The hint shown beside the current user's name. */
   readerHint?: string;
-  /** Who need not be offered, by their ids. */
+  /** The ids of users to exclude. */
   without?: readonly string[];
-  /** Stands above the people while nothing is typed. */
+  /** An item shown above the users while the query is empty. */
   first?: ChoiceItem | undefined;
-  /** What else these words find; it stands below the people. */
+  /** Returns additional results for a query, which are shown below the users. */
   others?: (words: string) => ChoiceItem[];
 }
 
-/** A field in which one finds a person by name. */
+/** A search field for picking a user by name. */
 export function PersonPicker({ onPick, withReader = false, readerHint, without = [], first, others }: Props): VNode {
   const [words, setWords] = useState('');
   const found = useFoundPeople(words, MOST_ASKED)

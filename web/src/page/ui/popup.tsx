@@ -1,19 +1,19 @@
-// A button with something that opens beside it: the browser's own popover, put where there is room.
+// A button that opens a native popover, which is placed where there is space.
 import type { ComponentChildren, VNode } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { closeOnBack } from '../route.ts';
 import { focusNext, isNarrow, isTouch } from './keys.ts';
 
 interface Props {
-  /** What the button is for, said and shown. */
+  /** The button's accessible name and tooltip. */
   label: string;
   button: ComponentChildren;
   class?: string;
-  /** What stands on the button says enough. */
+  /** The button's content is descriptive, so it needs no `aria-label`. */
   isPlain?: boolean;
-  /** Within a group that has one tab stop of its own. */
+  /** The button is in a toolbar that is a single tab stop. */
   inTools?: boolean;
-  /** A menu's items are walked with the arrow keys. */
+  /** In a menu, the arrow keys move between items. */
   role?: 'menu' | 'dialog';
   children: (close: () => void) => ComponentChildren;
 }
@@ -58,7 +58,7 @@ export function Popup({
       >
         {button}
       </button>
-      {/* biome-ignore lint/a11y: it has a role, which is not known here */}
+      {/* biome-ignore lint/a11y: the role is set from a prop, which the linter cannot see */}
       <div
         ref={popover}
         id={id}

@@ -1,8 +1,8 @@
-// Calm states: nothing here, and not here yet.
+// Placeholders for loading and empty states.
 import type { ComponentChildren, VNode } from 'preact';
 import { t } from '../words.ts';
 
-/** Says nothing for a moment: mostly it is over by then. */
+/** Stays invisible for a moment, because most loads finish sooner. */
 export function Loading(): VNode {
   return (
     <div class="state loading" role="status">

@@ -1,5 +1,5 @@
-// A message's text as elements, block by block: no HTML string is ever made, so nothing can slip in. Each part runs in the direction of its own
-// letters.
+// Renders a message's text as elements, never as an HTML string, which rules out injection. Each block takes its
+// writing direction from its own content.
 import type { ComponentChildren, VNode } from 'preact';
 import { type Inline, inlinesOf } from '../../model/inline.ts';
 import { findMentions, type Named } from '../../model/mentions.ts';
@@ -8,7 +8,7 @@ import { isOwn, roomOf } from '../session.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { withEmoji } from './custom-emoji.tsx';
 
-/** Whom the text mentions: their names are marked where they stand after an @. */
+/** The text's mention targets. Their names are highlighted after an @. */
 type Names = readonly Named[];
 
 export function Text({ text, mentions = [] }: { text: string; mentions?: Names }): VNode {
@@ -16,7 +16,7 @@ export function Text({ text, mentions = [] }: { text: string; mentions?: Names }
   return <>{blocksOf(text).map(each => block(each, mentions))}</>;
 }
 
-/** One line with its links and marks, such as a topic. */
+/** Renders a single line with inline markup, such as a topic. */
 export function Line({ text }: { text: string }): VNode {
   return <>{inlines(inlinesOf(text), [])}</>;
 }
@@ -48,7 +48,7 @@ function Code({ text, language }: { text: string; language: string }): VNode {
   const extras = writingExtras.value;
   return (
     <div class="code-block">
-      {/* It scrolls sideways, so the keyboard has to reach it. */}
+      {/* A scrollable region must be focusable. */}
       <pre tabIndex={0}>
         <code>{extras ? <extras.Coloured text={text} language={language} /> : text}</code>
       </pre>
@@ -133,10 +133,10 @@ function plain(text: string, names: Names): ComponentChildren {
   return [...parts, withEmoji(text.slice(at))];
 }
 
-/** The room that an address leads to, if it is one of this company's, and the message in it. */
+/** Returns the room and message that a URL points to, if the room belongs to this company. */
 export function targetOf(href: string): { room: string; seq: string | undefined } | undefined {
   const { origin, pathname } = new URL(href, location.origin);
-  // Each office has an address of its own, and a room is the same at all of them.
+  // Each office has its own origin, and room ids are the same at all of them.
   const [, room, seq] = /^\/rooms\/([0-9a-f]{32})(?:\/(\d+))?$/.exec(pathname) ?? [];
   return room && (roomOf(room).peek() || isOwn(origin)) ? { room, seq } : undefined;
 }

@@ -1,4 +1,4 @@
-// A word on what has just happened, gone by itself.
+// A short status message that disappears by itself.
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 

@@ -1,4 +1,4 @@
-// What stands above the field: new replies, what is scheduled here, the preview, and that the message will ask to be confirmed.
+// The notes above the composer: new replies, scheduled messages, the preview, and a pending read confirmation request.
 
 import { BadgeCheck, CalendarClock, TriangleAlert, X } from 'lucide';
 import type { VNode } from 'preact';

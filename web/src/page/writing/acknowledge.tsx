@@ -1,4 +1,4 @@
-// "Read and confirmed": asking for it, the card at the message, and what waits for the reader.
+// Read confirmations: requesting them, the card below a message, and the list of those the user has yet to confirm.
 
 import { BadgeCheck, Check } from 'lucide';
 import type { VNode } from 'preact';
@@ -85,7 +85,7 @@ function Card({
   const [isBusy, setBusy] = useState(false);
   const waits = !isOwn && !acknowledged;
   const confirm = ({ currentTarget }: MouseEvent): void => {
-    // This button is about to go.
+    // Move the focus, because this button is about to be removed.
     (currentTarget as Element).closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
     setBusy(true);
     request('MessageService/Acknowledge', { room, seq })

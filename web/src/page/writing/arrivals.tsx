@@ -1,4 +1,4 @@
-// One line for people who came into a room one after the other.
+// A single line for consecutive joins and invitations.
 
 import type { VNode } from 'preact';
 import type { EventJson } from '../../shared/news.ts';

@@ -1,4 +1,4 @@
-// Questions before a message goes out that would notify a crowd, or would not reach somebody whom it mentions.
+// Asks for confirmation before sending a message that would notify many users, or that mentions a non-member.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -11,10 +11,10 @@ import { personOf, request, roomOf } from '../session.ts';
 import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
 
-/** From so many people on, notifying them all is worth a question. */
+/** The number of notified users from which confirmation is needed. */
 const CROWD = 20;
 
-/** Empty unless the text notifies a crowd. */
+/** Returns a warning if the text would notify many users, or an empty string. */
 export function crowdWarning(room: string, { text, chosen = [] }: Writing): string {
   const { mentionAll, mentionGroups = [] } = mentionsIn(room, text, chosen, '');
   const others = (roomOf(room).peek()?.members ?? 1) - 1;
@@ -25,7 +25,7 @@ export function crowdWarning(room: string, { text, chosen = [] }: Writing): stri
   return mentionAll && zones.size > 1 ? t('crowd-in-zones', { people, zones: zones.size }) : t('crowd', { people });
 }
 
-/** Returns whether there is a question. Then `send` is called if the writer says yes. */
+/** Shows a confirmation dialog if needed, and returns whether it did. `send` is called if the user confirms. */
 export function askAboutMentions(room: string, writing: Writing, send: () => void): boolean {
   if (!writing.text.includes('@')) return false;
   const { mentions = [] } = mentionsIn(room, writing.text, writing.chosen ?? [], '');

@@ -1,4 +1,4 @@
-// Leaves what is unsent to the service worker, since a phone ends a page that is put away.
+// Hands unsent messages to the service worker, because phones kill pages in the background.
 import { computed, effect } from '@preact/signals';
 import { link, unsent } from '../session.ts';
 

@@ -1,4 +1,4 @@
-// Blocks of code: coloured once the grammars are loaded, and copied by a button.
+// Code blocks: syntax highlighting, once the grammars have loaded, and a copy button.
 
 import { signal } from '@preact/signals';
 import { Copy } from 'lucide';
@@ -12,7 +12,7 @@ const highlighter = signal<typeof import('./highlight.tsx') | undefined>(undefin
 
 export function Coloured({ text, language }: { text: string; language: string }): VNode {
   useEffect(() => {
-    // Without its colours the code is read all the same.
+    // If loading fails, the code is shown without highlighting.
     if (language)
       import('./highlight.tsx').then(
         loaded => (highlighter.value = loaded),
@@ -29,7 +29,7 @@ export function CopyCode({ text }: { text: string }): VNode {
       await navigator.clipboard.writeText(text);
       say(t('code-copied'));
     } catch {
-      // Without https a page has no clipboard, but may copy what is selected.
+      // Without HTTPS there is no Clipboard API, but a page may still copy the selection.
       getSelection()?.selectAllChildren((currentTarget as Element).previousElementSibling as Element);
       say(t(document.execCommand('copy') ? 'code-copied' : 'code-selected'));
     }

@@ -1,4 +1,4 @@
-// Slash commands. Each does what a button does elsewhere, by the same calls.
+// Slash commands. Each makes the same calls as the equivalent button.
 
 import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { reminderIn } from '../../model/commands.ts';
@@ -26,7 +26,7 @@ import { faultOfTime, whenOf } from './times.ts';
 
 interface Given {
   room: Room;
-  /** What follows the command's name. */
+  /** The text after the command's name. */
   rest: string;
   writing: Writing;
 }
@@ -34,7 +34,7 @@ interface Given {
 interface Command {
   name: string;
   fits?: (room: Room) => boolean;
-  /** Returns what to tell the writer. */
+  /** Returns the message to show to the user. */
   run?: (given: Given) => Promise<string>;
 }
 
@@ -47,7 +47,7 @@ const COMMANDS: Command[] = [
   { name: 'back', run: comeBack },
   { name: 'mute', run: toggleMute },
   { name: 'leave', fits: room => !room.peer && !isNotes(room), run: leave },
-  // This one is sent as a message.
+  // This command is sent as a message.
   { name: 'shrug' },
 ];
 
@@ -56,7 +56,7 @@ function commandsOf(id: string): Command[] {
   return COMMANDS.filter(({ fits }) => room && (fits?.(room) ?? true));
 }
 
-/** Nothing is offered for a name that is complete, so Enter runs it. */
+/** Returns command suggestions. A complete name has none, so that Enter runs the command. */
 export function commandOffers(room: string, before: string): Offer[] {
   const typed = before.toLowerCase();
   return commandsOf(room)
@@ -73,12 +73,12 @@ export function commandOffers(room: string, before: string): Offer[] {
     }));
 }
 
-/** Runs the command that stands in a draft, which gets it back if it fails. Returns whether this room has such a command. */
+/** Runs the command in a draft, and restores the draft if it fails. Returns whether the room supports the command. */
 export function runCommand(id: string, draft: string, name: string, rest: string): boolean {
   const room = roomOf(id).peek();
   const run = commandsOf(id).find(command => command.name === name)?.run;
   if (!room || !run) return false;
-  // Unlike a message it would not outlive a reload while it waits.
+  // Unlike a message, a pending command would not survive a reload.
   if (link.peek() === 'offline') {
     say(t('command-offline'));
     return true;
@@ -157,7 +157,7 @@ async function toggleMute({ room }: Given): Promise<string> {
 }
 
 async function leave({ room, rest }: Given): Promise<string> {
-  // It is a sentence about the command, or names another room.
+  // With more text, this is probably a sentence about the command, or names another room.
   if (rest) throw refused('command-leave-usage');
   const leaveNow = async (): Promise<undefined> => {
     await request('RoomService/LeaveRoom', { room: room.id });

@@ -1,4 +1,5 @@
-// This part's dialogs stand outside the page's tree: the row that opens one may scroll away, and the composer is a form itself.
+// These dialogs render outside the app's tree: the row that opens one may scroll away, and the composer is itself a
+// form.
 
 import { effect, untracked } from '@preact/signals';
 import { type ComponentChildren, render, type VNode } from 'preact';
@@ -21,14 +22,14 @@ export function closeDialog(): void {
   if (!shown) return;
   shown = undefined;
   render(null, host);
-  // A field that gets the focus back from a dialog may have its cursor at the start.
+  // A field that regains the focus from a dialog may have its cursor at the start.
   const field = document.activeElement;
   if (field instanceof HTMLTextAreaElement) field.selectionStart = field.value.length;
 }
 
 export function showDialog(title: string, content: VNode): void {
   closeDialog();
-  // The browser tells of a closed dialog later, when the next one may be open.
+  // The `close` event arrives late, when the next dialog may already be open.
   const close = (): void => void (shown === content && closeDialog());
   shown = content;
   render(
@@ -47,7 +48,7 @@ effect(() => {
 
 interface FormProps {
   action: string;
-  /** Returns what is wrong with the input, or nothing once it is done. */
+  /** Returns an error message, or undefined on success. */
   submit: () => string | undefined | Promise<string | undefined>;
   onCancel?: () => void;
   children: ComponentChildren;
@@ -89,7 +90,7 @@ export function DialogForm({ action, submit, onCancel, children }: FormProps): V
   );
 }
 
-/** A text in a dialog is a draft like any other, so it outlives Escape and a reload. */
+/** Keeps a dialog's text as a draft, so that it survives Escape and a reload. */
 export function useDraft(place: string, label: string, initial = ''): [text: string, field: VNode] {
   const [text, setText] = useState(draftOf(place).text || initial);
   const field = useRef<HTMLTextAreaElement>(null);
@@ -107,7 +108,7 @@ export function useDraft(place: string, label: string, initial = ''): [text: str
   ];
 }
 
-/** What there is to say of a list besides its items. */
+/** Shows a list's error, loading or incomplete state. */
 export function ListState({ of: { items, incomplete, fault } }: { of: Listed<unknown> }): VNode | null {
   if (fault)
     return (
@@ -121,7 +122,7 @@ export function ListState({ of: { items, incomplete, fault } }: { of: Listed<unk
 
 const PEOPLE_AT_ONCE = 100;
 
-/** People by name, each with a note if there is one. */
+/** Lists users sorted by name, each with an optional note. */
 export function PeopleList({ people }: { people: { id: string; note?: string | undefined }[] }): VNode {
   const [most, setMost] = useState(PEOPLE_AT_ONCE);
   const named = people.map(one => ({ ...one, name: nameOf(personOf(one.id).value) }));

@@ -1,4 +1,4 @@
-// All that the reader has written and nobody has got yet: what is not sent, what is scheduled, and drafts.
+// The page with everything the user has written but not delivered: unsent messages, scheduled messages and drafts.
 
 import { Check, Pencil, Send, Trash2, X } from 'lucide';
 import type { VNode } from 'preact';
@@ -139,7 +139,7 @@ function Unconfirmed({ message }: { message: ScheduledMessageJson }): VNode {
 function DraftItem({ draft, text }: { draft: string; text: string }): VNode {
   const [place = '', kind] = draft.split('#');
   const resume = (): void => {
-    // What was left in a dialog has no field of its own.
+    // A draft from a dialog has no field of its own, so move it to the composer.
     if (kind && kind !== 'edit') {
       addToDraft(place, { text });
       dropDraft(draft);

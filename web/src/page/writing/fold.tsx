@@ -1,4 +1,4 @@
-// A long text shows its beginning until the reader asks for all of it.
+// Collapses a long text to its start until the user expands it.
 
 import { ChevronDown, ChevronUp } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
@@ -8,21 +8,21 @@ import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { requestAt } from './requests.ts';
 
-/** Well above the height of what is folded, so that the button never hides a mere line or two. */
+/** Well above the collapsed height, so that the button never hides just a line or two. */
 const TALL_PX = 440;
 /** Shorter texts are not even measured. */
 const LONG = { characters: 500, lines: 10 };
 
-/** A row leaves the page when it is scrolled out of sight, and comes back as it was. */
+/** Remembers the state, because a row is unmounted when it is scrolled out of view. */
 const unfolded = new WeakMap<Entry['event'], boolean>();
 
-/** Nobody is asked to confirm a text of which a part is hidden. */
+/** A message that requests a read confirmation is never collapsed. */
 export const mayFold = (entry: Entry): boolean =>
   (entry.text.length > LONG.characters || entry.text.split('\n').length > LONG.lines) && !requestAt(entry);
 
 interface Props {
   entry: Entry;
-  /** What a search has found may stand anywhere in it. */
+  /** A linked message starts expanded, because a search hit may be anywhere in it. */
   isSought: boolean;
   children: ComponentChildren;
 }

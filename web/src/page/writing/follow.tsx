@@ -1,4 +1,4 @@
-// Following a thread brings its replies into the inbox.
+// Controls for following a thread, which adds its replies to the inbox.
 
 import { Bell, BellOff } from 'lucide';
 import type { VNode } from 'preact';
@@ -13,7 +13,7 @@ import { MenuItem } from '../ui/popup.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
-/** Undefined until it is known. Whoever writes there follows, so it is read anew with each `ownLast`. */
+/** Undefined until loaded. Replying follows a thread automatically, so this reloads when `ownLast` changes. */
 function useFollowing(room: string, rootSeq: string, ownLast = 0): boolean | undefined {
   const [isFollowing, setFollowing] = useState<boolean>();
   useEffect(() => {
@@ -53,7 +53,7 @@ export function FollowBar({ open }: { open: OpenRoom }): VNode {
 export function FollowItem({ entry, closing }: { entry: Entry; closing: (act: () => void) => () => void }): VNode {
   const { room = '', sender } = entry.event;
   const threadSeq = String(threadOf(entry));
-  // The menu is placed by its height, so the item stands there at once, with what is likely.
+  // The menu is positioned by its height, so show the item immediately, with a guess at the state.
   const isFollowing = useFollowing(room, threadSeq) ?? [sender, ...(entry.thread?.people ?? [])].includes(me.value);
   const toggle = (): void =>
     void follow(room, threadSeq, isFollowing).then(() => say(t(isFollowing ? 'follow-off' : 'follow-on')), tell);
